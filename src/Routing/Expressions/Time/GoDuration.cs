@@ -7,7 +7,12 @@ namespace Weir.Routing.Expressions.Time;
 /// <summary>Durations as Go writes them: <c>1h30m</c>, <c>250ms</c>, <c>1.5s</c>. Resolution is 100 ns.</summary>
 public static class GoDuration
 {
+    /// <summary>More than a <see cref="TimeSpan"/> holds, and far less than a decimal does.</summary>
+    private const double TermNanosecondsMax = 1e22;
+
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
+
+    private enum Outcome : byte { Valid, Malformed, MissingUnit, UnknownUnit, TooLong }
 
     /// <summary>Reads a duration.</summary>
     /// <param name="text">As the configuration has it.</param>
@@ -15,39 +20,31 @@ public static class GoDuration
     /// <param name="problem">What is wrong; empty when true is returned.</param>
     public static bool TryParse(string text, out TimeSpan value, out string problem)
     {
-        value = default;
-        problem = "expected a duration such as \"500ms\", \"10s\" or \"1h30m\"";
         var rest = text.AsSpan();
-        var negative = rest is ['-', ..];
-        if (rest is ['-' or '+', ..]) rest = rest[1..];
-        if (rest.IsEmpty) return false;
-        var ticks = 0.0;
-        while (!rest.IsEmpty && rest is not "0")
+        var outcome = Read(ref rest, out var nanoseconds);
+        // Unlike Go, configurations also accept a zero without a unit after other terms.
+        if (outcome == Outcome.MissingUnit && rest is "0") outcome = Outcome.Valid;
+        var ticks = nanoseconds / TimeSpan.NanosecondsPerTick;
+        if (outcome == Outcome.Valid && Int128.Abs(ticks) >= long.MaxValue) outcome = Outcome.TooLong;
+        value = outcome == Outcome.Valid ? TimeSpan.FromTicks((long)ticks) : default;
+        problem = outcome switch
         {
-            var digits = rest.IndexOfAnyExcept(Digits);
-            if (digits < 0) problem = "a duration needs a unit: \"10s\", not \"10\"";
-            if (digits <= 0
-                || !double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture,
-                    out var number))
-                return false;
-            rest = rest[digits..];
-            var unit = rest.IndexOfAny(Digits);
-            if (unit < 0) unit = rest.Length;
-            if (!TryTicksOf(rest[..unit], out var factor))
-            {
-                problem = UnknownUnit(rest[..unit], number);
-                return false;
-            }
-            ticks += number * factor;
-            rest = rest[unit..];
-        }
-        if (ticks >= long.MaxValue)
-        {
-            problem = "duration is too long";
-            return false;
-        }
-        (value, problem) = (TimeSpan.FromTicks((long)(negative ? -ticks : ticks)), "");
-        return true;
+            Outcome.Valid => "",
+            Outcome.MissingUnit => "a duration needs a unit: \"10s\", not \"10\"",
+            Outcome.UnknownUnit => DescribeUnknownUnit(rest),
+            Outcome.TooLong => "duration is too long",
+            _ => "expected a duration such as \"500ms\", \"10s\" or \"1h30m\"",
+        };
+        return outcome == Outcome.Valid;
+    }
+
+    /// <summary>Reads a duration with Go's resolution and range. Allocates nothing.</summary>
+    /// <returns>Null if the text is invalid or too long.</returns>
+    internal static long? ParseNanoseconds(ReadOnlySpan<char> text)
+    {
+        if (text is "0" or "+0" or "-0") return 0;
+        var isValid = Read(ref text, out var nanoseconds) == Outcome.Valid;
+        return isValid && nanoseconds >= long.MinValue && nanoseconds <= long.MaxValue ? (long)nanoseconds : null;
     }
 
     /// <summary>Writes a duration as Go prints it: <c>1m0s</c>, <c>250ms</c>, <c>0s</c>.</summary>
@@ -71,23 +68,55 @@ public static class GoDuration
         return text.Append(seconds.ToString("0.#######", CultureInfo.InvariantCulture)).Append('s').ToString();
     }
 
-    private static bool TryTicksOf(ReadOnlySpan<char> unit, out double ticks)
+    /// <param name="rest">Left at the first term that is invalid.</param>
+    /// <param name="nanoseconds">The sum of the terms before it.</param>
+    private static Outcome Read(ref ReadOnlySpan<char> rest, out Int128 nanoseconds)
     {
-        ticks = unit switch
+        nanoseconds = 0;
+        var sign = rest is ['-', ..] ? -1 : 1;
+        if (rest is ['-' or '+', ..]) rest = rest[1..];
+        if (rest.IsEmpty) return Outcome.Malformed;
+        while (!rest.IsEmpty)
         {
-            "ns" => 1.0 / TimeSpan.NanosecondsPerTick,
-            "us" or "µs" or "μs" => TimeSpan.TicksPerMicrosecond,
-            "ms" => TimeSpan.TicksPerMillisecond,
-            "s" => TimeSpan.TicksPerSecond,
-            "m" => TimeSpan.TicksPerMinute,
-            "h" => TimeSpan.TicksPerHour,
-            _ => 0,
-        };
-        return ticks > 0;
+            SplitTerm(rest, out var digits, out var unit);
+            if (unit.IsEmpty) return Outcome.MissingUnit;
+            if (!digits.ContainsAnyExcept('.') || digits.Count('.') > 1) return Outcome.Malformed;
+            var factor = GetNanoseconds(unit);
+            if (factor == 0) return Outcome.UnknownUnit;
+            if (!decimal.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
+                || (double)number * factor > TermNanosecondsMax) return Outcome.TooLong;
+            nanoseconds += sign * (Int128)(number * factor);
+            rest = rest[(digits.Length + unit.Length)..];
+        }
+
+        return Outcome.Valid;
     }
 
-    private static string UnknownUnit(ReadOnlySpan<char> unit, double number)
+    private static void SplitTerm(ReadOnlySpan<char> text, out ReadOnlySpan<char> digits, out ReadOnlySpan<char> unit)
     {
+        var length = text.IndexOfAnyExcept(Digits);
+        digits = length < 0 ? text : text[..length];
+        text = text[digits.Length..];
+        length = text.IndexOfAny(Digits);
+        unit = length < 0 ? text : text[..length];
+    }
+
+    /// <returns>0 for an unknown unit.</returns>
+    private static long GetNanoseconds(ReadOnlySpan<char> unit) => unit switch
+    {
+        "ns" => 1,
+        "us" or "µs" or "μs" => 1000,
+        "ms" => 1_000_000,
+        "s" => 1_000_000_000,
+        "m" => 60_000_000_000,
+        "h" => 3_600_000_000_000,
+        _ => 0,
+    };
+
+    private static string DescribeUnknownUnit(ReadOnlySpan<char> term)
+    {
+        SplitTerm(term, out var digits, out var unit);
+        var number = double.Parse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture);
         var hours = unit switch { "d" => 24, "w" => 7 * 24, _ => 0 };
         var problem = $"unknown unit \"{unit}\" in duration: the units are ns, us, ms, s, m and h";
         return hours == 0

@@ -3,13 +3,12 @@ using System.Globalization;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Reads numbers and durations as Go does: no blanks around them, no separators of thousands.</summary>
+/// <summary>Reads numbers as Go does: no blanks around them, no separators of thousands.</summary>
 /// <remarks>Each gives null for a text that is none, or too large.</remarks>
 internal static class OttlNumbers
 {
     private const int RadixMax = 36;
 
-    private static readonly SearchValues<char> Decimals = SearchValues.Create("0123456789.");
     private static readonly SearchValues<char> OfFloat = SearchValues.Create("0123456789.eE+-");
 
     /// <param name="radix">0: the text says it, with <c>0x</c>, <c>0b</c>, <c>0o</c> or <c>0</c>, and may have
@@ -61,43 +60,7 @@ internal static class OttlNumbers
         };
     }
 
-    /// <summary><c>1h30m</c>. The durations of a configuration have steps of 100 ns; these have steps of one.</summary>
-    /// <returns>Nanoseconds.</returns>
-    public static long? ParseDuration(ReadOnlySpan<char> text)
-    {
-        var isNegative = TakeSign(ref text);
-        if (text is "0") return 0;
-        Int128 total = 0;
-        do
-        {
-            var digits = text.IndexOfAnyExcept(Decimals);
-            if (digits <= 0 || !decimal.TryParse(
-                text[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
-                return null;
-            text = text[digits..];
-            var letters = text.IndexOfAny(Decimals) is var next and >= 0 ? next : text.Length;
-            var unit = NanosecondsOf(text[..letters]);
-            if (unit == 0 || number > (decimal)ulong.MaxValue / unit) return null;
-            total += (ulong)(number * unit);
-            text = text[letters..];
-        }
-        while (!text.IsEmpty);
-
-        return Fit(isNegative ? -total : total);
-    }
-
     public static long? Fit(Int128 number) => number >= long.MinValue && number <= long.MaxValue ? (long)number : null;
-
-    private static long NanosecondsOf(ReadOnlySpan<char> unit) => unit switch
-    {
-        "ns" => 1,
-        "us" or "µs" or "μs" => 1000,
-        "ms" => 1_000_000,
-        "s" => 1_000_000_000,
-        "m" => 60_000_000_000,
-        "h" => 3_600_000_000_000,
-        _ => 0,
-    };
 
     /// <returns>Whether it is a minus.</returns>
     private static bool TakeSign(ref ReadOnlySpan<char> text)

@@ -42,7 +42,7 @@ internal static class OttlTimeFunctions
         ["UnixMilli"] = Since(Millisecond),
         ["UnixMicro"] = Since(Microsecond),
         ["UnixNano"] = Since(1),
-        ["Duration"] = Of<string>(Text("duration"), text => OttlNumbers.ParseDuration(text) is { } nanoseconds
+        ["Duration"] = Of<string>(Text("duration"), text => GoDuration.ParseNanoseconds(text) is { } nanoseconds
             ? new OttlDuration(nanoseconds) : new OttlFault("the text is not a duration such as \"1m30s\"")),
         ["Hours"] = Fraction(Hour),
         ["Minutes"] = Fraction(Minute),
