@@ -127,7 +127,7 @@ internal sealed class NodeDescription(
         PushedAs = lane.Lane.Tenant.Length > 0 ? lane.Lane.Tenant
             : tenants.GetValueOrDefault((lane.Lane.Destination, lane.Lane.Endpoint), ""),
         Partition = lane.Lane.Partition,
-        State = lane.State.ToString().ToLowerInvariant(),
+        State = LaneStates.GetName(lane.State),
         BacklogFragments = lane.BacklogFragments,
         BacklogBytes = lane.BacklogBytes,
         OldestAgeMs = (long)lane.OldestAge.TotalMilliseconds,

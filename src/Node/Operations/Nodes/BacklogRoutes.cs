@@ -9,6 +9,7 @@ using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Node.Operations.Nodes;
 
@@ -33,8 +34,6 @@ internal sealed record TenantMoved(
 /// <param name="directories">Null unless this node is a writer of a fleet.</param>
 internal sealed class BacklogRoutes(Participation cluster, Directories? directories) : IAdminRoutes
 {
-    private const string Orphaned = "orphaned";
-
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/api/v1/lanes/{id}/discard", context => HandleAsync(context, DiscardAsync));
@@ -60,7 +59,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     {
         var (id, onlySetAside) = (parts[0].Id, context.Request.Query["set_aside"] == "true");
         if (onlySetAside) parts = parts.FindAll(part => part.Key.IsSetAside);
-        var used = onlySetAside ? null : parts.Find(lane => lane.State != Orphaned);
+        var used = onlySetAside ? null : parts.Find(lane => lane.KnownState != LaneState.Orphaned);
         if (used is not null && (context.Request.Query["force"] != "true" || view.Broker is not null))
         {
             await RejectAsync(context,

@@ -3,6 +3,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
@@ -43,7 +44,7 @@ internal static class LanesCommand
     }
 
     public static bool IsTroubled(LaneView lane) =>
-        lane.IsPaused || lane.RefusedLately > 0 || lane.State is not ("idle" or "sending");
+        lane.IsPaused || lane.RefusedLately > 0 || !LaneStates.IsHealthy(lane.KnownState);
 
     public static void Print(IEnumerable<LaneView> lanes, IReadOnlyList<MemberView> members, Screen screen)
     {
@@ -91,7 +92,7 @@ internal static class LanesCommand
 
     public static Cell StateOf(LaneView lane) => new(
         lane.IsPaused ? "paused" : lane.State,
-        !IsTroubled(lane) ? Tone.Plain : lane.State == "misconfigured" ? Tone.Bad : Tone.Warning);
+        !IsTroubled(lane) ? Tone.Plain : lane.KnownState == LaneState.Misconfigured ? Tone.Bad : Tone.Warning);
 
     private static string NextAttempt(LaneView lane, DateTimeOffset now) => lane.NextAttemptAt is not { } at ? "-"
         : at > now ? $"in {Readable.Duration((at - now).TotalSeconds)}" : "now";

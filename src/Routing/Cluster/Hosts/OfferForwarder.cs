@@ -59,11 +59,10 @@ internal sealed class OfferForwarder : LaneRunner
         if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
         if (said.Demands) _mayBePaused = false;
         if (said.Trouble is not { } trouble) return;
-        var state = Enum.TryParse<LaneState>(trouble.State, ignoreCase: true, out var known)
-            ? known : LaneState.Retrying;
+        var state = LaneStates.Parse(trouble.State) ?? LaneState.Retrying;
         _mayBePaused = state == LaneState.Paused;
         var fault = trouble.Fault is { } told
-            ? LaneErrors.Read(told, trouble.Text) : OlderLanes.ReadError(_lane.Key, trouble.State, trouble.Text);
+            ? LaneErrors.Read(told, trouble.Text) : OlderLanes.ReadError(_lane.Key, state, trouble.Text);
         if (_mayBePaused) Progress.Paused();
         else Progress.Troubled(state, fault, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
     }

@@ -119,7 +119,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         if (lane.Fault is { } fault) return LaneErrors.Read(fault, lane.LastError);
         var tenant = lane.Tenant.Length > 0 ? lane.Tenant : lane.PushedAs;
         return lane.LastError.Length == 0 ? null : OlderLanes.ReadError(
-            new LaneKey(lane.Destination, lane.Endpoint, tenant, lane.Partition), lane.State, lane.LastError);
+            new LaneKey(lane.Destination, lane.Endpoint, tenant, lane.Partition), LaneStates.Parse(lane.State),
+            lane.LastError);
     }
 
     private static MemberView Describe(Member member)

@@ -1,3 +1,4 @@
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
@@ -60,6 +61,9 @@ public sealed record LaneView(
 
     /// <summary>Of these, in the last five minutes.</summary>
     public long RefusedLately { get; init; }
+
+    /// <inheritdoc cref="LaneStates.Parse"/>
+    internal LaneState? KnownState => LaneStates.Parse(State);
 
     /// <summary>The fault behind <see cref="LastError"/>; null if there is none.</summary>
     internal Fault? Fault { get; init; }

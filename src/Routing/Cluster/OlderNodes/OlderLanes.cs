@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 using Refusal = Weir.Protocol.Cluster.Refusal;
 
 namespace Weir.Routing.Cluster.OlderNodes;
@@ -39,9 +40,9 @@ internal static partial class OlderLanes
     /// <summary>Whether a node's losses are only in its ledger.</summary>
     public static bool OmitsLosses(NodeState node) => node.Version is "" or ['0', '.', <= '3', '.', ..];
 
-    /// <param name="state">As the API names it.</param>
+    /// <param name="state">Null if it is unknown.</param>
     /// <param name="text">A lane's last error, or the trouble that a writer tells a host.</param>
-    public static Fault ReadError(LaneKey lane, string state, string text)
+    public static Fault ReadError(LaneKey lane, LaneState? state, string text)
     {
         var isWithheld = text.EndsWith(AskAWriter, StringComparison.Ordinal);
         if (isWithheld) text = text[..^AskAWriter.Length];
@@ -49,7 +50,8 @@ internal static partial class OlderLanes
             : Array.Find(OwnErrors, one => text.StartsWith(one.Start, StringComparison.Ordinal)).Kind;
         var fault = own is not null
                 ? (TenantList.CreateHold(lane.Tenant) with { Kind = own }).With(LaneErrors.Answer, text)
-            : state is not ("misconfigured" or "retrying" or "throttled") ? ReadRejection(lane, text)
+            : state is not (LaneState.Misconfigured or LaneState.Retrying or LaneState.Throttled)
+                ? ReadRejection(lane, text)
             : !isWithheld && (lane.Endpoint == LaneKey.Broker || OwnError().IsMatch(text)) ? ReadText(text)
             : ReadAnswer(lane, state, text);
         return fault.With(LaneErrors.Withheld, isWithheld);
@@ -73,11 +75,12 @@ internal static partial class OlderLanes
             .With("remedy", parts.ElementAtOrDefault(1) ?? "read the node's log");
     }
 
-    private static Fault ReadAnswer(LaneKey lane, string state, string text)
+    private static Fault ReadAnswer(LaneKey lane, LaneState? state, string text)
     {
-        var (prefix, status, detail) = Split(state == "misconfigured" ? text.Split("; check ")[0] : text);
+        var (prefix, status, detail) = Split(state == LaneState.Misconfigured ? text.Split("; check ")[0] : text);
         var failure = status > 0 ? Has(text, ", when asked for the last push") ? EndpointFaults.LookupFailed : null
-            : state == "throttled" ? EndpointFaults.RateLimited : Array.Find(Failures, one => Has(text, one.Part)).Kind;
+            : state == LaneState.Throttled ? EndpointFaults.RateLimited
+            : Array.Find(Failures, one => Has(text, one.Part)).Kind;
         var answer = new PushAnswer(PushOutcome.Answered, status, default, detail) { Failure = failure };
         return AnswerFaults.Create(lane, answer).With(LaneErrors.Answer, prefix + LaneErrors.Describe(status, detail));
     }

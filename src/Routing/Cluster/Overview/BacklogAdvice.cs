@@ -1,4 +1,5 @@
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
@@ -26,12 +27,13 @@ internal static class BacklogAdvice
                 .With("blocks_more", sources.Count > SourcesMax)
                 .With("can_discard", !offersDiscard && lane.Endpoint != LaneKey.Broker)
                 .With("can_drop", others.Count > 0
-                    && lane is { State: "retrying", IsPaused: false, DroppedEntries: 0, Endpoint: not ['@', ..] });
+                    && lane is { KnownState: LaneState.Retrying, IsPaused: false, DroppedEntries: 0 }
+                    && !lane.Endpoint.StartsWith('@'));
         }
 
         if (parts.Sum(part => part.DroppedEntries) is > 0 and var dropped)
             return fault.With("dropped", Counted.Of(dropped, [lane.Destination]));
-        return lane.State != "orphaned" && parts.Min(part => part.SpoolFullInSeconds) is { } seconds
+        return lane.KnownState != LaneState.Orphaned && parts.Min(part => part.SpoolFullInSeconds) is { } seconds
             ? fault.With("full_in", (long)seconds) : fault;
     }
 

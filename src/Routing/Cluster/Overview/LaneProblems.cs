@@ -49,19 +49,20 @@ internal sealed class LaneProblems : IProblemKind
         return lane.RefusedLately > 0 || IsLate(lane);
     }
 
-    private static bool IsLate(LaneView lane) => lane.BacklogFragments > 0 && lane.State switch
+    private static bool IsLate(LaneView lane) => lane.BacklogFragments > 0 && lane.KnownState switch
     {
-        "misconfigured" or "retrying" or "orphaned" => true,
+        LaneState.Misconfigured or LaneState.Retrying or LaneState.Orphaned => true,
         _ when lane.BlockedSources.Count > 0 || lane.DroppedEntries > 0 => true,
-        "throttled" when lane.Fault?.Kind == RejectionFaults.StreamLimit => true,
-        "throttled" => lane.IsPaused || TimeSpan.FromSeconds(lane.LagSeconds) >= ThrottledMax,
+        LaneState.Throttled when lane.Fault?.Kind == RejectionFaults.StreamLimit => true,
+        LaneState.Throttled => lane.IsPaused || TimeSpan.FromSeconds(lane.LagSeconds) >= ThrottledMax,
         _ => lane.IsPaused || TimeSpan.FromSeconds(lane.LagSeconds) >= LagMax,
     };
 
     private static Problem Find(ClusterFacts facts, LaneView[] parts)
     {
-        var lane = parts.MaxBy(part =>
-            (part.State == "misconfigured", part.RefusedLately > 0, !part.Key.IsSetAside, part.LagSeconds))!;
+        var lane = parts.MaxBy(part => (
+            part.KnownState == LaneState.Misconfigured, part.RefusedLately > 0, !part.Key.IsSetAside,
+            part.LagSeconds))!;
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var fault = Judge(lane, oldest, parts.Sum(part => part.RefusedLately)) with { Subject = lane.Id };
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
@@ -87,20 +88,22 @@ internal sealed class LaneProblems : IProblemKind
             _ => "metrics",
         };
         if (!IsLate(lane)) return $"Some {signal} are being rejected.";
-        var isStopped = lane.IsPaused || lane.State is "misconfigured" or "retrying" or "orphaned";
+        var isStopped = lane.IsPaused
+            || lane.KnownState is LaneState.Misconfigured or LaneState.Retrying or LaneState.Orphaned;
         var subject = lane.Key.IsSetAside ? $"Some {signal}" : char.ToUpperInvariant(signal[0]) + signal[1..];
         return $"{subject} are {(isStopped ? "not being delivered" : "being delivered late")}: "
             + $"{Amount.Bytes(backlogBytes)} waiting, the oldest for {Amount.Time(oldest)}.";
     }
 
-    private static Fault Judge(LaneView lane, TimeSpan oldest, long rejected) => (lane.State, lane.Fault) switch
+    private static Fault Judge(LaneView lane, TimeSpan oldest, long rejected) => (lane.KnownState, lane.Fault) switch
     {
         _ when lane.IsPaused => LaneFaults.Paused.Create(),
-        ("orphaned", _) => LaneErrors.CreateOrphaned(lane.Id, lane.Endpoint),
-        ("misconfigured", { } fault) => fault with { Level = FaultLevel.Error },
-        ("retrying", { } fault) => fault with { Level = oldest >= RetriesMax ? FaultLevel.Error : FaultLevel.Warning },
-        ("throttled", { } fault) when rejected == 0 => fault with { Level = FaultLevel.Warning },
-        (not "throttled", { } fault) when rejected > 0 => fault.With("rejected", rejected),
+        (LaneState.Orphaned, _) => LaneErrors.CreateOrphaned(lane.Id, lane.Endpoint),
+        (LaneState.Misconfigured, { } fault) => fault with { Level = FaultLevel.Error },
+        (LaneState.Retrying, { } fault) =>
+            fault with { Level = oldest >= RetriesMax ? FaultLevel.Error : FaultLevel.Warning },
+        (LaneState.Throttled, { } fault) when rejected == 0 => fault with { Level = FaultLevel.Warning },
+        (not LaneState.Throttled, { } fault) when rejected > 0 => fault.With("rejected", rejected),
         _ when rejected > 0 =>
             RejectionFaults.Other.Create().With("rejected", rejected).With(LaneErrors.Answer, lane.LastError),
         _ => LaneFaults.Behind.Create().With("rate", (long)lane.BytesPerSecond),

@@ -1,3 +1,4 @@
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
@@ -9,7 +10,7 @@ internal sealed class LookupProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Lanes
         // One that refuses pushes too has a worse problem.
-        .Where(lane => lane.LookupsOffForSeconds > 0 && lane.State != "misconfigured")
+        .Where(lane => lane.LookupsOffForSeconds > 0 && lane.KnownState != LaneState.Misconfigured)
         .DistinctBy(lane => (lane.Destination, lane.Endpoint))
         .Select(lane => Problem.Create(
             EndpointFaults.QueriesRejected.Create(lane.Id), facts.Names.Of(lane.Node),

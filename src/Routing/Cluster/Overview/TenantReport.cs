@@ -21,7 +21,8 @@ internal sealed class TenantReport(
     IReadOnlyDictionary<string, DestinationSettings> destinations, Func<string, TenantLimits?> findDecided)
 {
     /// <summary>From best to worst. All other states are worse.</summary>
-    private static readonly string[] States = ["idle", "sending", "draining", "throttled", "retrying"];
+    private static readonly LaneState?[] States =
+        [LaneState.Idle, LaneState.Sending, LaneState.Draining, LaneState.Throttled, LaneState.Retrying];
 
     public IReadOnlyList<TenantRow> Create(IEnumerable<ReportedLane> lanes)
     {
@@ -52,7 +53,8 @@ internal sealed class TenantReport(
     private TenantRow CreateRow(Key key, ReportedLane[] lanes)
     {
         var endpoint = destinations.GetValueOrDefault(key.Destination)?.EndpointOf(key.Endpoint);
-        var worst = lanes.Select(lane => lane.State).MaxBy(one => (uint)Array.IndexOf(States, one)) ?? "idle";
+        var worst = lanes.Select(lane => lane.State).MaxBy(one => (uint)Array.IndexOf(States, LaneStates.Parse(one)))
+            ?? LaneStates.GetName(LaneState.Idle);
         var (state, credentials) = endpoint?.GetRule(key.Tenant) switch
         {
             TenantRule.Send => (worst, endpoint.Tenants?.Find(key.Tenant)?.Credentials ?? "endpoint"),

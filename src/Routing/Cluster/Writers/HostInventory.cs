@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
@@ -202,7 +203,7 @@ internal sealed class HostInventory : IHostInventory
 
     /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
     private static long SumBacklog(Member member) => member.State.Lanes
-        .Where(lane => member.Condition != MemberCondition.Left || lane.State is not ("idle" or "sending")
+        .Where(lane => member.Condition != MemberCondition.Left || !LaneStates.IsHealthy(LaneStates.Parse(lane.State))
             || lane.OldestAgeMs > KeepingUpMsMax)
         .Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
 

@@ -22,7 +22,7 @@ internal static partial class HostTexts
         var fault = Redact(trouble.Fault ?? EndpointFaults.Failed.Create(), trouble).With(LaneErrors.Withheld, true);
         return new LaneTrouble
         {
-            State = trouble.State.ToString().ToLowerInvariant(),
+            State = LaneStates.GetName(trouble.State),
             NextAttemptInMs = (long)Math.Max(((trouble.NextAttemptAt ?? now) - now).TotalMilliseconds, 0),
             Text = LaneErrors.GetText(fault),
             Fault = LaneErrors.Write(fault),

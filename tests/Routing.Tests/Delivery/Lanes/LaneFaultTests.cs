@@ -69,13 +69,14 @@ public sealed class LaneFaultTests
     [InlineData("the writer cannot push to the endpoint; `weir status` on a writer says more", "endpoint.failed")]
     [InlineData("no writer is reachable: a:1: Connection refused; check that", "component.unclassified")]
     public void A_held_lane_of_an_older_node_is_told_from_an_outage(string text, string code) =>
-        Assert.Equal(code, OlderLanes.ReadError(new LaneKey(DeliveryFixture.Id, "@a", "a", 0), "retrying", text).Code);
+        Assert.Equal(code, OlderLanes.ReadError(
+            new LaneKey(DeliveryFixture.Id, "@a", "a", 0), LaneStates.Parse("retrying"), text).Code);
 
     private static void AssertCode(string code, LaneStatus lane)
     {
         Assert.Equal(code, lane.Fault?.Code);
         Assert.Equal(lane.Fault!.Message, LaneErrors.Read(LaneErrors.Write(lane.Fault), lane.LastError).Message);
-        Assert.Equal(code, OlderLanes.ReadError(lane.Lane, $"{lane.State}".ToLowerInvariant(), lane.LastError).Code);
+        Assert.Equal(code, OlderLanes.ReadError(lane.Lane, lane.State, lane.LastError).Code);
     }
 
     private LaneStatus Push(int status, string text, string tenant = "")
