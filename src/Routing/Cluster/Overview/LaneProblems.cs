@@ -69,11 +69,10 @@ internal sealed class LaneProblems : IProblemKind
         var problem = Problem.Create(
             fault, facts.Names.Of(lane.Node), NameOf(lane), $"lanes/{lane.Id}",
             oldest > TimeSpan.Zero ? facts.Now - oldest : null);
-        return problem with
+        var remedy = RemedyText.Create(fault.Kind.Remedy + LaneFaults.Alternatives, fault);
+        return problem.WithRemedy(remedy with { ReloadsWriters = lane.IsWriterError }) with
         {
             Cause = problem.Cause + FaultText.Render(LaneFaults.Consequences, fault),
-            Remedy = (lane.IsWriterError ? RemedyCommands.ReloadOnWriters(problem.Remedy) : problem.Remedy)
-                + FaultText.Render(LaneFaults.Alternatives, fault),
             Nodes = [.. parts.Select(part => facts.Names.Of(part.Node))],
             Impact = DescribeImpact(lane, parts.Sum(part => part.BacklogBytes), oldest),
         };

@@ -41,7 +41,13 @@ public sealed record Problem(
         {
             Code = fault.Code,
             Fault = fault,
+            RemedyParts = RemedyText.Create(fault.Kind.Remedy, fault),
         };
+
+    /// <summary>The source of <see cref="Remedy"/>; null after the problem was read from JSON.</summary>
+    internal RemedyText? RemedyParts { get; private init; }
+
+    internal Problem WithRemedy(RemedyText remedy) => this with { Remedy = remedy.Render(), RemedyParts = remedy };
 
     /// <summary>Names of all affected nodes; null if <see cref="Node"/> is the only one.</summary>
     internal IReadOnlyList<string>? Nodes { get; init; }

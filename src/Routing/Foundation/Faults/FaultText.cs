@@ -12,8 +12,10 @@ namespace Weir.Routing.Foundation.Faults;
 /// </remarks>
 internal static partial class FaultText
 {
-    public static string Render(string template, Fault fault) =>
-        Render(template, name => name == "subject" ? fault.Subject : fault[name]);
+    public static string Render(string template, Fault fault) => Render(template, name => Find(fault, name));
+
+    /// <returns>The template with only those optional parts whose facts the fault has.</returns>
+    public static string SelectParts(string template, Fault fault) => SelectParts(template, name => Find(fault, name));
 
     /// <summary>Never splits a surrogate pair.</summary>
     public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
@@ -25,13 +27,15 @@ internal static partial class FaultText
         + "&& sudo systemctl restart weir`";
 
     /// <param name="find">Gives the value of a name, or "".</param>
-    public static string Render(string template, Func<string, string> find)
-    {
-        var selected = OptionalPart().Replace(template, part =>
+    public static string Render(string template, Func<string, string> find) => Placeholder().Replace(
+        SelectParts(template, find), fact => Format(find(fact.Groups[1].Value), fact.Groups[2].Value));
+
+    private static string Find(Fault fault, string name) => name == "subject" ? fault.Subject : fault[name];
+
+    private static string SelectParts(string template, Func<string, string> find) =>
+        OptionalPart().Replace(template, part =>
             Placeholder().Matches(part.Value).All(fact => find(fact.Groups[1].Value).Length > 0)
                 ? part.Groups[1].Value : "");
-        return Placeholder().Replace(selected, fact => Format(find(fact.Groups[1].Value), fact.Groups[2].Value));
-    }
 
     private static string Format(string value, string format)
     {
