@@ -101,7 +101,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
             if ((uint)number < (uint)_keys.Length && _keys[number].IsAt(json, at, node))
             {
                 ref readonly var key = ref _keys[number];
-                at += key.Length;
+                at = SkipSpace(json, at + key.Length); // this text may have more blanks after the colon
                 child = key.Child;
             }
             else

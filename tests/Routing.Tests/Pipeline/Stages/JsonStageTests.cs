@@ -298,6 +298,15 @@ public sealed class JsonStageTests
         Assert.True(accepted > 1_000, "too few valid texts to tell");
     }
 
+    [Fact]
+    public void A_blank_after_a_colon_is_accepted_where_the_line_before_had_none()
+    {
+        var rig = new StageRig(new JsonOptions { Expressions = LabelStagesTests.Map("a"), DropMalformed = true });
+        string[] lines = ["""{"a":1,"message":"the first line"}""", """{"a": 2, "message": "the second line"}"""];
+
+        Assert.Equal(lines, rig.Lines(lines));
+    }
+
     private static bool Parses(byte[] json)
     {
         try
