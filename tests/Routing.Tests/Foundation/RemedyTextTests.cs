@@ -1,0 +1,43 @@
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Tests.Foundation;
+
+[Trait("Kind", "Wording")]
+public sealed class RemedyTextTests
+{
+    private const string Template = "fix {subject}[[ of {owner}]], then `weir reload`; see `weir nodes NODE`";
+
+    private static readonly Fault Plain = FileFaults.NoMatch.Create("/a");
+
+    [Fact]
+    public void Without_a_node_every_remedy_reads_as_in_the_catalogue() => Assert.All(FaultCatalogue.All, kind =>
+    {
+        var names = kind.Remedy.Split('{').Select(part => part.Split(':', '}')[0]);
+        var full = names.Aggregate(kind.Create("s"), (fault, name) => fault.With(name, "{subject} `weir doctor`"));
+
+        Assert.Equal(kind.Create().Remedy, RemedyText.Create(kind.Remedy, kind.Create()).Render());
+        Assert.Equal(full.Remedy, RemedyText.Create(kind.Remedy, full).Render());
+    });
+
+    [Fact]
+    public void Commands_name_the_node_and_where_they_run()
+    {
+        var remedy = RemedyText.Create(Template, Plain);
+
+        Assert.Equal("fix /a, then `weir reload`; see `weir nodes b`", remedy.Render("b"));
+        Assert.Equal("fix /a, then `weir reload` (on b); see `weir nodes b`", remedy.Render("b", "b"));
+        Assert.Equal(
+            "fix /a, then `weir reload` (on each writer); see `weir nodes b`",
+            (remedy with { ReloadsWriters = true }).Render("b", "b"));
+    }
+
+    [Fact]
+    public void A_fact_that_looks_like_a_command_stays_text() => Assert.Equal(
+        "fix /a of `weir doctor`, then `weir reload` (on b); see `weir nodes b`",
+        RemedyText.Create(Template, Plain.With("owner", "`weir doctor`")).Render("b", "b"));
+
+    [Fact]
+    public void The_remedy_that_another_node_has_sent_has_commands() => Assert.Equal(
+        "run `weir doctor` (on b) {subject}",
+        RemedyText.Create("{remedy}", Plain.With("remedy", "run `weir doctor` {subject}")).Render("b", "b"));
+}
