@@ -47,15 +47,16 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
         // The first instant that any step sees, and the one behind the last.
         var offset = UnixNanoseconds.Of(query.Offset);
         var (from, to) = (steps[0] - UnixNanoseconds.Of(query.Range) - offset + 1, steps[^1] - offset + 1);
+        var entries = new EntryQuery(query.Lines, from, to) { WantedLabels = query.IsWithout ? null : query.By };
         if (query.IsUnwrapped)
         {
             var samples = new RangeSamples(query, steps, Reserve);
-            read(new EntryQuery(query.Lines, from, to), samples.Add);
+            read(entries, samples.Add);
             return samples.Sum();
         }
 
         var counts = new RangeCounts(query, steps, Reserve);
-        read(new EntryQuery(query.Lines, from, to) { CountsAlike = counts.CountsAlike }, counts.Add);
+        read(entries with { CountsAlike = counts.CountsAlike }, counts.Add);
         return counts.Sum();
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store.Indexing;
@@ -7,6 +8,7 @@ using Weir.Protocol.Loki;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Expressions.LogQl.Hints;
 
 namespace Weir.Node.Store;
 
@@ -46,6 +48,9 @@ internal sealed record EntryQuery(LogQuery Lines, long From, long To)
     /// <summary>Whether all lines between two times count alike, so that groups can stand for them; null: each line is
     /// wanted.</summary>
     public Func<long, long, bool>? CountsAlike { get; init; }
+
+    /// <summary>The labels that the caller reads of <see cref="FoundEntry.Labels"/>; null: all.</summary>
+    public IReadOnlyList<string>? WantedLabels { get; init; }
 }
 
 /// <summary>Runs a log query over the pushes of the store. The index spares it those that it can.</summary>
@@ -99,7 +104,8 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     public void ReadPush(ReadOnlySpan<byte> body, EntryQuery query, Action<FoundEntry> found)
     {
         using var request = StoredRequest.Unpack(body);
-        Walk(request.Bytes, 0, query with { From = long.MinValue, To = long.MaxValue }, null, found, default);
+        var pipeline = new HintedPipeline(query.Lines, query.WantedLabels);
+        Walk(request.Bytes, 0, query with { From = long.MinValue, To = long.MaxValue }, pipeline, null, found, default);
     }
 
     private void Read(
@@ -107,34 +113,36 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     {
         var streams = store.Streams(tenant).Where(stream => query.Lines.Selector.IsMatch(stream.Labels))
             .ToDictionary(stream => stream.Id);
+        var pipeline = new HintedPipeline(query.Lines, query.WantedLabels);
         var required = RequiredTexts.Of(query.Lines);
         var pushes = store.List(tenant, streams.Values, query.From, query.To);
         var wanted = selection is null ? pushes
             : selection.IsForward ? pushes.OrderBy(push => push.Oldest).TakeWhile(push => selection.Wants(push.Oldest))
             : Enumerable.Reverse(pushes).TakeWhile(push => selection.Wants(push.Newest));
         foreach (var (push, request) in store.Decode(wanted.Where(HasToBeRead), required))
-            Walk(request.Bytes, push.Id, query, selection, found, cancel);
+            Walk(request.Bytes, push.Id, query, pipeline, selection, found, cancel);
 
         bool HasToBeRead(StoredPush push)
         {
             cancel.ThrowIfCancellationRequested();
-            return !TryCount(push, query, streams, found)
+            return !TryCount(push, query, pipeline, streams, found)
                 && !(required.HasWords && store.Index.Find(push) is { } summary && !required.MayBeIn(summary));
         }
     }
 
     /// <returns>False when the lines of the push have to be read.</returns>
     private bool TryCount(
-        StoredPush push, EntryQuery query, Dictionary<long, StreamRow> streams, Action<FoundEntry> found)
+        StoredPush push, EntryQuery query, HintedPipeline pipeline, Dictionary<long, StreamRow> streams,
+        Action<FoundEntry> found)
     {
         if (query.Lines.ReadsLines || push.Oldest < query.From || push.Newest >= query.To
             || query.CountsAlike?.Invoke(push.Oldest, push.Newest) != true
             || store.Index.Find(push) is not { Groups.Length: > 0, HasMetadata: false } summary) return false;
-        var pipeline = new LogPipeline(query.Lines);
         foreach (var group in summary.Groups)
         {
             Label[] level = query.DetectsLevel ? [new(DetectedLevel.Name, LineLevels.NameOf(group.Level))] : [];
-            if (!streams.TryGetValue(group.Stream, out var stream) || !pipeline.Run(stream.Labels, level, [])) continue;
+            if (!streams.TryGetValue(group.Stream, out var stream) || !pipeline.Run(stream.Labels, level, [], []))
+                continue;
             found(new FoundEntry(pipeline.Labels.ToDictionary(StringComparer.Ordinal), push.Newest, "")
             {
                 Stream = stream.Labels, Push = push.Id, Group = group,
@@ -145,10 +153,9 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     }
 
     private void Walk(
-        ReadOnlySpan<byte> request, long push, EntryQuery query, LineSelection? selection, Action<FoundEntry> found,
-        CancellationToken cancel)
+        ReadOnlySpan<byte> request, long push, EntryQuery query, HintedPipeline pipeline, LineSelection? selection,
+        Action<FoundEntry> found, CancellationToken cancel)
     {
-        var pipeline = new LogPipeline(query.Lines);
         LineFilter[] leading = [.. query.Lines.LeadingFilters];
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
@@ -165,14 +172,16 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
             var time = pipeline.Timestamp = reader.Timestamp;
             if (stream is null || time < query.From || time >= query.To || selection?.Wants(time) == false
                 || !AreMatch(leading, reader.Line)) continue;
-            var metadata = MetadataOf(reader.Metadata);
-            if (entries is not null && !metadata.Exists(label => label.Name == DetectedLevel.Name))
+            var metadata = entries is null ? null : MetadataOf(reader.Metadata);
+            if (entries is not null && !metadata!.Exists(label => label.Name == DetectedLevel.Name))
             {
                 var level = entries.GetLevel(request, index, DetectedLevel.FindStated(stream, metadata), reader);
                 metadata.Add(new Label(DetectedLevel.Name, LineLevels.NameOf(level)));
             }
 
-            if (!pipeline.Run(stream, metadata, reader.Line)) continue;
+            var undecoded = metadata is null ? reader.EntryContent : default;
+            if (!pipeline.Run(stream, CollectionsMarshal.AsSpan(metadata), undecoded, reader.Line)) continue;
+            metadata ??= MetadataOf(reader.Metadata);
             var labels = pipeline.Labels.ToDictionary(StringComparer.Ordinal);
             found(new FoundEntry(labels, time, Encoding.UTF8.GetString(pipeline.LineOf(reader.Line)))
             {

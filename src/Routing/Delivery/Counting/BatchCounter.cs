@@ -41,7 +41,8 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 }
 
 /// <summary>Matches the lines of a batch against all counters. For one thread at a time.</summary>
-/// <remarks>A line allocates only if it reaches a parser of LogQL, or is grouped by its metadata.</remarks>
+/// <remarks>A line allocates only if it reaches a stage of LogQL that needs strings, is grouped with <c>without</c>,
+/// or is grouped by its metadata.</remarks>
 internal sealed class BatchCounter(
     LineCounter[] counters, Keywords?[] keywords, KeywordIndex index, StreamLevels levels)
 {
@@ -51,7 +52,10 @@ internal sealed class BatchCounter(
     /// <summary>Ends the name of metadata that is named like a label of its stream, as in Loki.</summary>
     private const string Extracted = "_extracted";
 
-    private readonly FilterMatcher[] _matchers = [.. counters.Select(counter => new FilterMatcher(counter.Filter))];
+    private readonly FilterMatcher[] _matchers = [.. counters.Select(counter =>
+        new FilterMatcher(counter.Filter, counter.Spec.IsWithout ? null : counter.Spec.By))];
+
+    private readonly RecentGroups?[] _groups = new RecentGroups?[counters.Length];
     private readonly BucketTally?[] _latest = new BucketTally?[counters.Length];
     private readonly Dictionary<(int Counter, string Tenant, string Group, long Bucket), BucketTally> _tallies = [];
     private readonly LabelSetCache<StreamPlan> _plans = new(Math.Clamp(SelectionsMax / counters.Length, 100, 10_000));
@@ -132,7 +136,7 @@ internal sealed class BatchCounter(
     {
         var (counter, matcher) = (counters[number], _matchers[number]);
         if (counter.Spec is { IsWithout: false, By.Count: 0 }) return "";
-        if (matcher.Labels is { } extracted) return GroupKey.Create(extracted, counter.Spec);
+        if (matcher.Pipeline is { } pipeline) return (_groups[number] ??= new(counter.Spec)).GetKey(pipeline);
         if (!counter.Filter.DetectsLevel && !IsGroupedBy(batch.Metadata(entry), counter.Spec))
             return plan.Groups[number] ??= GroupKey.Create(CollectLabels(entry.Labels, []), counter.Spec);
         var labels = CollectLabels(entry.Labels, batch.Metadata(entry));

@@ -1,25 +1,29 @@
-using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Expressions.LogQl.Hints;
 
 namespace Weir.Routing.Expressions.Filters;
 
 /// <summary>Tries a filter on lines. Not thread-safe; what it keeps of a line is valid until the next one.</summary>
-/// <remarks>Terms and line filters allocate nothing for a line; other stages of LogQL do.</remarks>
-internal sealed class FilterMatcher(LogFilter filter)
+/// <remarks>Terms and line filters allocate nothing for a line. For other stages, see <see cref="HintedPipeline"/>.
+/// </remarks>
+/// <param name="wantedLabels">Those that the caller reads of <see cref="Labels"/>; null: all.</param>
+internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wantedLabels = null)
 {
     private readonly TextTerm[] _texts = [.. filter.Texts];
     private readonly List<FieldTerm> _undecided = [];
-    private readonly List<Label> _metadata = [];
+    private readonly Label[] _derived = new Label[2];
 
     // Those before the first other stage spare most lines the pipeline.
     private readonly LineFilter[] _leading = [.. filter.Query?.LeadingFilters ?? []];
 
-    private readonly LogPipeline? _pipeline =
-        filter.Query is { } query && !query.Stages.All(stage => stage is LineFilterStage) ? new(query) : null;
+    private readonly HintedPipeline? _pipeline =
+        filter.Query is { } query && !query.Stages.All(stage => stage is LineFilterStage)
+            ? new(query, wantedLabels) : null;
 
+    private bool? _usesService;
     private LabelSet? _stream;
     private LineLevel? _streamLevel;
 
@@ -28,6 +32,9 @@ internal sealed class FilterMatcher(LogFilter filter)
 
     /// <summary>The labels of the line that matched, with what stages made of them; null without such stages.</summary>
     public IReadOnlyDictionary<string, string>? Labels => _pipeline?.Labels;
+
+    /// <summary>Null without such stages.</summary>
+    public HintedPipeline? Pipeline => _pipeline;
 
     /// <inheritdoc cref="LogPipeline.Number"/>
     public double Number => _pipeline?.Number ?? double.NaN;
@@ -56,8 +63,8 @@ internal sealed class FilterMatcher(LogFilter filter)
         if (!IgnoresLevel && filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line)))
             return false;
         _pipeline?.Timestamp = Timestamp;
-        return _pipeline is null
-            || (MayRunStages?.Invoke() != false && _pipeline.Run(stream, Collect(stream, metadata, line), line));
+        return _pipeline is null || (MayRunStages?.Invoke() != false
+            && _pipeline.Run(stream, Derive(stream, metadata, line), metadata, line));
     }
 
     /// <summary>Of a line of the stream that was tried last.</summary>
@@ -83,18 +90,14 @@ internal sealed class FilterMatcher(LogFilter filter)
             if (filter.Fields[i].Decide(stream) is null) _undecided.Add(filter.Fields[i]);
     }
 
-    private List<Label> Collect(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    /// <summary>The labels that Loki would add to the line.</summary>
+    private ReadOnlySpan<Label> Derive(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
-        _metadata.Clear();
-        if (!stream.TryGet(ServiceName.Name, out _)) _metadata.Add(new Label(ServiceName.Name, ServiceName.Of(stream)));
+        var count = 0;
+        if ((_usesService ??= _pipeline!.MayUse(ServiceName.Name)) && !stream.TryGet(ServiceName.Name, out _))
+            _derived[count++] = new Label(ServiceName.Name, ServiceName.Of(stream));
         if (filter.DetectsLevel)
-            _metadata.Add(new Label(LineLevels.Detected, LineLevels.NameOf(LevelOf(metadata, line))));
-        for (var pairs = new MetadataReader(metadata); pairs.Read();)
-        {
-            _metadata.Add(new Label(
-                LineFields.NameOf(Encoding.UTF8.GetString(pairs.Name)), Encoding.UTF8.GetString(pairs.Value)));
-        }
-
-        return _metadata;
+            _derived[count++] = new Label(LineLevels.Detected, LineLevels.NameOf(LevelOf(metadata, line)));
+        return _derived.AsSpan(0, count);
     }
 }

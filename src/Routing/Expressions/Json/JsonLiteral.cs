@@ -45,6 +45,25 @@ internal static class JsonLiteral
         }
     }
 
+    /// <summary>Whether a text with valid escapes is UTF-8, and has no escape of half a surrogate pair.</summary>
+    public static bool IsUnicode(ReadOnlySpan<byte> text)
+    {
+        if (!System.Text.Unicode.Utf8.IsValid(text)) return false;
+        if (!text.Contains((byte)'\\') || text.IndexOf("\\u"u8) < 0) return true;
+        for (var at = text.IndexOf((byte)'\\'); at >= 0; at = text.IndexOf((byte)'\\'))
+        {
+            var unit = text[at + 1] == 'u' ? HexUnit(text.Slice(at + 2, 4)) : ' ';
+            text = text[(at + 2)..];
+            if (!char.IsSurrogate(unit)) continue;
+            text = text[4..];
+            if (char.IsLowSurrogate(unit) || !text.StartsWith("\\u"u8)
+                || !char.IsLowSurrogate(HexUnit(text.Slice(2, 4)))) return false;
+            text = text[6..];
+        }
+
+        return true;
+    }
+
     /// <summary>The text is as Go would print the number: no exponent, nothing to round, no zero too many.</summary>
     public static bool IsCanonicalNumber(ReadOnlySpan<byte> number)
     {

@@ -14,7 +14,7 @@ internal readonly record struct JsonToken(JsonTokenKind Kind, int Start, int Len
 /// grammar.</summary>
 /// <remarks>
 /// Allocates nothing; decodes nothing but keys with escapes. Bytes that are no UTF-8 pass in strings, as in Alloy.
-/// Of a key that occurs twice the last one counts. The private methods take a position and give the one behind what
+/// Of a key that occurs twice the last one counts. The Read methods take a position and give the one behind what
 /// they have read, or <see cref="Malformed"/>: so it stays in a register.
 /// </remarks>
 /// <param name="keys">The keys of the text before, which are told by one comparison where they come again.</param>
@@ -26,7 +26,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     // A key with escapes that is longer is in no configuration.
     private const int EscapedKeyBytesMax = 1024;
 
-    private const int Malformed = -1;
+    public const int Malformed = -1;
 
     private readonly ReadOnlySpan<byte> _json = json;
     private readonly Span<JsonToken> _tokens = tokens;
@@ -57,10 +57,10 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         var start = SkipSpace(_json, at + 1);
         if (!IsAt(_json, start, (byte)'"')) return false;
         at = ReadString(_json, start + 1);
-        key = TokenOf(start, at);
+        key = TokenOf(_json, start, at);
         start = SkipSpace(_json, SkipSpace(_json, at) + 1);
         Offset = ReadValue(_json, start, 0);
-        value = TokenOf(start, Offset);
+        value = TokenOf(_json, start, Offset);
         return true;
     }
 
@@ -76,7 +76,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         Offset = SkipSpace(_json, Offset + 1);
         if (isFirst && IsAt(_json, Offset, (byte)']')) return false;
         var end = ReadValue(_json, Offset, 1);
-        if (end != Malformed) element = TokenOf(Offset, end);
+        if (end != Malformed) element = TokenOf(_json, Offset, end);
         Offset = end == Malformed ? _json.Length : end;
         return end != Malformed;
     }
@@ -144,22 +144,30 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         var end = node.Children.Length > 0 && IsAt(_json, at, (byte)'{')
             ? ReadObject(at + 1, node)
             : ReadValue(_json, at, 0);
-        if (end != Malformed && node.Leaf >= 0) _tokens[node.Leaf] = TokenOf(at, end);
+        if (end != Malformed && node.Leaf >= 0) _tokens[node.Leaf] = TokenOf(_json, at, end);
         return end;
     }
 
     /// <param name="at">Behind the opening quote.</param>
     private readonly int ReadWantedString(int at, ref JsonToken token)
     {
-        var special = FindSpecial(_json, at);
-        var isPlain = IsAt(_json, special, (byte)'"');
-        var end = isPlain ? special + 1 : ReadSpecialString(_json, special);
-        if (end != Malformed) token = new JsonToken(JsonTokenKind.String, at, end - at - 1, !isPlain);
+        var end = ReadString(_json, at, out var isEscaped);
+        if (end != Malformed) token = new JsonToken(JsonTokenKind.String, at, end - at - 1, isEscaped);
         return end;
     }
 
+    /// <param name="at">Behind the opening quote.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int ReadValue(ReadOnlySpan<byte> json, int at, int depth) =>
+    public static int ReadString(ReadOnlySpan<byte> json, int at, out bool isEscaped)
+    {
+        var special = FindSpecial(json, at);
+        isEscaped = !IsAt(json, special, (byte)'"');
+        return isEscaped ? ReadSpecialString(json, special) : special + 1;
+    }
+
+    /// <param name="depth">How much of <see cref="DepthMax"/> is used up.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int ReadValue(ReadOnlySpan<byte> json, int at, int depth) =>
         IsAt(json, at, (byte)'"') ? ReadString(json, at + 1) : ReadOtherValue(json, at, depth);
 
     private static int ReadOtherValue(ReadOnlySpan<byte> json, int at, int depth)
@@ -326,10 +334,10 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
 
     /// <summary>The value that was read from here to there.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private readonly JsonToken TokenOf(int start, int end)
+    public static JsonToken TokenOf(ReadOnlySpan<byte> json, int start, int end)
     {
-        if (_json[start] != '"') return new JsonToken(KindOf(_json[start]), start, end - start);
-        var text = _json[(start + 1)..(end - 1)];
+        if (json[start] != '"') return new JsonToken(KindOf(json[start]), start, end - start);
+        var text = json[(start + 1)..(end - 1)];
         return new JsonToken(JsonTokenKind.String, start + 1, text.Length, text.Contains((byte)'\\'));
     }
 
@@ -343,11 +351,11 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool IsAt(ReadOnlySpan<byte> json, int at, byte unit) =>
+    public static bool IsAt(ReadOnlySpan<byte> json, int at, byte unit) =>
         (uint)at < (uint)json.Length && json[at] == unit;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int SkipSpace(ReadOnlySpan<byte> json, int at) =>
+    public static int SkipSpace(ReadOnlySpan<byte> json, int at) =>
         (uint)at < (uint)json.Length && json[at] <= ' ' ? SkipSpaces(json, at) : at;
 
     private static int SkipSpaces(ReadOnlySpan<byte> json, int at)

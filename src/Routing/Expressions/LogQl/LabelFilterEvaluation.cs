@@ -6,6 +6,9 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <summary>Conditions on the labels of one line, the extracted ones among them.</summary>
 public static class LabelFilterEvaluation
 {
+    /// <summary>A double holds every whole number of this many digits.</summary>
+    private const int ExactDigitsMax = 15;
+
     /// <param name="valueOf">A label's text; "" where it is absent.</param>
     public static bool IsMatch(this LabelFilter filter, Func<string, string> valueOf) => filter switch
     {
@@ -19,8 +22,27 @@ public static class LabelFilterEvaluation
         _ => false,
     };
 
+    /// <inheritdoc cref="TryRead"/>
+    internal static bool TryReadUtf8(ReadOnlySpan<byte> text, NumberUnit unit, out double value)
+    {
+        // A whole number means the same in every unit.
+        var whole = 0L;
+        var digits = 0;
+        for (; digits < text.Length && digits < ExactDigitsMax && char.IsAsciiDigit((char)text[digits]); digits++)
+            whole = whole * 10 + (text[digits] - '0');
+        value = whole;
+        return digits == text.Length ? digits > 0 : TryDecodeAndRead(text, unit, out value);
+    }
+
+    private static bool TryDecodeAndRead(ReadOnlySpan<byte> text, NumberUnit unit, out double value)
+    {
+        Span<char> characters = text.Length <= LogQlQuantity.StackLengthMax
+            ? stackalloc char[LogQlQuantity.StackLengthMax] : new char[text.Length];
+        return TryRead(characters[..Encoding.UTF8.GetChars(text, characters)], unit, out value);
+    }
+
     /// <summary>A text that is no such number matches nothing.</summary>
-    internal static bool TryRead(string text, NumberUnit unit, out double value)
+    internal static bool TryRead(ReadOnlySpan<char> text, NumberUnit unit, out double value)
     {
         switch (unit)
         {

@@ -10,7 +10,7 @@ namespace Weir.Routing.Expressions.LogQl;
 internal static class LineFields
 {
     /// <summary>Nesting of a JSON line that is followed.</summary>
-    private const int JsonDepthMax = 64;
+    public const int JsonDepthMax = 64;
 
     /// <summary>What <c>stage.pack</c> calls the line.</summary>
     private const string PackedLine = "_entry";

@@ -6,14 +6,16 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>Runs a query's stages over single lines, for the embedded store and the live tail.</summary>
+/// <summary>Runs a query's stages over single lines, and extracts all their fields.</summary>
 /// <remarks>Not thread-safe. What it keeps of a line is valid until the next one.</remarks>
 public sealed class LogPipeline(LogQuery query)
 {
     /// <summary>Label of a line that a stage could not work on, as Loki names it.</summary>
-    private const string ErrorLabel = "__error__";
+    internal const string ErrorLabel = "__error__";
 
-    private const string JsonError = "JSONParserErr";
+    internal const string JsonError = "JSONParserErr";
+    internal const string LogfmtError = "LogfmtParserErr";
+    internal const string SampleError = "SampleExtractionErr";
 
     private readonly Dictionary<string, string> _labels = new(StringComparer.Ordinal);
     private readonly HashSet<string> _given = new(StringComparer.Ordinal); // names of the stream and the metadata
@@ -24,7 +26,7 @@ public sealed class LogPipeline(LogQuery query)
     public IReadOnlyDictionary<string, string> Labels => _labels;
 
     /// <summary>What <c>unwrap</c> has read of the line; NaN: no number.</summary>
-    public double Number { get; private set; }
+    public double Number { get; internal set; }
 
     /// <summary>Of the next line, ns since the epoch: formats may ask for it.</summary>
     internal long Timestamp { get; set; }
@@ -36,14 +38,33 @@ public sealed class LogPipeline(LogQuery query)
     /// <returns>False when a filter rejects the line.</returns>
     public bool Run(LabelSet stream, IEnumerable<Label> metadata, ReadOnlySpan<byte> line)
     {
+        Begin(stream, metadata);
+        return RunFrom(0, line);
+    }
+
+    /// <summary>Starts a line with the labels that it has before the first stage.</summary>
+    internal void Begin(LabelSet stream, IEnumerable<Label> metadata)
+    {
         (_formatted, Number) = (null, double.NaN);
         _labels.Clear();
         _given.Clear();
         foreach (var (name, value) in stream.Labels) _labels[name] = value;
         foreach (var (name, value) in metadata) _labels[NameMetadata(stream, name)] = value;
         foreach (var name in _labels.Keys) _given.Add(name);
-        foreach (var stage in query.Stages)
-            if (!Run(stage, LineOf(line))) return false;
+    }
+
+    /// <summary>Takes over the result of stages that ran elsewhere.</summary>
+    /// <param name="value">Null removes the label.</param>
+    internal void SetLabel(string name, string? value)
+    {
+        if (value is null) _labels.Remove(name);
+        else _labels[name] = value;
+    }
+
+    internal bool RunFrom(int firstStage, ReadOnlySpan<byte> line)
+    {
+        for (var i = firstStage; i < query.Stages.Count; i++)
+            if (!Run(query.Stages[i], LineOf(line))) return false;
         return true;
     }
 
@@ -105,7 +126,7 @@ public sealed class LogPipeline(LogQuery query)
             foreach (var (name, wanted) in stage.Wanted)
                 if (wanted == key || wanted == LineFields.NameOf(key)) _labels[NameFor(name)] = value;
         });
-        if (stage.IsStrict && !isWhole) _labels[ErrorLabel] = "LogfmtParserErr";
+        if (stage.IsStrict && !isWhole) _labels[ErrorLabel] = LogfmtError;
     }
 
     private void Unpack(ReadOnlySpan<byte> line)
@@ -173,7 +194,7 @@ public sealed class LogPipeline(LogQuery query)
     {
         if (!_labels.Remove(stage.Label, out var text)) return false;
         if (LabelFilterEvaluation.TryRead(text, stage.Unit, out var number)) Number = number;
-        else _labels[ErrorLabel] = "SampleExtractionErr";
+        else _labels[ErrorLabel] = SampleError;
         return true;
     }
 

@@ -7,6 +7,9 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <param name="steps">Names of fields, and places in arrays.</param>
 internal sealed class LogQlJsonPath(IReadOnlyList<(string? Name, int Index)> steps)
 {
+    /// <summary>A step without a name is a place in an array.</summary>
+    public IReadOnlyList<(string? Name, int Index)> Steps => steps;
+
     /// <returns>Null when it is malformed.</returns>
     public static LogQlJsonPath? Parse(string text)
     {

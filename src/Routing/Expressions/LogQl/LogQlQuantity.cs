@@ -6,6 +6,9 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <summary>Durations and sizes as queries write them.</summary>
 public static class LogQlQuantity
 {
+    /// <summary>Longer texts are converted on the heap.</summary>
+    internal const int StackLengthMax = 128;
+
     /// <summary>About 126 years: sums and differences of such times, in nanoseconds, fit into 64 bits.</summary>
     private const double SecondsMax = 4e9;
 
@@ -24,11 +27,13 @@ public static class LogQlQuantity
     ];
 
     /// <summary><c>1h30m</c>, <c>1.5s</c>: numbers and units in a row.</summary>
-    public static bool TryDuration(string text, out TimeSpan duration)
+    public static bool TryDuration(string text, out TimeSpan duration) => TryDuration(text.AsSpan(), out duration);
+
+    internal static bool TryDuration(ReadOnlySpan<char> text, out TimeSpan duration)
     {
         var seconds = 0.0;
         duration = default;
-        var rest = text.AsSpan();
+        var rest = text;
         if (rest.IsEmpty) return false;
         while (!rest.IsEmpty)
         {
@@ -42,9 +47,12 @@ public static class LogQlQuantity
     }
 
     /// <summary><c>10KB</c>, <c>1.5MiB</c>, <c>2 Gi</c>.</summary>
-    public static bool TryBytes(string text, out double bytes)
+    public static bool TryBytes(string text, out double bytes) => TryBytes(text.AsSpan(), out bytes);
+
+    internal static bool TryBytes(ReadOnlySpan<char> text, out double bytes)
     {
-        var rest = text.ToLowerInvariant().AsSpan();
+        Span<char> lower = text.Length <= StackLengthMax ? stackalloc char[StackLengthMax] : new char[text.Length];
+        ReadOnlySpan<char> rest = lower[..text.ToLowerInvariant(lower)];
         bytes = 0;
         if (!TryNumber(ref rest, out var number) || rest.IsEmpty) return false;
         rest = (rest is [.. var prefix, 'b'] ? prefix : rest).TrimStart(' ');

@@ -27,6 +27,7 @@ public sealed class GoTemplate
         _node = syntax.Node;
         _definitions = syntax.Definitions;
         _readsAll = syntax.ReadsAll;
+        UsedNames = syntax.ReadsAll ? null : [.. syntax.Fields, .. syntax.Lookups];
     }
 
     /// <summary>As its author wrote it.</summary>
@@ -34,6 +35,9 @@ public sealed class GoTemplate
 
     /// <summary>The names that it may read of its data, sorted.</summary>
     public IReadOnlyList<string> Fields { get; }
+
+    /// <summary>All names that its output can depend on; null if it uses its data as a whole.</summary>
+    internal IReadOnlyList<string>? UsedNames { get; }
 
     /// <summary>Why parts of it fail for every line that reaches them, whatever its values.</summary>
     public IReadOnlyList<string> Faults { get; }

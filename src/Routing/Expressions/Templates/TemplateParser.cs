@@ -13,6 +13,7 @@ internal sealed class TemplateParser
     private readonly Dictionary<string, TemplateNode> _definitions = new(StringComparer.Ordinal);
     private readonly List<string> _invoked = [];
     private readonly List<string> _faults = [];
+    private readonly List<string> _lookups = [];
     private List<TemplateToken> _tokens = [];
     private int _piece;
     private int _at;
@@ -37,7 +38,8 @@ internal sealed class TemplateParser
         parser._faults.AddRange(parser._invoked.Where(name => !parser._definitions.ContainsKey(name))
             .Select(TemplateRun.NotDefined));
         return new TemplateSyntax(
-            node, [.. parser._fields], parser._readsAll, parser._definitions, [.. parser._faults.Distinct()]);
+            node, [.. parser._fields], parser._readsAll, parser._definitions, [.. parser._faults.Distinct()],
+            parser._lookups);
     }
 
     /// <summary>Reads up to <c>end</c>, <c>else</c> or the template's end.</summary>
@@ -247,9 +249,13 @@ internal sealed class TemplateParser
             var readsAll = _readsAll;
             var arguments = Arguments();
             // These ask the data for one name: it need not be made into a map.
-            if (function.Name is "index" or "get" or "hasKey" && arguments is [var data, TemplateExpression.Constant]
-                && IsData(data))
+            if (function.Name is "index" or "get" or "hasKey"
+                && arguments is [var data, TemplateExpression.Constant(var key)] && IsData(data))
+            {
                 _readsAll = readsAll;
+                if (key is string name) _lookups.Add(name);
+            }
+
             return Call(function, arguments, piped);
         }
 
@@ -361,9 +367,11 @@ internal sealed class TemplateParser
 /// <param name="ReadsAll">The dot itself is used, with all names in it.</param>
 /// <param name="Definitions">The templates that it names, and itself.</param>
 /// <param name="Faults">Why parts of it fail whatever the data, when they are reached.</param>
+/// <param name="Lookups">Names that functions read of the dot, as in <c>index . "name"</c>.</param>
 internal sealed record TemplateSyntax(
     TemplateNode Node, IReadOnlyList<string> Fields, bool ReadsAll,
-    IReadOnlyDictionary<string, TemplateNode> Definitions, IReadOnlyList<string> Faults)
+    IReadOnlyDictionary<string, TemplateNode> Definitions, IReadOnlyList<string> Faults,
+    IReadOnlyList<string> Lookups)
 {
     /// <summary>Its own name, as Alloy and Promtail give it.</summary>
     public const string MainName = "pipeline_template";

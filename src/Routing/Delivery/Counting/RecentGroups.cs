@@ -1,0 +1,29 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.LogQl.Hints;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>The keys of the groups that one counter's stages have lately put lines in, so that a further line of a
+/// group allocates nothing. For one thread at a time.</summary>
+internal sealed class RecentGroups(CounterSpec spec)
+{
+    // Together with the keys, about 256 KiB for a counter with many long groups.
+    private const int GroupsMax = 256, IdentityLengthMax = 256;
+
+    private readonly char[] _identity = new char[IdentityLengthMax];
+
+    private readonly Dictionary<string, string>.AlternateLookup<ReadOnlySpan<char>> _keys =
+        new Dictionary<string, string>(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
+
+    /// <returns>The <see cref="GroupKey"/> of the line that has just passed.</returns>
+    public string GetKey(HintedPipeline pipeline)
+    {
+        ReadOnlySpan<char> identity = _identity.AsSpan(0, pipeline.WriteIdentity(_identity));
+        if (_keys.TryGetValue(identity, out var key)) return key;
+        key = GroupKey.Create(pipeline.Labels, spec);
+        if (identity.IsEmpty) return key;
+        if (_keys.Dictionary.Count == GroupsMax) _keys.Dictionary.Clear();
+        _keys.TryAdd(identity, key);
+        return key;
+    }
+}
