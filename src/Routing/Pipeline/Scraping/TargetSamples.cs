@@ -55,6 +55,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private int _scrape;
     private int _live;
     private int _liveSeen;
+    private int _pageSeries; // of the last page that could be used
 
     /// <summary>Series whose labels are kept, those that ended lately among them.</summary>
     public int SeriesKnown => _table.Count;
@@ -135,7 +136,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _live = _liveSeen + _appeared.Count;
         _counts.SeriesAdded = _appeared.Count;
         // Series that come and go: their labels are kept for a while, but not for good.
-        if (_table.Count > 2 * (_counts.Kept + _counts.Dropped) + 1024) _table.Compact(_scrape);
+        _pageSeries = _counts.Kept + _counts.Dropped;
+        if (_table.Count > 2 * _pageSeries + 1024) _table.Compact(_scrape);
         return _counts;
     }
 
@@ -147,7 +149,9 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _appeared.Clear();
         if (_live > 0) MarkStale(except: -1);
         _live = 0;
-        if (_table.Count > SamplesMax) _table.Compact(int.MaxValue);
+        // A target that exceeds sample_limit with new series each time must not pile them up.
+        var seriesMax = 2 * (_pageSeries + _counts.Kept + _counts.Dropped) + 1024;
+        if (_table.Count > Math.Min(seriesMax, SamplesMax)) _table.Compact(int.MaxValue);
         return _counts with { Kept = 0, SeriesAdded = 0 };
     }
 

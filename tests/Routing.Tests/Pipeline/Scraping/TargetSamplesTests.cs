@@ -27,6 +27,21 @@ public sealed class TargetSamplesTests
         Assert.Equal([$"{{__name__=\"b\", {Target}}} 3 4", $"{{__name__=\"a\", {Target}}} 1 4"], pages[3]);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(500)]
+    public void A_target_with_new_series_in_every_page_does_not_pile_them_up(int sampleLimit)
+    {
+        var samples = Samples(new ScrapeRules { SampleLimit = sampleLimit });
+
+        for (var page = 0; page < 20; page++)
+        {
+            Read(samples, string.Concat(Enumerable.Range(0, 1000).Select(i => $"a{{b=\"{page}-{i}\"}} 1\n")));
+
+            Assert.InRange(samples.SeriesKnown, 0, 3024);
+        }
+    }
+
     [Fact]
     public void A_page_that_cannot_be_used_sends_nothing_and_marks_all_series_stale()
     {
