@@ -25,6 +25,7 @@ internal sealed class DestinationsFeature : Feature
             node.Writers, node.IsUndefined)
         {
             Files = new SettingFiles(node.Watches),
+            SeriesFile = node.StoragePath is { } storage ? new SeriesFile(storage, host.Id) : null,
         },
     };
 

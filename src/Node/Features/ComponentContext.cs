@@ -19,4 +19,7 @@ internal sealed record ComponentContext(
     Func<string, bool>? IsUndefined, IWorkSharing? Sharing)
 {
     public ISourcePositions Positions => Delivery.Positions;
+
+    /// <summary>The node's storage folder; null if it has none.</summary>
+    public string? StoragePath { get; init; }
 }

@@ -25,7 +25,10 @@ internal sealed class ComponentFactory : IDisposable
         _watches = new FileWatches(log);
         _features = FeatureList.Create(ties);
         var context = new ComponentContext(
-            log, own, access, delivery, _watches, time, open, ties.Links.Writers, ties.Links.IsUndefined, ties.Sharing);
+            log, own, access, delivery, _watches, time, open, ties.Links.Writers, ties.Links.IsUndefined, ties.Sharing)
+        {
+            StoragePath = ties.StoragePath,
+        };
         _makers = _features.SelectMany(feature => feature.CreateMakers(context)).ToDictionary(StringComparer.Ordinal);
     }
 

@@ -25,6 +25,9 @@ internal sealed record NodeTies
     /// <summary>Nothing is delivered, so sources must not tell others what they have read.</summary>
     public bool IsTrial { get; init; }
 
+    /// <summary>The node's storage folder; null until the node is built.</summary>
+    public string? StoragePath { get; init; }
+
     /// <summary>The block that the node was started with.</summary>
     public ClusterBlockOptions? Cluster { get; init; }
 

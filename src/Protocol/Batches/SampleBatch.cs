@@ -51,6 +51,9 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     /// <inheritdoc/>
     public string Arrival { get; set; } = LedgerOutcome.Read;
 
+    /// <summary>Set for a scrape that ended while a target of the node awaited its first scrape.</summary>
+    internal ScrapePart? StartupPart { get; set; }
+
     public int Count => _count;
 
     /// <inheritdoc/>
@@ -111,6 +114,7 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
         Checkpoint?.Retain();
         copy.Checkpoint = Checkpoint;
         copy.Losses = Losses;
+        copy.StartupPart = StartupPart;
         copy.Arrival = Arrival == LedgerOutcome.Read ? LedgerOutcome.Again : Arrival;
         Samples.CopyTo(copy._samples);
         copy._count = _count;

@@ -29,6 +29,7 @@ internal sealed class TargetScraper(
 
     private readonly SamplesFanOut _inlet = new(receivers);
     private readonly PageReader _reader = new();
+    private readonly IDisposable _unscraped = host.Events.UnscrapedTargets.Add();
     private TargetSamples? _samples;
     private (ScrapeRules Rules, LabelSet Labels) _madeFor;
     private volatile Outcome _last = new("", "", null, default, 0);
@@ -108,6 +109,7 @@ internal sealed class TargetScraper(
         IsElsewhere = true;
         _turnsGone = IsGone ? 1 : 0;
         _ = WithdrawOffer();
+        _unscraped.Dispose();
         return wasHere;
     }
 
@@ -120,7 +122,11 @@ internal sealed class TargetScraper(
         if (_isSending) changed();
     }
 
-    public void Dispose() => _inlet.Dispose();
+    public void Dispose()
+    {
+        _unscraped.Dispose();
+        _inlet.Dispose();
+    }
 
     private async Task ScrapeAsync(ScrapeJob job, ScrapeTarget target, DateTimeOffset at, CancellationToken cancel)
     {
@@ -164,6 +170,7 @@ internal sealed class TargetScraper(
             FailureLog.Write(job.Options.ScrapeFailureLogFile, at, target, answer.Problem, host);
         Note(answer.Failure, counts, outcome);
         await SendAsync(samples, cancel);
+        _unscraped.Dispose();
     }
 
     /// <summary>Ends the series of a removed target. Those that another address can continue wait for it first.
@@ -276,13 +283,26 @@ internal sealed class TargetScraper(
         return "samples were dropped: " + string.Join(", ", reasons);
     }
 
+    private static void MarkStartup(IReadOnlyList<SampleBatch> batches)
+    {
+        var total = Math.Max(batches.Sum(batch => batch.Count), 1.0);
+        var before = 0;
+        foreach (var batch in batches)
+        {
+            batch.StartupPart = new ScrapePart(before / total, (before + batch.Count) / total);
+            before += batch.Count;
+        }
+    }
+
     private async ValueTask SendAsync(TargetSamples samples, CancellationToken cancel)
     {
         var skipped = Interlocked.Read(ref _skipped);
         _isSending = true;
         try
         {
-            foreach (var batch in samples.Take())
+            var batches = samples.Take();
+            if (!host.Events.UnscrapedTargets.IsEmpty) MarkStartup(batches);
+            foreach (var batch in batches)
             {
                 var (count, started) = (batch.Count, host.Time.GetTimestamp());
                 batch.Losses = metrics;

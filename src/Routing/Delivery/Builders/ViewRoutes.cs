@@ -18,6 +18,9 @@ internal sealed class ViewRoutes(
 
     private readonly LabelSetTable<Route> _routes = new();
     private readonly TimeSpan _ageMax = AgeMaxOf(settings, view);
+    private readonly SeriesFilter? _filter = settings.SeriesLimiters.TryGetValue(view.Endpoint, out var limiter)
+        ? new SeriesFilter(destination, limiter, view.Endpoint) : null;
+
     private int _tenantsVersion;
     private LabelSet[] _series = new LabelSet[1024];
     private int[] _targets = new int[1024];
@@ -64,6 +67,7 @@ internal sealed class ViewRoutes(
             if (route.IsTenantRefused) refused++;
         }
 
+        _filter?.Apply(batch, _series, _targets);
         if (refused > 0) destination.TenantsRefused(refused);
         destination.Drop(batch, "", DropReason.DroppedSeries, unwanted, 0, hadCome: false, view.Endpoint);
         destination.Drop(batch, "", DropReason.NativeHistogram, histograms, 0, hadCome: false, view.Endpoint);
@@ -84,8 +88,9 @@ internal sealed class ViewRoutes(
         var samples = new SampleSelection(batch, _series, _targets, target);
         var countMax = settings.EntriesMax;
         if (SampleEncoder.TryEncode(samples, view.View.HasExemplars, countMax, ref next) is not { } part) return null;
-        if (view.View.MetadataInterval is { } interval && !batch.Metadata.IsEmpty)
-            Builders[target].Metadata.AddTo(part, batch.Metadata, interval);
+        var metadata = _filter is null ? batch.Metadata : _filter.GetMetadata(batch);
+        if (view.View.MetadataInterval is { } interval && !metadata.IsEmpty)
+            Builders[target].Metadata.AddTo(part, metadata, interval);
         batch.Checkpoint?.Retain();
         part.Checkpoint = batch.Checkpoint;
         part.Losses = batch.Losses;
@@ -128,6 +133,7 @@ internal sealed class ViewRoutes(
         {
             target = Builders.Count;
             Builders.Add(builder);
+            _filter?.AddTarget(tenant);
         }
 
         return new Route(visible, target, isRefused);

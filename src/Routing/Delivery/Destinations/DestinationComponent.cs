@@ -174,6 +174,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private protected virtual (LazyClient<IPushClient>?, LazyClient<ILogQuery>?) CreateClients(
         TEndpoint endpoint, TenantOptions tenant) => default;
 
+    private protected virtual IEnumerable<Fault> FindGuardFaults() => [];
+
     private OpenEndpoint Open(TEndpoint endpoint, IReadOnlyList<string> formerNames, bool isSelective)
     {
         var host = HttpAddress.Parse(endpoint.Url).Authority;
@@ -211,6 +213,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (Delivery.HasTooManyTenants(Id)) yield return TooManyTenants;
         foreach (var label in Delivery.Cardinality.Where(IsExploding))
             yield return DestinationFaults.HighCardinality.Create(label.Label).With("limit", label.ValuesMax);
+        foreach (var fault in FindGuardFaults()) yield return fault;
         yield return FindRoleWarning();
     }
 

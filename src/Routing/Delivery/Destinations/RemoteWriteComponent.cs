@@ -1,6 +1,8 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -17,6 +19,29 @@ public sealed class RemoteWriteComponent(
 {
     // What was scraped cannot be scraped again: memory keeps it no longer than this.
     private static readonly TimeSpan BatchWaitMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>Null: the known series of <c>series_guard</c> are not stored.</summary>
+    internal ISeriesFile? SeriesFile { get; init; }
+
+    private SeriesGuard Guard => field ??= new(Id, SeriesFile, HasBlockedSources, Log, Time);
+
+    public override async Task RunAsync(CancellationToken cancel)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task[] loops = [base.RunAsync(either.Token), Guard.RunAsync(either.Token)];
+        var ended = await Task.WhenAny(loops);
+        either.Cancel();
+        await Task.WhenAll(loops).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        cancel.ThrowIfCancellationRequested();
+        await ended;
+    }
+
+    public override ValueTask DisposeAsync()
+    {
+        Guard.Flush();
+        return base.DisposeAsync();
+    }
 
     protected override async ValueTask ApplyAsync(RemoteWriteOptions options, CancellationToken cancel)
     {
@@ -45,10 +70,15 @@ public sealed class RemoteWriteComponent(
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
-        await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
+        await ApplyAsync(named, endpoints => SettingsOf(options, endpoints) with
+        {
+            SeriesLimiters = ApplyGuard(options.SeriesGuard, endpoints, viewsDiffer),
+        });
         CheckRole(options);
         Host.Export(new RemoteWriteExports { Receiver = Delivery.SamplesReceiverOf(Id) });
     }
+
+    private protected override IEnumerable<Fault> FindGuardFaults() => Guard.FindFaults();
 
     private protected override long? GetAccount(RemoteWriteEndpointOptions endpoint) =>
         EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Client, endpoint.Tenants);
@@ -86,6 +116,24 @@ public sealed class RemoteWriteComponent(
         Backlog = endpoint.Backlog?.ToLimit() ?? default,
         View = endpoint.View,
     };
+
+    /// <summary>Endpoints with their own rules get other series, so each of them has its own places.</summary>
+    private Dictionary<string, SeriesLimiter> ApplyGuard(
+        SeriesGuardOptions? options, IReadOnlyList<EndpointSettings> endpoints, bool viewsDiffer)
+    {
+        var tenants = endpoints.Select(one => one.TenantId).Distinct().ToList();
+        // A host does not know the default tenant of the writers.
+        var tenant = tenants.Count == 1 && (IsClusterWriter || !IsInCluster) ? tenants[0] : "";
+        EndpointGroup[] groups = viewsDiffer
+            ? [.. endpoints.Select(one => new EndpointGroup([one.Name], one.TenantId))]
+            : [new EndpointGroup([.. endpoints.Select(one => one.Name)], tenant)];
+        return Guard.Apply(options, groups).Index()
+            .ToDictionary(one => viewsDiffer ? endpoints[one.Index].Name : "", one => one.Item, StringComparer.Ordinal);
+    }
+
+    /// <summary>A source that waits for any destination sends nothing to this one either.</summary>
+    private bool HasBlockedSources() => Delivery.IsHeld(Id) || Delivery.SpoolTrouble is not null
+        || Delivery.Lanes.Any(lane => lane.BlockedSources.Count > 0);
 
     private static DestinationSettings SettingsOf(
         RemoteWriteOptions options, IReadOnlyList<EndpointSettings> endpoints)

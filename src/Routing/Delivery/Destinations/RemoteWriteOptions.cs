@@ -2,6 +2,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Relabeling;
@@ -32,6 +33,10 @@ public sealed record RemoteWriteOptions : IValidated
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;
+
+    /// <summary>Limits the number of active series. In a fleet, set it on the hosts.</summary>
+    [Block("series_guard")]
+    public SeriesGuardOptions? SeriesGuard { get; init; }
 
     /// <summary>A server that gets the samples.</summary>
     [Block("endpoint")]

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Cardinality;
@@ -110,6 +111,10 @@ public sealed record DestinationSettings
 
     /// <summary>How many values a label may take; null: labels are not counted.</summary>
     public CardinalityOptions? CardinalityGuard { get; init; }
+
+    /// <summary>By the name of an endpoint, or "" if all get the same samples. Empty: series are not limited.</summary>
+    internal IReadOnlyDictionary<string, SeriesLimiter> SeriesLimiters { get; init; } =
+        ReadOnlyDictionary<string, SeriesLimiter>.Empty;
 
     /// <summary>Tenants that may have something here at a time.</summary>
     public int TenantsMax { get; init; } = 10_000;

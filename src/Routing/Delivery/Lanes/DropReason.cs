@@ -73,7 +73,11 @@ public static class DropReason
     /// <summary>The backlog was full, and <c>when_full</c> is <c>drop_oldest</c>.</summary>
     internal const string BacklogFull = "backlog_full";
 
+    /// <summary>The series has no place under <c>max_series</c> of <c>series_guard</c>.</summary>
+    internal const string SeriesLimit = "series_limit";
+
     /// <summary>Whether the configuration wants it so; else it is a failure.</summary>
     public static bool IsOnPurpose(string reason) =>
-        reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels or BacklogFull;
+        reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels or BacklogFull
+            or SeriesLimit;
 }

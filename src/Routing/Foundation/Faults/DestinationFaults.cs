@@ -3,6 +3,13 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of components that send to endpoints, such as <c>loki.write</c>.</summary>
 internal static class DestinationFaults
 {
+    private const string SeriesGrowth = "[[, most of them in the metric {subject}]][[, whose label {label} has "
+        + "grown]][[{is_spread:if}, spread over many metrics]]";
+
+    private const string SeriesRemedy = "raise max_series, or [[fix the exporter, or add the rule that `weir series "
+        + "--drop '{pattern}'` prints]][[{is_spread:if}drop the metrics of a job that `weir series --by job` shows]]; "
+        + "a series frees its place 20 minutes after its last sample";
+
     public static readonly FaultKind NoWriter = new("destination.no_writer", FaultLevel.Error)
     {
         Meaning = "No running writer has this destination. `weir status` lists the lanes or shards that wait for it.",
@@ -76,6 +83,32 @@ internal static class DestinationFaults
         Meaning = "A label exceeds the budget of `cardinality_guard`, whose action is to warn.",
         Cause = "the label {subject} has more than {limit} values, and each creates new streams",
         Remedy = "move it to structured metadata: action = \"demote\" in cardinality_guard",
+    };
+
+    public static readonly FaultKind SeriesDropped = new("destination.series_dropped", FaultLevel.Error)
+    {
+        Meaning = "A tenant has more series than `max_series` of `series_guard` allows. Known series continue, and the "
+            + "samples of new ones are dropped.",
+        Cause = "new series[[ of the tenant {tenant}]] exceed max_series = {limit} and are dropped" + SeriesGrowth,
+        Remedy = SeriesRemedy,
+        Summary = "new series are dropped at the series limit",
+        Effect = HealthEffect.Degraded,
+    };
+
+    public static readonly FaultKind TooManySeries = new("destination.too_many_series", FaultLevel.Warning)
+    {
+        Meaning = "A tenant has more series than `max_series` of `series_guard`, whose action is to warn.",
+        Cause = "new series[[ of the tenant {tenant}]] exceed max_series = {limit} and are still sent" + SeriesGrowth,
+        Remedy = SeriesRemedy,
+        Summary = "new series exceed the series limit",
+    };
+
+    public static readonly FaultKind SeriesUnsaved = new("destination.series_unsaved", FaultLevel.Warning)
+    {
+        Meaning = "`series_guard` cannot write its file in the storage folder. The limit still applies.",
+        Cause = "series_guard cannot save its known series, so new ones could take their places after a restart: "
+            + "{error}",
+        Remedy = "free space in the storage folder, or correct its permissions; Weir retries within five minutes",
     };
 
     public static readonly FaultKind ClientIgnored = new("destination.client_ignored", FaultLevel.Warning)

@@ -1,0 +1,152 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Delivery.Cardinality;
+
+/// <summary>Finds the metric with the most refused series of a tenant, and its label with the most new values.
+/// </summary>
+/// <remarks>Not thread-safe. Times are those of the monotonic clock.</remarks>
+/// <param name="countsLabels">Each label takes 8 KiB.</param>
+internal sealed class SeriesGrowth(bool countsLabels)
+{
+    private const int MetricsMax = 64;
+    private const int LabelsMax = 32;
+
+    /// <summary>A metric is named if it has at least this part of the refused samples.</summary>
+    private const int ShareDivisor = 100;
+
+    /// <summary>The problem lasts for this many of the longest gaps between refusals, which are scrape intervals.
+    /// </summary>
+    private const double GapsShown = 2.5;
+
+    /// <summary>Outlasts the default scrape interval, before any gap is known.</summary>
+    private static readonly TimeSpan ShownMin = TimeSpan.FromSeconds(90);
+
+    /// <summary>A longer gap separates two floods, because scrape intervals rarely exceed five minutes.</summary>
+    private static readonly TimeSpan GapMax = TimeSpan.FromMinutes(6);
+
+    private readonly Dictionary<string, long> _refusedByMetric = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LabelSketches> _labels = new(StringComparer.Ordinal);
+    private long _refused;
+    private string _family = "";
+    private string _name = ""; // the family, once it has shown several names
+    private bool _hasParts;
+    private TimeSpan? _refusedAt;
+    private TimeSpan _gap;
+
+    public bool CountsLabels => countsLabels;
+
+    public bool IsShown(TimeSpan now) => now - _refusedAt < ShownMin || now - _refusedAt < _gap * GapsShown;
+
+    public bool IsOver(TimeSpan now) => !IsShown(now) && now - _refusedAt > GapMax;
+
+    /// <summary>Notes a batch with refused series.</summary>
+    public void AddRefused(in SeriesSelection selection, TimeSpan now)
+    {
+        var gap = now - (_refusedAt ?? now);
+        if (gap > _gap && gap <= GapMax) _gap = gap;
+        _refusedAt = now;
+        for (var at = 0; at < selection.Samples.Length; at++)
+        {
+            if (selection.Samples[at].Verdict == SeriesVerdict.Refused)
+                Count(MetricFamilies.GetBase(selection.GetName(at)));
+        }
+
+        ChooseFamily();
+    }
+
+    /// <summary>Counts the label values of the chosen metric, also in a batch without refused series.</summary>
+    public void AddLabels(in SeriesSelection selection)
+    {
+        if (_family.Length == 0) return;
+        for (var at = 0; at < selection.Samples.Length; at++)
+        {
+            var verdict = selection.Samples[at].Verdict;
+            var name = selection.GetName(at);
+            if (verdict == SeriesVerdict.Orphaned || !MetricFamilies.GetBase(name).SequenceEqual(_family)) continue;
+            _hasParts |= _name.Length > 0 && _name != name;
+            _name = _hasParts ? _family : name;
+            if (!countsLabels) continue;
+            foreach (var label in selection.GetSeries(at).Labels) AddValue(label, verdict == SeriesVerdict.Passed);
+        }
+    }
+
+    /// <summary>Called once a minute, so that a later flood soon outweighs an earlier one.</summary>
+    public void Decay()
+    {
+        _refused /= 4;
+        foreach (var family in _refusedByMetric.Keys.ToList()) _refusedByMetric[family] /= 4;
+    }
+
+    public Fault CreateFault(FaultKind kind)
+    {
+        if (_name.Length == 0) return kind.Create().With("is_spread", true);
+        var label = _labels.Select(one => one.Value.Estimate(one.Key)).Where(one => one.Values > 1)
+            .OrderByDescending(one => one.NewValues).ThenByDescending(one => one.Values)
+            .Select(one => one.Name).FirstOrDefault();
+        // The pattern is printed inside a shell command.
+        var pattern = string.Concat(_name.EnumerateRunes().Select(rune =>
+            rune.IsAscii && (Rune.IsLetterOrDigit(rune) || rune.Value is '_' or ':') ? (char)rune.Value : '.'));
+        return kind.Create(_name).With("label", label)
+            .With("pattern", _hasParts ? pattern + "(_bucket|_sum|_count)?" : pattern);
+    }
+
+    /// <summary>The algorithm of Misra and Gries: a metric with more than one in <see cref="MetricsMax"/> of the
+    /// samples stays in the table.</summary>
+    private void Count(ReadOnlySpan<char> family)
+    {
+        _refused++;
+        var counts = _refusedByMetric.GetAlternateLookup<ReadOnlySpan<char>>();
+        if (counts.TryGetValue(family, out var count) || _refusedByMetric.Count < MetricsMax)
+        {
+            counts[family] = count + 1;
+            return;
+        }
+
+        foreach (var other in _refusedByMetric.Keys)
+        {
+            if (--CollectionsMarshal.GetValueRefOrNullRef(_refusedByMetric, other) <= 0) _refusedByMetric.Remove(other);
+        }
+    }
+
+    private void ChooseFamily()
+    {
+        var current = _refusedByMetric.GetValueOrDefault(_family);
+        var most = _refusedByMetric.Count > 0 ? _refusedByMetric.MaxBy(one => one.Value) : default;
+        var isSpread = most.Value * ShareDivisor < _refused;
+        // Two similar floods must not take turns in the problem.
+        var family = isSpread ? "" : most.Value > 2 * current ? most.Key : _family;
+        if (family == _family) return;
+        _family = family;
+        _name = "";
+        _hasParts = false;
+        _labels.Clear();
+    }
+
+    private void AddValue(Label label, bool hasPlace)
+    {
+        if (label.Name == SeriesLabels.Name || MetricFamilies.IsPartLabel(label.Name)) return;
+        if (!_labels.TryGetValue(label.Name, out var sketches))
+        {
+            if (_labels.Count == LabelsMax) return;
+            _labels[label.Name] = sketches = new LabelSketches(new HyperLogLog(), new HyperLogLog());
+        }
+
+        var hash = TableHash.Of(MemoryMarshal.AsBytes(label.Value.AsSpan()), 0);
+        sketches.All.Add(hash);
+        if (hasPlace) sketches.Known.Add(hash);
+    }
+
+    /// <param name="Known">The values in series that have a place.</param>
+    private sealed record LabelSketches(HyperLogLog All, HyperLogLog Known)
+    {
+        public (string Name, long Values, long NewValues) Estimate(string name)
+        {
+            var values = All.Estimate();
+            return (name, values, values - Known.Estimate());
+        }
+    }
+}

@@ -1,0 +1,158 @@
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Delivery.Cardinality;
+
+/// <summary>How the known series differ from the stored ones.</summary>
+internal enum SeriesChange : byte
+{
+    None,
+    Changed,
+
+    /// <summary>They have changed, and a flood competes for their places.</summary>
+    Contested,
+}
+
+/// <summary>Applies <c>series_guard</c> to the endpoints that get the same samples: it has their known series, by
+/// tenant.</summary>
+/// <remarks>Any thread. It takes its lock once for each batch and tenant.</remarks>
+/// <param name="stored">The series to begin with, by tenant.</param>
+/// <param name="changed">Called when <see cref="Change"/> has risen. It must not wait.</param>
+internal sealed class SeriesLimiter(
+    IReadOnlyDictionary<string, ulong[]> stored, SeriesGuardOptions options, Action changed, TimeProvider time)
+{
+    /// <summary>Tenants at the limit whose labels are counted, with up to 256 KiB each.</summary>
+    private const int SketchedTenantsMax = 16;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, TenantSeries> _tenants =
+        stored.ToDictionary(one => one.Key, one => new TenantSeries(one.Value), StringComparer.Ordinal);
+
+    private volatile SeriesGuardOptions _options = options;
+    private volatile SeriesChange _change;
+    private string _defaultTenant = "";
+
+    public bool Drops => _options.Action == SeriesGuardAction.Drop;
+
+    public SeriesChange Change => _change;
+
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_gate) return _tenants.Count == 0;
+        }
+    }
+
+    /// <summary>Known series keep their places, also above a lowered limit.</summary>
+    /// <param name="defaultTenant">Where the endpoints put series without a tenant; "" if they differ.</param>
+    public void Configure(SeriesGuardOptions next, string defaultTenant)
+    {
+        lock (_gate)
+        {
+            if (next.SeriesMax > _options.SeriesMax)
+                foreach (var tenant in _tenants.Values) tenant.Growth = null;
+            _options = next;
+            _defaultTenant = defaultTenant;
+        }
+    }
+
+    /// <summary>Sets the verdict of each sample.</summary>
+    /// <param name="selection">Not empty.</param>
+    public void Decide(SeriesAdmission source, in SeriesSelection selection)
+    {
+        lock (_gate)
+        {
+            var id = source.Tenant == _defaultTenant ? "" : source.Tenant;
+            if (!_tenants.TryGetValue(id, out var tenant)) _tenants[id] = tenant = new TenantSeries([]);
+            var before = tenant.Known.Count;
+            var isRefusing = source.Decide(selection, tenant.Known, _options.SeriesMax) > 0;
+            tenant.HasSamples = true;
+            tenant.IsUnsaved |= tenant.Known.Count > before;
+            if (isRefusing || tenant.Growth is not null) NoteGrowth(tenant, selection, isRefusing);
+            var change = !tenant.IsUnsaved ? SeriesChange.None
+                : isRefusing ? SeriesChange.Contested : SeriesChange.Changed;
+            if (change <= _change) return;
+            _change = change;
+        }
+
+        changed();
+    }
+
+    /// <summary>Counts one minute.</summary>
+    /// <param name="isBlocked">Sources wait for the node, so a tenant's silence says nothing about its series.</param>
+    public void Age(bool isBlocked)
+    {
+        lock (_gate)
+        {
+            var now = time.GetElapsedTime(0);
+            foreach (var (id, tenant) in _tenants)
+            {
+                var before = tenant.Known.Count;
+                if (tenant.HasSamples || !isBlocked) tenant.Known.Age();
+                tenant.HasSamples = false;
+                if (tenant.Known.Count < before && _change == SeriesChange.None) _change = SeriesChange.Changed;
+                tenant.Growth?.Decay();
+                if (tenant.Growth?.IsOver(now) ?? false) tenant.Growth = null;
+                if (tenant.Known.Count == 0 && tenant.Growth is null) _tenants.Remove(id);
+            }
+        }
+    }
+
+    /// <summary>Copies the known series by tenant, and resets <see cref="Change"/>.</summary>
+    public Dictionary<string, ulong[]> TakeSnapshot()
+    {
+        lock (_gate)
+        {
+            _change = SeriesChange.None;
+            foreach (var tenant in _tenants.Values) tenant.IsUnsaved = false;
+            return _tenants.ToDictionary(one => one.Key, one => one.Value.Known.ToArray(), StringComparer.Ordinal);
+        }
+    }
+
+    /// <returns>One for each tenant that lately had series refused.</returns>
+    public List<Fault> FindFaults()
+    {
+        lock (_gate)
+        {
+            var now = time.GetElapsedTime(0);
+            var kind = Drops ? DestinationFaults.SeriesDropped : DestinationFaults.TooManySeries;
+            return
+            [
+                .. from tenant in _tenants
+                   let growth = tenant.Value.Growth
+                   where growth is not null && growth.IsShown(now)
+                   orderby growth.CountsLabels descending
+                   select growth.CreateFault(kind).With("limit", _options.SeriesMax)
+                       .With("tenant", tenant.Key.Length > 0 ? tenant.Key : _defaultTenant),
+            ];
+        }
+    }
+
+    private void NoteGrowth(TenantSeries tenant, in SeriesSelection selection, bool isRefusing)
+    {
+        var now = time.GetElapsedTime(0);
+        var growth = tenant.Growth ??= new SeriesGrowth(
+            _tenants.Values.Count(one => one.Growth is { CountsLabels: true }) < SketchedTenantsMax);
+        if (isRefusing) growth.AddRefused(selection, now);
+        if (growth.IsShown(now)) growth.AddLabels(selection);
+    }
+
+    private sealed class TenantSeries
+    {
+        public TenantSeries(ulong[] hashes)
+        {
+            Known = new SeriesSet(hashes.Length);
+            foreach (var hash in hashes) Known.Add(hash);
+        }
+
+        public SeriesSet Known { get; }
+
+        /// <summary>Null unless series were refused lately.</summary>
+        public SeriesGrowth? Growth { get; set; }
+
+        /// <summary>In the current minute.</summary>
+        public bool HasSamples { get; set; }
+
+        public bool IsUnsaved { get; set; }
+    }
+}

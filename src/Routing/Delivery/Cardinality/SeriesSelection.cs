@@ -1,0 +1,36 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Delivery.Cardinality;
+
+internal enum SeriesVerdict : byte
+{
+    /// <summary>The series has a place, or needs none.</summary>
+    Passed,
+
+    /// <summary>The series is new, and gets no place.</summary>
+    Refused,
+
+    /// <summary>A staleness marker or an exemplar of a series without a place. It would create the series.</summary>
+    Orphaned,
+}
+
+/// <param name="Index">Of the sample in its batch.</param>
+internal record struct SelectedSample(int Index, SeriesVerdict Verdict);
+
+/// <summary>The samples of a batch that go to one tenant, in order.</summary>
+/// <param name="series">The final labels of each sample of the batch.</param>
+internal readonly ref struct SeriesSelection(
+    SampleBatch batch, ReadOnlySpan<LabelSet> series, Span<SelectedSample> samples)
+{
+    private readonly ReadOnlySpan<LabelSet> _series = series;
+
+    public SampleBatch Batch { get; } = batch;
+
+    public Span<SelectedSample> Samples { get; } = samples;
+
+    /// <param name="at">An index in <see cref="Samples"/>.</param>
+    public LabelSet GetSeries(int at) => _series[Samples[at].Index];
+
+    /// <inheritdoc cref="GetSeries"/>
+    public string GetName(int at) => GetSeries(at).TryGet(SeriesLabels.Name, out var name) ? name : "";
+}

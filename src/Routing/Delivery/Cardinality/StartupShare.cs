@@ -1,0 +1,60 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Delivery.Cardinality;
+
+/// <summary>Limits the places that one target takes while other targets await their first scrape. Otherwise a flood
+/// that is scraped first would take all of them, and keep them.</summary>
+/// <remarks>It only holds back a scrape that, at its rate so far, cannot fit into the limit anyway.</remarks>
+internal sealed class StartupShare
+{
+    // One metric gets a quarter of the limit, and all metrics of the target half of it.
+    private const int MetricDivisor = 4;
+    private const int TargetDivisor = 2;
+
+    private ScrapePart _part;
+    private string _metric = "";
+    private string? _heldMetric;
+    private bool _isAllHeld;
+    private long _takenByMetric;
+    private long _taken; // in this scrape
+
+    public void Begin(ScrapePart part)
+    {
+        if (part.From <= _part.From)
+        {
+            _taken = 0;
+            _takenByMetric = 0;
+        }
+
+        _part = part;
+    }
+
+    /// <param name="progress">How much of the batch has been seen, above 0 and up to 1.</param>
+    /// <returns>False if the series have to wait.</returns>
+    public bool TryTake(string name, int series, double progress, int free, int seriesMax)
+    {
+        var family = MetricFamilies.GetBase(name);
+        if (_isAllHeld || (_heldMetric is not null && family.SequenceEqual(MetricFamilies.GetBase(_heldMetric))))
+            return false;
+        if (!family.SequenceEqual(MetricFamilies.GetBase(_metric))) _takenByMetric = 0;
+        _metric = name;
+        var seen = _part.From + (_part.To - _part.From) * progress;
+        var overflows = _taken * (1 - seen) / seen > free;
+        if (overflows && _taken >= seriesMax / TargetDivisor)
+        {
+            _isAllHeld = true;
+            return false;
+        }
+
+        if (overflows && _takenByMetric >= seriesMax / MetricDivisor)
+        {
+            _isAllHeld = _heldMetric is not null;
+            _heldMetric = name;
+            return false;
+        }
+
+        _taken += series;
+        _takenByMetric += series;
+        return true;
+    }
+}
