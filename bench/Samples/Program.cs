@@ -2,9 +2,9 @@ using System.Globalization;
 using Weir.Bench.Samples;
 using Weir.Bench.Throughput;
 
-// samples WEIR [--seconds N] [--alone] [--beside WEIR]
+// samples WEIR [--seconds N] [--alone] [--beside WEIR] [--guard]
 // Has a Weir process and, beside it, Prometheus as an agent scrape the same targets and write to a sink that counts;
-// prints what that cost each. With --alone there is no Prometheus.
+// prints what that cost each. With --alone there is no Prometheus. --guard compares Weir with and without series_guard.
 const int Targets = 100;
 if (args.FirstOrDefault() is not { } binary || !File.Exists(binary))
 {
@@ -16,7 +16,7 @@ var seconds = int.Parse(Option("--seconds") ?? "60", CultureInfo.InvariantCultur
 var folder = Directory.CreateTempSubdirectory("weir-samples-").FullName;
 try
 {
-    await MeasureAsync();
+    await (args.Contains("--guard") ? MeasureGuardAsync() : MeasureAsync());
 }
 finally
 {
@@ -54,6 +54,29 @@ async Task MeasureAsync()
         + $"| {ours.CpuPerMillionLater / peer.CpuPerMillionLater:F2} "
         + $"| {(double)ours.PeakMebibytes / peer.PeakMebibytes:F2} "
         + $"| {ours.MeanMebibytes / peer.MeanMebibytes:F2} | | | |"));
+}
+
+async Task MeasureGuardAsync()
+{
+    const int Series = Targets * (ExposedPage.Series - ExposedPage.Dropped + 5); // with the series about the scrape
+    await using var targets = new ScrapeTargets(Targets);
+    await using var sink = new SampleSink();
+    await targets.StartAsync();
+    await sink.StartAsync();
+    var job = new ScrapeJob(targets.Addresses);
+    var (address, delivered) = sink.Open("on");
+    var (otherAddress, otherDelivered) = sink.Open("off");
+    var guard = "series_guard { max_series = 200000 }";
+    using var on = new LoggedRun(Path.GetFullPath(binary), Path.Combine(folder, "on"), job.ForWeir(address, guard));
+    using var off = new LoggedRun(Path.GetFullPath(binary), Path.Combine(folder, "off"), job.ForWeir(otherAddress));
+    List<Measurement> measured = [new("with series_guard", on, delivered), new("without", off, otherDelivered)];
+    await WatchAsync(measured);
+    var heaps = await Task.WhenAll(on.MeasureHeapAsync(), off.MeasureHeapAsync());
+    await Task.WhenAll(on.StopAsync(), off.StopAsync());
+    Print(measured);
+    Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+        $"\nseries_guard adds {100 * (measured[0].CpuPerMillion / measured[1].CpuPerMillion - 1):F1} % CPU, and "
+        + $"{(double)(heaps[0] - heaps[1]) / Series:F1} bytes of live heap for each of {Series} series"));
 }
 
 MeasuredProcess StartPrometheus(string configuration)

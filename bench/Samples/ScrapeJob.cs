@@ -3,7 +3,8 @@ namespace Weir.Bench.Samples;
 /// <summary>The same job for Weir and for Prometheus: a scrape a second, three rules, remote write.</summary>
 internal sealed record ScrapeJob(IReadOnlyList<string> Targets)
 {
-    public string ForWeir(Uri sink) =>
+    /// <param name="guard">A <c>series_guard</c> block, or "".</param>
+    public string ForWeir(Uri sink, string guard = "") =>
         $$"""
         prometheus.scrape "bench" {
         	targets         = [{{string.Join(", ", Targets.Select(target => $"{{ __address__ = \"{target}\" }}"))}}]
@@ -34,6 +35,7 @@ internal sealed record ScrapeJob(IReadOnlyList<string> Targets)
         }
 
         prometheus.remote_write "bench" {
+        	{{guard}}
         	endpoint {
         		url = "{{sink}}"
         	}
