@@ -115,7 +115,7 @@ internal ref struct LineHeader
         if (word[^1] == ':')
         {
             _hasTag = true;
-            return IsDetail(word) && after.StartsWith("  "u8) ? End(LineLevel.Unknown) : Field.Other;
+            return StackTraces.IsPostgresDetail(rest) ? End(LineLevel.Unknown) : Field.Other;
         }
 
         // The flag of a container runtime is no level.
@@ -270,11 +270,6 @@ internal ref struct LineHeader
         var tag = length < 0 ? next : next[..length];
         return tag.IndexOfAny("[:."u8) < 0;
     }
-
-    /// <summary>The lines with which PostgreSQL explains the message before them.</summary>
-    private static bool IsDetail(ReadOnlySpan<byte> word) =>
-        word.SequenceEqual("DETAIL:"u8) || word.SequenceEqual("STATEMENT:"u8) || word.SequenceEqual("HINT:"u8)
-        || word.SequenceEqual("CONTEXT:"u8) || word.SequenceEqual("QUERY:"u8);
 
     private static bool IsFacility(ReadOnlySpan<byte> word) =>
         word.StartsWith("auth"u8) || (word.StartsWith("local"u8) && word.Length == 6) || Ascii.Equals(word, "kern")

@@ -92,12 +92,11 @@ internal static class StackTraces
         ("note: Some details are omitted", TracePart.End),
 
         // What database drivers add to an exception: psycopg, SQLAlchemy, MyBatis and SqlClient.
-        ("LINE ", TracePart.Trailer), ("DETAIL:  ", TracePart.Trailer), ("HINT:  ", TracePart.Trailer),
-        ("CONTEXT:  ", TracePart.Trailer), ("[SQL: ", TracePart.Trailer), ("[parameters: ", TracePart.Trailer),
+        ("LINE ", TracePart.Trailer), ("[SQL: ", TracePart.Trailer), ("[parameters: ", TracePart.Trailer),
         ("(Background on this error", TracePart.Trailer), ("### Error querying ", TracePart.Trailer),
         ("### Error updating ", TracePart.Trailer), ("### The error ", TracePart.Trailer),
         ("### SQL: ", TracePart.Trailer), ("### Cause: ", TracePart.Trailer),
-        ("ClientConnectionId:", TracePart.Trailer), ("Error Number:", TracePart.Trailer),
+        ("ClientConnectionId:", TracePart.Trailer),
     ]);
 
     /// <param name="line">One line, without colours.</param>
@@ -114,6 +113,8 @@ internal static class StackTraces
             case '#' when text is [_, >= (byte)'0' and <= (byte)'9', ..]: return TracePart.Trailer;
             case 'g' when text.StartsWith("goroutine "u8) && text.EndsWith("]:"u8): return TracePart.Goroutine;
             case 'N' when text.StartsWith("Next "u8) && IsException(text[5..], out _): return TracePart.Cause;
+            case 'C' or 'D' or 'H' or 'Q' or 'S' when IsPostgresDetail(text): return TracePart.Trailer;
+            case 'E' when IsSqlClientTrailer(text): return TracePart.Trailer;
             // Dropwizard marks each line of a trace.
             case '!' when text is [_, (byte)' ', > (byte)'!', ..]: return Classify(text[2..]);
             // Some senders trim the indentation.
@@ -193,6 +194,16 @@ internal static class StackTraces
         IsGoFunction(line) && (line.IndexOf(".(*"u8) > 0 || line.StartsWith("github.com/"u8)
             || line.StartsWith("runtime."u8) || (line.StartsWith("main."u8) && line.Length > "main.cpp".Length));
 
+    /// <summary>The lines with which PostgreSQL explains the message before them, in its log and in the exceptions of
+    /// its drivers.</summary>
+    public static bool IsPostgresDetail(ReadOnlySpan<byte> text) =>
+        text.StartsWith("DETAIL:  "u8) || text.StartsWith("STATEMENT:  "u8) || text.StartsWith("HINT:  "u8)
+        || text.StartsWith("CONTEXT:  "u8) || text.StartsWith("QUERY:  "u8);
+
+    /// <summary><c>Error Number:-2,State:0,Class:11</c>. Other programs start a message with the same words.</summary>
+    private static bool IsSqlClientTrailer(ReadOnlySpan<byte> text) =>
+        text.StartsWith("Error Number:"u8) && text.IndexOf(",State:"u8) > 0;
+
     private static bool NamesException(TracePart part) => part >= TracePart.Exception && part != TracePart.NodeSource;
 
     private static TracePart ClassifyIndented(ReadOnlySpan<byte> text)
@@ -239,7 +250,7 @@ internal static class StackTraces
     }
 
     /// <summary>The name of a class at the start of the text, with its namespace.</summary>
-    private static ReadOnlySpan<byte> TakeName(ReadOnlySpan<byte> text)
+    public static ReadOnlySpan<byte> TakeName(ReadOnlySpan<byte> text)
     {
         for (var length = 0; ; length += 2)
         {

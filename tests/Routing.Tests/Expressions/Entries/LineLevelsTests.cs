@@ -85,6 +85,7 @@ public sealed class LineLevelsTests
     [InlineData("fatal", "Jan 31 08:00:00 web sshd[7]: fatal: Write failed")]
     [InlineData("error", "Sat Jan 31 08:00:00 2026 daemon.err dnsmasq[7]: no server")]
     [InlineData("error", "Error connecting to the database")]
+    [InlineData("error", "Error Number: 1045")]
     public void A_header_states_the_level(string level, string line) => Assert.Equal(level, LevelOf(line));
 
     [Theory]
@@ -133,6 +134,8 @@ public sealed class LineLevelsTests
     [InlineData("2026-01-31T08:00:00Z stdout F done")]
     [InlineData("2026-01-31 08:00:00 - started")]
     [InlineData("2026-01-31 08:00:00.000 UTC [90] STATEMENT:  SELECT ERROR FROM t")]
+    [InlineData("Error Number:-2,State:0,Class:11")]
+    [InlineData("QUERY:  SELECT ERROR FROM t")]
     [InlineData("\tat com.shop.Error.create(Error.java:7)")]
     [InlineData("Caused by: java.sql.SQLException: FATAL: recovery")]
     [InlineData("""{"user":{"level":"error"},"error":"ERROR: x","status":500,"level":3}""")]
