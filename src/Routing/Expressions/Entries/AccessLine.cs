@@ -6,11 +6,12 @@ internal readonly ref struct AccessLine
     /// <summary>Bytes of a line in which a request without quotes is looked for.</summary>
     private const int BareBytesMax = 256;
 
-    private AccessLine(ReadOnlySpan<byte> request, ReadOnlySpan<byte> status)
+    /// <param name="request">Starts with the method and the target.</param>
+    public AccessLine(ReadOnlySpan<byte> request, ReadOnlySpan<byte> status)
     {
         var space = request.IndexOf((byte)' ');
         Method = space < 0 ? default : request[..space];
-        Target = space < 0 ? default : TakeUntil(request[(space + 1)..], (byte)' ');
+        Target = space < 0 ? default : TakeUntil(request[(space + 1)..].TrimStart(" \""u8), (byte)' ');
         StatusText = status;
     }
 
@@ -38,21 +39,20 @@ internal readonly ref struct AccessLine
         return isAfterTime ? ReadQuoted(line[(end + 3)..]) : default;
     }
 
-    /// <summary>Finds the status in other layouts: after a request with or without quotes, or before it as HAProxy and
-    /// Gin write it.</summary>
-    /// <returns>0 if the line is not of an access log.</returns>
-    public static int FindStatus(ReadOnlySpan<byte> line)
+    /// <summary>Reads other layouts: the status is after a request with or without quotes, or before it as HAProxy and
+    /// Gin write it. Rails' last line of a request has only a status.</summary>
+    public static AccessLine ReadOther(ReadOnlySpan<byte> line)
     {
-        if (line.StartsWith("Completed "u8)) return ReadStatus(TakeStatus(line[10..])); // Rails
+        if (line.StartsWith("Completed "u8)) return new AccessLine(default, TakeStatus(line[10..]));
         var slash = line[..Math.Min(line.Length, BareBytesMax)].IndexOf(" /"u8);
         if (slash < 0) slash = line.IndexOf(" \"/"u8);
-        if (slash < 0) return 0;
+        if (slash < 0) return default;
         var before = line[..slash].TrimEnd((byte)' ');
         var start = before.LastIndexOfAnyExceptInRange((byte)'A', (byte)'Z') + 1;
-        if (!IsMethod(before[start..])) return 0;
+        if (!IsMethod(before[start..])) return default;
         var isQuoted = start > 0 && line[start - 1] == '"';
         var after = isQuoted ? ReadQuoted(line[start..]).StatusText : FindAfterTarget(line[(slash + 1)..]);
-        return ReadStatus(after.IsEmpty ? FindBefore(line[..start]) : after);
+        return new AccessLine(line[start..], after.IsEmpty ? FindBefore(line[..start]) : after);
     }
 
     /// <returns>0 unless the text is a number from 100 to 599.</returns>

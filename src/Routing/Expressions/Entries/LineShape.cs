@@ -54,7 +54,7 @@ internal readonly record struct LineShape(
     private static LineLevel OfMessage(ReadOnlySpan<byte> line, scoped in LineHeader header, int status, int nesting)
     {
         if (header.Record.IsFound) return OfRecord(header.Record, nesting);
-        if (status == 0) status = AccessLine.FindStatus(line);
+        if (status == 0) status = AccessLine.ReadOther(line).Status;
         return status != 0 ? LevelNames.OfStatus(status) : LevelWords.Find(line);
     }
 

@@ -14,7 +14,7 @@ internal ref struct LogRecord
     /// <summary>Objects are entered this deep, for <c>record.level.name</c> and <c>http.response.status</c>.</summary>
     private const int DepthMax = 2;
 
-    private static readonly SearchValues<byte> KeyBytes =
+    public static readonly SearchValues<byte> KeyBytes =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@/"u8);
 
     private static readonly SearchValues<byte> NestingBytes = SearchValues.Create("{}[]\""u8);
@@ -224,7 +224,7 @@ internal ref struct LogRecord
 
     /// <param name="ends">Bytes that end a value without quotes.</param>
     /// <returns>The index after the value.</returns>
-    private static int ReadValue(
+    public static int ReadValue(
         ReadOnlySpan<byte> text, int at, scoped ReadOnlySpan<byte> ends, out ReadOnlySpan<byte> value)
     {
         if (at < text.Length && text[at] == '"')
@@ -239,7 +239,8 @@ internal ref struct LogRecord
         return at + value.Length;
     }
 
-    private static int SkipNested(ReadOnlySpan<byte> text, int at)
+    /// <returns>The index after the object or array that starts at the given one.</returns>
+    public static int SkipNested(ReadOnlySpan<byte> text, int at)
     {
         for (var depth = 0; at < text.Length; at++)
         {
@@ -254,7 +255,7 @@ internal ref struct LogRecord
         return text.Length;
     }
 
-    private static int SkipSpace(ReadOnlySpan<byte> text, int at)
+    public static int SkipSpace(ReadOnlySpan<byte> text, int at)
     {
         while (at < text.Length && text[at] <= ' ') at++;
         return at;

@@ -1,0 +1,183 @@
+using System.Buffers;
+using System.Text;
+using Weir.Routing.Expressions.Entries;
+
+namespace Weir.Routing.Expressions.Fingerprints;
+
+/// <summary>The fields of a JSON or logfmt record that describe an error, in the spellings of common loggers. Values
+/// are still escaped. Accepts truncated and malformed records.</summary>
+internal ref struct ErrorFields
+{
+    /// <summary>Of "http.response.status_code".</summary>
+    private const int KeyLengthMax = 25;
+
+    /// <summary>Objects are entered this deep, for <c>context.exception.class</c>.</summary>
+    private const int DepthMax = 3;
+
+    private int _messageRank;
+    private int _stackRank;
+
+    private enum Key : byte
+    {
+        Other, Template, Message, Event, Error, Stack, Type, ErrorType, Method, Path, Request, Status, Group,
+    }
+
+    /// <summary>The whole record.</summary>
+    public ReadOnlySpan<byte> Text { get; private set; }
+
+    public ReadOnlySpan<byte> Message { get; set; }
+
+    /// <summary>The text of the error that the message reports.</summary>
+    public ReadOnlySpan<byte> Error { get; private set; }
+
+    /// <summary>The class of that error.</summary>
+    public ReadOnlySpan<byte> Type { get; private set; }
+
+    /// <summary>The value of several lines that is most likely a stack trace.</summary>
+    public ReadOnlySpan<byte> Stack { get; private set; }
+
+    public ReadOnlySpan<byte> Method { get; private set; }
+
+    public ReadOnlySpan<byte> Path { get; private set; }
+
+    /// <summary>0 if there is none.</summary>
+    public int Status { get; private set; }
+
+    /// <summary>Of the names of the outermost fields, in any order.</summary>
+    public ulong NamesHash { get; private set; }
+
+    public readonly bool IsRequest => Status != 0 && !Method.IsEmpty && !Path.IsEmpty;
+
+    public static ErrorFields Read(ReadOnlySpan<byte> text)
+    {
+        var fields = new ErrorFields { Text = text };
+        if (text is [(byte)'{', ..]) fields.ReadObject(text, 1, isError: false, depth: 0);
+        else fields.ReadPairs(text);
+        return fields;
+    }
+
+    private void ReadPairs(ReadOnlySpan<byte> text)
+    {
+        for (var at = 0; at < text.Length; at = LogRecord.SkipSpace(text, at))
+        {
+            var length = text[at..].IndexOfAnyExcept(LogRecord.KeyBytes);
+            if (length <= 0 || text[at + length] != '=')
+            {
+                if (Message.IsEmpty) Message = text[at..];
+                return;
+            }
+
+            var name = text.Slice(at, length);
+            NamesHash += StableHash.Add(0, name);
+            at = LogRecord.ReadValue(text, at + length + 1, " \t"u8, out var value);
+            Take(Classify(name), value, depth: 0);
+        }
+    }
+
+    /// <param name="isError">The object describes an error, so its message is not that of the record.</param>
+    private void ReadObject(ReadOnlySpan<byte> text, int at, bool isError, int depth)
+    {
+        while (true)
+        {
+            at = LogRecord.SkipSpace(text, at);
+            if (at >= text.Length || text[at] != '"') return;
+            at = LogRecord.SkipSpace(text, LogRecord.ReadValue(text, at, default, out var name));
+            if (at >= text.Length || text[at] != ':') return;
+            at = LogRecord.SkipSpace(text, at + 1);
+            if (depth == 0) NamesHash += StableHash.Add(0, name);
+            var key = Classify(name);
+            if (at < text.Length && text[at] is (byte)'{' or (byte)'[')
+            {
+                // Of a list of errors, the first counts.
+                var start = text[at] == '[' ? LogRecord.SkipSpace(text, at + 1) : at;
+                var isWanted = key is Key.Error or Key.Group or Key.Request or Key.Path or Key.Message;
+                if (isWanted && depth < DepthMax && text[start..] is [(byte)'{', ..])
+                    ReadObject(text, start + 1, isError || key == Key.Error, depth + 1);
+                at = LogRecord.SkipNested(text, at);
+            }
+            else
+            {
+                at = LogRecord.ReadValue(text, at, ",} "u8, out var value);
+                Take(isError ? WithinError(key) : key, value, depth);
+            }
+
+            at = LogRecord.SkipSpace(text, at);
+            if (at >= text.Length || text[at++] != ',') return;
+        }
+    }
+
+    private static Key WithinError(Key key) => key switch
+    {
+        Key.Message => Key.Error,
+        Key.Type => Key.ErrorType,
+        Key.Error or Key.ErrorType or Key.Stack => key,
+        _ => Key.Other,
+    };
+
+    private void Take(Key key, ReadOnlySpan<byte> value, int depth)
+    {
+        if (value.IsEmpty) return;
+        switch (key)
+        {
+            case Key.Template or Key.Message or Key.Event:
+                var rank = (DepthMax - depth) * 3 + (key == Key.Template ? 3 : key == Key.Message ? 2 : 1);
+                if (rank <= _messageRank) break;
+                Message = value;
+                _messageRank = rank;
+                break;
+            case Key.Error:
+                if (Error.IsEmpty && !LevelWords.IsNothing(value) && !value.SequenceEqual("true"u8)) Error = value;
+                OfferStack(value, rank: 2);
+                break;
+            case Key.Stack: OfferStack(value, rank: 3); break;
+            case Key.ErrorType when Type.IsEmpty: Type = value; break;
+            case Key.Method when Method.IsEmpty: Method = value; break;
+            case Key.Path when Path.IsEmpty: Path = value; break;
+            case Key.Status when Status == 0: Status = AccessLine.ReadStatus(value); break;
+            case Key.Request when Path.IsEmpty:
+                var request = new AccessLine(value, default);
+                if (!request.Method.IsEmpty) Method = request.Method;
+                Path = request.Method.IsEmpty && value[0] == '/' ? value : request.Target;
+                break;
+            case Key.Other: OfferStack(value, rank: 1); break;
+        }
+    }
+
+    private void OfferStack(ReadOnlySpan<byte> value, int rank)
+    {
+        if (rank <= _stackRank || value.IndexOf(@"\n"u8) < 0) return;
+        Stack = value;
+        _stackRank = rank;
+    }
+
+    private static Key Classify(ReadOnlySpan<byte> name)
+    {
+        if (name.Length > KeyLengthMax) return Key.Other;
+        Span<char> lower = stackalloc char[KeyLengthMax];
+        if (Ascii.ToLower(name, lower, out var length) != OperationStatus.Done) return Key.Other;
+        return lower[..length] switch
+        {
+            "@mt" or "messagetemplate" => Key.Template,
+            "msg" or "message" or "@message" or "@m" or "short_message" or "exc_value" => Key.Message,
+            "event" or "log" or "body" or "text" => Key.Event,
+            "err" or "error" or "errors" or "exception" or "thrown" or "error.message" or "exception.message"
+                or "error_message" or "errormessage" or "errmsg" or "reason" or "cause" => Key.Error,
+            "stack" or "stacktrace" or "stack_trace" or "trace" or "traceback" or "backtrace" or "exc_info" or "@x"
+                or "error.stack" or "error.stack_trace" or "exception.stacktrace" or "errorverbose"
+                or "full_message" => Key.Stack,
+            "type" or "class" or "name" or "kind" => Key.Type,
+            "exc_type" or "error.type" or "error.kind" or "exception.type" or "error_type" or "errortype"
+                or "exception_class" or "error_class" => Key.ErrorType,
+            "method" or "request_method" or "requestmethod" or "http_method" or "http.method"
+                or "http.request.method" => Key.Method,
+            "path" or "uri" or "url" or "request_uri" or "requestpath" or "request_path" or "requesturl" or "url.path"
+                or "http.target" or "http.url" or "http.route" => Key.Path,
+            "request" => Key.Request,
+            "status" or "status_code" or "statuscode" or "response_code" or "response_status" or "http_status"
+                or "downstreamstatus" or "http.status_code" or "http.response.status_code" => Key.Status,
+            "context" or "extra" or "fields" or "attributes" or "attr" or "properties" or "req" or "res"
+                or "response" or "http" or "httprequest" => Key.Group,
+            _ => Key.Other,
+        };
+    }
+}

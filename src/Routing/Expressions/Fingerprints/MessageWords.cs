@@ -1,0 +1,245 @@
+using System.Buffers;
+using Weir.Routing.Expressions.Entries;
+
+namespace Weir.Routing.Expressions.Fingerprints;
+
+/// <summary>Hashes the constant words of a message. Punctuation and values leave no trace, so lists of any length and
+/// missing values give the same result.</summary>
+internal ref struct MessageWords
+{
+    /// <summary>Constant words that count. After them comes payload.</summary>
+    private const int WordsMax = 40;
+
+    private const int BytesMax = 4096;
+
+    /// <summary>Letters before a colon that make a word of their own, which no part of an address does.</summary>
+    private const int LabelBytesMin = 5;
+
+    private static readonly SearchValues<byte> ValueEnds = SearchValues.Create(" \t\n,;"u8);
+
+    private static readonly Bytes[] Classes = [.. Enumerable.Range(0, 256).Select(one => Classify((char)one))];
+
+    private readonly ReadOnlySpan<byte> _text;
+    private ReadOnlySpan<byte> _previous;
+    private ulong _hash;
+    private int _at;
+    private int _words;
+    private bool _isAfterValue;
+    private bool _expectsName;
+
+    private MessageWords(ulong hash, ReadOnlySpan<byte> text)
+    {
+        _hash = hash;
+        _text = text[..Math.Min(text.Length, BytesMax)];
+    }
+
+    [Flags]
+    private enum Bytes : byte { None = 0, Plain = 1, Digit = 2, Path = 4, Dot = 8 }
+
+    public static ulong Hash(ulong hash, ReadOnlySpan<byte> text)
+    {
+        var words = new MessageWords(hash, text);
+        while (words._at < words._text.Length && words._words < WordsMax) words.ReadNext();
+        return words._hash;
+    }
+
+    /// <summary>Whether a word without digits is an id all the same: hexadecimal, or letters of both cases that cannot
+    /// be pronounced.</summary>
+    public static bool IsRandom(ReadOnlySpan<byte> word)
+    {
+        if (word.Length < 6) return false;
+        if (!word.ContainsAnyExceptInRange((byte)'a', (byte)'f')) return true;
+        if (!word[1..].ContainsAnyInRange((byte)'A', (byte)'Z')) return false;
+        var humps = 0;
+        var vowels = 0;
+        for (var at = 1; at < word.Length; at++)
+        {
+            if (char.IsAsciiLetterUpper((char)word[at]) && char.IsAsciiLetterLower((char)word[at - 1])) humps++;
+            if ((char)(word[at] | 0x20) is 'a' or 'e' or 'i' or 'o' or 'u') vowels++;
+        }
+
+        return humps * 7 > word.Length && vowels * 4 < word.Length && !IsExceptionName(word);
+    }
+
+    private void ReadNext()
+    {
+        var rest = _text[_at..];
+        if (rest[0] == ' ') _at++;
+        else if (Classes[rest[0]] != Bytes.None) ReadWord(rest);
+        else if (rest[0] >= 0x80) ReadNonAscii(rest);
+        // nginx and Apache append the fields of the request, some of which are optional.
+        else if (rest.StartsWith(", client: "u8) || rest.StartsWith(", referer: "u8)) _at = _text.Length;
+        else ReadPunctuation(rest);
+    }
+
+    private void ReadWord(ReadOnlySpan<byte> rest)
+    {
+        var length = 0;
+        var kinds = Bytes.None;
+        for (; length < rest.Length && Classes[rest[length]] != Bytes.None; length++)
+        {
+            var endsLabel = rest[length] == ':' && length >= LabelBytesMin && kinds == Bytes.Plain;
+            if (endsLabel && rest[(length + 1)..] is not [(byte)'/', ..]) break;
+            kinds |= Classes[rest[length]];
+        }
+
+        var word = rest[..length].Trim(".:-"u8);
+        var after = rest[length..];
+        _at += length;
+        if (word.IsEmpty) return;
+        if ((kinds & Bytes.Path) != 0)
+        {
+            // PHP separates namespaces with backslashes.
+            if (IsExceptionName(word)) Add(word[(word.LastIndexOfAny("/\\"u8) + 1)..]);
+            else Skip(MeasureUntil(after, " \t\n\"',"u8));
+            return;
+        }
+
+        if (IsValue(word, kinds, after)) _isAfterValue = true;
+        else Add(word);
+        if (after is [(byte)'=', ..]) ReadValue(word, after[1..]);
+        _expectsName = word.SequenceEqual("user"u8) && !_expectsName
+            && (_previous.SequenceEqual("for"u8) || _previous.EndsWith("nvalid"u8));
+        _previous = word;
+    }
+
+    /// <summary>Some scripts have no spaces, so a word ends where ASCII begins.</summary>
+    private void ReadNonAscii(ReadOnlySpan<byte> rest)
+    {
+        var closer = rest.StartsWith("‘"u8) ? "’"u8 : rest.StartsWith("“"u8) ? "”"u8
+            : rest.StartsWith("«"u8) ? "»"u8 : rest.StartsWith("»"u8) ? "«"u8 : default;
+        var end = closer.IsEmpty ? -1 : rest.IndexOf(closer);
+        if (end > 0)
+        {
+            Skip(end + closer.Length);
+            return;
+        }
+
+        var length = rest.IndexOfAnyInRange((byte)0, (byte)0x7F);
+        if (length < 0) length = rest.Length;
+        if (!(_isAfterValue && IsUnit(rest[..length]))) Add(rest[..length]);
+        _at += length;
+    }
+
+    /// <summary>The value of a pair is left out, unless it is itself a message.</summary>
+    private void ReadValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rest)
+    {
+        _at++;
+        var isMessage = key.SequenceEqual("err"u8) || key.SequenceEqual("error"u8) || key.SequenceEqual("msg"u8)
+            || key.SequenceEqual("reason"u8) || key.SequenceEqual("cause"u8) || key.SequenceEqual("exception"u8);
+        if (rest is [(byte)'"', ..])
+        {
+            var end = LogRecord.FindQuote(rest, 1);
+            if (isMessage) _hash = Hash(_hash, rest[1..end]);
+            Skip(end + 1);
+        }
+        else if (!isMessage && rest is not [(byte)'\'' or (byte)'{', ..])
+        {
+            var length = rest.IndexOfAny(ValueEnds);
+            Skip(length < 0 ? rest.Length : length);
+        }
+    }
+
+    /// <summary>Quoted text, an object and a name in square brackets are values.</summary>
+    private void ReadPunctuation(ReadOnlySpan<byte> rest)
+    {
+        var before = _text[.._at];
+        var end = -1;
+        if (rest[0] == '{') end = LogRecord.SkipNested(rest, 0) - 1;
+        else if (rest[0] == '[')
+        {
+            end = MeasureUntil(rest, " ]"u8);
+            if (rest[end..] is not [(byte)']', ..] || IsExceptionName(rest[..end])) end = -1;
+        }
+        else if (rest[0] is (byte)'"' or (byte)'\'' or (byte)'`' && !EndsWithLetter(before))
+        {
+            end = FindClosingQuote(rest, isEscaped: before is [.., (byte)'\\']);
+            // klog and others quote the whole message.
+            if (_at == 0 && end > 0 && rest[..end].Contains((byte)' ')) end = -1;
+        }
+
+        if (end >= 0) Skip(end + 1);
+        else _at++;
+    }
+
+    private void Skip(int valueLength)
+    {
+        _at += valueLength;
+        _isAfterValue = true;
+        _expectsName = false;
+        _previous = default;
+    }
+
+    private void Add(ReadOnlySpan<byte> word)
+    {
+        // "1 row" and "2 rows". A value can also be missing, so no word keeps its plural.
+        _hash = StableHash.Add(_hash, word.TrimEnd((byte)'s'));
+        _words++;
+        _isAfterValue = false;
+    }
+
+    private readonly bool IsValue(ReadOnlySpan<byte> word, Bytes kinds, ReadOnlySpan<byte> after)
+    {
+        if ((kinds & Bytes.Digit) != 0) return !IsExceptionName(word);
+        if (_expectsName || (_isAfterValue && IsUnit(word)) || Timestamps.IsDateWord(word)) return true;
+        // The first word can be the name of an event, such as "job.fail".
+        if ((kinds & Bytes.Dot) != 0 && (_words > 0 || _isAfterValue) && IsHostOrFile(word)) return true;
+        // sshd: "for root from 192.0.2.1".
+        return IsRandom(word) || (_previous.SequenceEqual("for"u8) && after.StartsWith(" from "u8));
+    }
+
+    private static int FindClosingQuote(ReadOnlySpan<byte> text, bool isEscaped)
+    {
+        if (text[0] == '"' && !isEscaped)
+        {
+            var end = LogRecord.FindQuote(text, 1);
+            return end < text.Length ? end : -1;
+        }
+
+        for (var at = 1; at < text.Length; at++)
+        {
+            // Ruby and GNU tools write `name'. An apostrophe inside a word closes nothing.
+            var isQuote = text[at] == text[0] || (text[0] == '`' && text[at] == '\'');
+            if (isQuote && (at + 1 == text.Length || !char.IsAsciiLetter((char)text[at + 1]))) return at;
+        }
+
+        return -1;
+    }
+
+    private static bool EndsWithLetter(ReadOnlySpan<byte> text) =>
+        !text.IsEmpty && char.IsAsciiLetterOrDigit((char)text[^1]);
+
+    private static bool IsExceptionName(ReadOnlySpan<byte> word) =>
+        word.EndsWith("Exception"u8) || word.EndsWith("Error"u8);
+
+    private static bool IsHostOrFile(ReadOnlySpan<byte> word)
+    {
+        var dot = word.LastIndexOf((byte)'.');
+        var last = word[(dot + 1)..];
+        return dot > 0 && !last.ContainsAnyExceptInRange((byte)'a', (byte)'z')
+            && (last.Length <= 4 || last.StartsWith("local"u8) || last.SequenceEqual("internal"u8));
+    }
+
+    private static bool IsUnit(ReadOnlySpan<byte> word)
+    {
+        word = word.TrimEnd((byte)'s');
+        return word.Length <= 2 || word.EndsWith("iB"u8) || word.SequenceEqual("byte"u8) || word.EndsWith("second"u8)
+            || word.SequenceEqual("sec"u8) || word.SequenceEqual("min"u8) || word.SequenceEqual("minute"u8)
+            || word.SequenceEqual("hour"u8) || word.SequenceEqual("day"u8);
+    }
+
+    private static int MeasureUntil(ReadOnlySpan<byte> text, ReadOnlySpan<byte> ends)
+    {
+        var length = text.IndexOfAny(ends);
+        return length < 0 ? text.Length : length;
+    }
+
+    private static Bytes Classify(char one) => one switch
+    {
+        >= '0' and <= '9' => Bytes.Digit,
+        '/' or '\\' or '@' => Bytes.Path,
+        '.' => Bytes.Dot,
+        (>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or '_' or '-' or ':' => Bytes.Plain,
+        _ => Bytes.None,
+    };
+}

@@ -1,0 +1,74 @@
+namespace Weir.Routing.Expressions.Fingerprints;
+
+/// <summary>One exception of a chain, with its top frames.</summary>
+internal ref struct ThrownException
+{
+    private TopFrames _own;
+    private TopFrames _all;
+
+    /// <summary>Its line, from the type on.</summary>
+    public ReadOnlySpan<byte> Text { get; set; }
+
+    /// <summary>Empty if the line names none, as in a crash of Go or Rust.</summary>
+    public ReadOnlySpan<byte> Type { get; set; }
+
+    /// <summary>Its top frame outside libraries, else its top frame.</summary>
+    public TraceFrame Place { get; private set; }
+
+    public readonly bool HasFrames => _all.Count > 0;
+
+    public readonly bool HasOwnFrames => _own.Count > 0;
+
+    /// <summary>Deeper frames change nothing.</summary>
+    public readonly bool IsFull => _own.Count == TopFrames.CountMax;
+
+    /// <param name="isAbove">It is nearer to the throw than the frames so far, as in Python.</param>
+    public void Add(TraceFrame frame, bool isAbove)
+    {
+        if (frame.IsGenerated) return;
+        var isOwn = !frame.IsLibrary;
+        if (!isOwn && (HasOwnFrames || (!isAbove && _all.Count == TopFrames.CountMax))) return;
+        if (isAbove || (isOwn ? !HasOwnFrames : !HasFrames)) Place = frame;
+        var hash = frame.Hash();
+        _all.Add(hash, isAbove);
+        if (isOwn) _own.Add(hash, isAbove);
+    }
+
+    /// <param name="usesOwnFrames">Some exception of the chain has frames outside libraries. Otherwise the frames are
+    /// the same for many causes, so the message counts too.</param>
+    public readonly ulong Hash(ulong hash, bool usesOwnFrames)
+    {
+        hash = TraceFrame.HashName(hash, Type);
+        hash = usesOwnFrames ? _own.Hash(hash) : _all.Hash(hash);
+        return usesOwnFrames && !Type.IsEmpty ? hash : MessageWords.Hash(hash, Text);
+    }
+
+    private struct TopFrames
+    {
+        public const int CountMax = 3;
+
+        private ulong _first;
+        private ulong _second;
+        private ulong _third;
+
+        public int Count { get; private set; }
+
+        public void Add(ulong frame, bool isAbove)
+        {
+            if (isAbove)
+            {
+                _third = _second;
+                _second = _first;
+                _first = frame;
+            }
+            else if (Count == 0) _first = frame;
+            else if (Count == 1) _second = frame;
+            else if (Count == 2) _third = frame;
+
+            Count = Math.Min(Count + 1, CountMax);
+        }
+
+        public readonly ulong Hash(ulong hash) =>
+            StableHash.Combine(StableHash.Combine(StableHash.Combine(hash, _first), _second), _third);
+    }
+}
