@@ -54,9 +54,11 @@ class ChartTests(unittest.TestCase):
 
     def test_only_writers_get_the_alerting_settings_and_weir_loads_their_rules(self):
         objects = render(f"""{FLEET} --set-json 'writers.alerting={{"urlSecret": {{"name": "chat", "key": "url"}},
-            "extraConfig": "example_lines = false",
+            "extraConfig": "example_lines = false", "notifyOn": ["problems", "errors"],
             "ruleGroups": [{{"name": "a", "rules": [{{"alert": "Broken", "expr": "sum("}}]}}]}}'""")
         self.assertIn({'name': 'WEIR_NOTIFY_URL', 'valueFrom': {'secretKeyRef': {'name': 'chat', 'key': 'url'}}},
+                      pod_of(objects, 'StatefulSet')['containers'][0]['env'])
+        self.assertIn({'name': 'WEIR_NOTIFY_ON', 'value': 'problems,errors'},
                       pod_of(objects, 'StatefulSet')['containers'][0]['env'])
         self.assertNotIn('WEIR_NOTIFY', str(pod_of(objects, 'DaemonSet')))
         [files] = [one['data'] for one in objects.values() if 'example_lines' in str(one)]

@@ -86,6 +86,8 @@ writers:
     urlSecret: {}
     # alertmanager, webhook, slack, discord or ntfy. The public addresses of the last three need none.
     type: ""
+    # What to send without further rules: any of problems, errors and host. Empty: problems.
+    notifyOn: []
     # Rule groups in the format of Loki's ruler.
     ruleGroups: []
     # More of the alerting block, such as external_url, rules and receivers.

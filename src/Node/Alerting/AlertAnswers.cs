@@ -2,7 +2,7 @@ namespace Weir.Node.Alerting;
 
 /// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
 /// <param name="Evaluator">The name of the node that evaluates; "" while there is none.</param>
-/// <param name="History">Resolved alerts, the newest first.</param>
+/// <param name="History">Resolved alerts and new errors, the newest first.</param>
 /// <param name="MissingNodes">Nodes whose counts are missing.</param>
 internal sealed record AlertsAnswer(
     bool IsConfigured, string Role, string Evaluator, int Rules, IReadOnlyList<string> Receivers,
@@ -12,6 +12,12 @@ internal sealed record AlertsAnswer(
     /// <summary>The caller may not silence alerts or send tests.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>The <c>new</c> rules that are in their first hour. Null from a node of 0.4.0.</summary>
+    public IReadOnlyList<LearningRule>? Learning { get; init; }
+
+    /// <summary>The nodes whose errors the <c>new</c> rules do not see. Null from a node of 0.4.0.</summary>
+    public IReadOnlyList<string>? NodesWithoutErrors { get; init; }
+
     /// <summary>The number of rules that no receiver matches.</summary>
     public int UnroutedRules { get; init; }
 
@@ -19,7 +25,10 @@ internal sealed record AlertsAnswer(
     public IReadOnlyList<string>? UnroutedAlerts { get; init; }
 }
 
-/// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c> or <c>resolved</c>.</param>
+internal sealed record LearningRule(string Name, DateTimeOffset Until);
+
+/// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c>, <c>resolved</c>, or <c>event</c> for a new
+/// error.</param>
 /// <param name="Value">Null for a problem, and if it is not finite.</param>
 /// <param name="Search">The fragment of the web UI's address that searches for its lines.</param>
 internal sealed record AlertView(

@@ -41,7 +41,7 @@ internal sealed record AlertContext(
 /// replicates.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
-    AlertContext node, AlertState state, StateFile file, Replication replication)
+    AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication)
 {
     /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
@@ -171,6 +171,7 @@ internal sealed class AlertLoop(
 
     private async Task SaveAsync(bool isLast = false)
     {
+        if (state.TakeKinds(kindsFile.HasFailed) is { } kinds) kindsFile.Write(kinds);
         var changed = state.TakeChanges(isLast, hasFailed: file.HasFailed);
         if (changed is not null) file.Write(changed);
         if (node.IsWriter) await replication.SendAsync(changed, state.IsEvaluating);

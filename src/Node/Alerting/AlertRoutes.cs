@@ -52,12 +52,16 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
             evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
             [.. Show(shown.Active).OrderBy(alert => alert.State + alert.Name, StringComparer.Ordinal)],
-            [.. Show(shown.Resolved.Reverse()).Take(AlertLimits.HistoryMax)],
+            [.. Show(shown.Resolved.Concat(shown.Events).Reverse()).OrderByDescending(alert => alert.ResolvedAt)
+                .Take(AlertLimits.HistoryMax)],
             [.. state.Silences.Where(one => one.Value.EndsAt > now).Select(it => Describe(it.Key, it.Value))],
             [.. shown.MissingNodes.Where(one => node.IsWriter || one.Status == CountStatus.Blocked)
                 .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
         {
             IsReadOnly = context.Features.Get<TokenRecord>()?.Role == TokenRole.Reader,
+            Learning = tenants is not null ? []
+                : [.. shown.Learning.Select(rule => new LearningRule(rule.Name, ToTime(rule.Until)))],
+            NodesWithoutErrors = tenants is not null ? [] : shown.NodesWithoutKinds,
             UnroutedRules = tenants is not null ? 0
                 : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
@@ -130,11 +134,12 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
 
     private static AlertView Describe(AlertRecord alert, bool isSilenced) => new(
         AlertRule.Hash($"{alert.Key} {alert.ActiveAt}"), alert.Name,
-        alert.ResolvedAt > 0 ? "resolved" : isSilenced ? "silenced" : alert.FiredAt > 0 ? "firing" : "pending",
+        alert.IsEvent ? "event"
+            : alert.ResolvedAt > 0 ? "resolved" : isSilenced ? "silenced" : alert.FiredAt > 0 ? "firing" : "pending",
         alert.Labels.ToDictionary(), alert.Annotations.ToDictionary(),
         alert.Tenant.Length > 0 && double.IsFinite(alert.Value) ? alert.Value : null, alert.Example,
         Notification.CreateSearchLink(alert), ToTime(alert.ActiveAt),
-        alert.ResolvedAt > 0 ? ToTime(alert.ResolvedAt) : null);
+        alert.IsEvent ? ToTime(alert.ActiveAt) : alert.ResolvedAt > 0 ? ToTime(alert.ResolvedAt) : null);
 
     private static SilenceView Describe(string id, SilenceRecord silence) => new(
         id, silence.Matchers.ToDictionary(), ToTime(silence.StartsAt), ToTime(silence.EndsAt), silence.Author,

@@ -25,7 +25,7 @@ internal sealed class AlertService : IAsyncDisposable
     private static readonly TimeSpan LagMin = TimeSpan.FromSeconds(5);
 
     private readonly Lock _configuring = new();
-    private readonly StateFile _stateFile;
+    private readonly StateFile _stateFile, _kindsFile;
     private readonly CountReporter _reporter;
     private readonly AlertLoop _loop;
     private readonly ComponentHealth _health;
@@ -42,11 +42,14 @@ internal sealed class AlertService : IAsyncDisposable
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
         State = new AlertState(_stateFile.Load(AlertSnapshot.Parser), node.Cluster.Self.Id, node.Time);
+        _kindsFile = new StateFile(Path.Combine(node.Folder, "alert-kinds"), node.Time);
+        State.MergeKinds(_kindsFile.Load(StoredKinds.Parser), isSaved: true);
+        node.Delivery.Taps.Counting.IsBlocked = IsBlocked;
         _replication = new Replication(State, node.Cluster, node.Time);
         var countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
         _reporter = new CountReporter(node.Delivery.Taps.Counting, countsFile, node.Time, node.Cluster.SendAsync);
         if (node.IsHost || node.IsWriter) _reporter.ExpectCounters();
-        _loop = new AlertLoop(node, State, _stateFile, _replication);
+        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication);
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
@@ -138,7 +141,8 @@ internal sealed class AlertService : IAsyncDisposable
 
     private void Report(List<Fault> faults)
     {
-        faults.AddRange(Settings.Faults.Append(_stateFile.Fault).Append(_reporter.Fault).OfType<Fault>());
+        faults.AddRange(
+            Settings.Faults.Append(_stateFile.Fault).Append(_kindsFile.Fault).Append(_reporter.Fault).OfType<Fault>());
         if (Context.IsHost && Settings is { IsConfigured: true, Options.WhenCutOff: false })
             faults.Add(AlertFaults.UnusedOnHost.Create("alerting settings"));
         else if (Context.IsHost && _block is { Rules.Count: > 0 } or { HasRuleFiles: true })
@@ -163,12 +167,14 @@ internal sealed class AlertService : IAsyncDisposable
         };
     }
 
-    private bool IsBehind(ComponentState component)
+    private bool IsBehind(ComponentState component) =>
+        component.Progress?.Lag >= LagMin || (ComponentKinds.IsSource(component.Name) && IsBlocked(component.Id));
+
+    private bool IsBlocked(string source)
     {
         var held = Context.Events.HeldSources;
-        return component.Progress?.Lag >= LagMin || (ComponentKinds.IsSource(component.Name)
-            && (Context.Events.SpoolTrouble is not null || held.Backlogged.ContainsKey(component.Id)
-                || held.HolderOf(component.Id) is not null));
+        return Context.Events.SpoolTrouble is not null || held.Backlogged.ContainsKey(source)
+            || held.HolderOf(source) is not null;
     }
 
     private void Receive(NodeMessage message)
@@ -182,7 +188,7 @@ internal sealed class AlertService : IAsyncDisposable
 
         var control = AlertControl.Parser.ParseFrom(message.AlertControl);
         if (control.Order is { } order) _reporter.Follow(message.From, order);
-        if (control.Snapshot is { } part) _replication.Receive(message.From, part);
+        else _replication.Receive(message.From, control);
         if (_reporter.Fault is not null || _health.Current.Faults.Count > 0) State.Wake.Set();
     }
 }

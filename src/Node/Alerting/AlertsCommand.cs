@@ -93,7 +93,8 @@ internal static class AlertsCommand
         var query = string.Concat(matchers.Select(matcher => $"match={Escape(matcher)}&"));
         var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}{options}", null, cancel);
         client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: weir alerts unsilence {made.Id}");
-        if (!answer.Alerts.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
+        var matchable = answer.Alerts.Concat(answer.History.Where(alert => alert.State == "event"));
+        if (!matchable.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
             client.Errors.WriteLine("weir: the silence matches no current alert; `weir alerts` lists them");
         return ExitCodes.Done;
     }
@@ -136,6 +137,7 @@ internal static class AlertsCommand
 
         if (answer.Alerts.Count > 0) alerts.Print(screen);
         else if (answer is { IsConfigured: true, Role: not "host" }) screen.WriteLine("No alert is firing or pending.");
+        NewErrorText.Print(answer, screen);
         foreach (var one in answer.Silences)
             screen.WriteLine($"Silence {one.Id}: {FormatMatchers(one)} until {one.EndsAt:u} {one.Comment}".Trim());
         if (answer.UnroutedAlerts is { Count: > 0 } unrouted)

@@ -9,7 +9,8 @@ namespace Weir.Node.Alerting;
 /// <param name="Problems">Rules that are skipped, or that probably do not work as intended.</param>
 internal sealed record RulesAnswer(IReadOnlyList<RuleView> Rules, IReadOnlyList<string> Problems);
 
-/// <param name="State"><c>firing</c>, <c>pending</c> or <c>inactive</c>.</param>
+/// <param name="State"><c>firing</c>, <c>pending</c> or <c>inactive</c>. For a <c>new</c> rule, <c>learning</c> or
+/// <c>watching</c>.</param>
 /// <param name="Condition">The expression, or the short form in words.</param>
 /// <param name="File">"" for the short form.</param>
 /// <param name="Tenants">Empty for each tenant.</param>
@@ -17,7 +18,17 @@ internal sealed record RulesAnswer(IReadOnlyList<RuleView> Rules, IReadOnlyList<
 /// <param name="IsKept">Its file is invalid or missing, and its last valid form runs.</param>
 internal sealed record RuleView(
     string Id, string Name, string State, string Condition, double ForSeconds, string File,
-    IReadOnlyList<string> Tenants, IReadOnlyList<RuleValue> Values, IReadOnlyList<string> Receivers, bool IsKept);
+    IReadOnlyList<string> Tenants, IReadOnlyList<RuleValue> Values, IReadOnlyList<string> Receivers, bool IsKept)
+{
+    /// <summary>It announces new errors. Its values are the kinds that it remembers, and its series are services.
+    /// </summary>
+    public bool IsNew { get; init; }
+
+    public DateTimeOffset? LearningUntil { get; init; }
+
+    /// <summary>The services that are in their first hour. Null from a node of 0.4.0.</summary>
+    public IReadOnlyList<string>? LearningServices { get; init; }
+}
 
 /// <summary><c>/api/v1/alerts/rules</c>.</summary>
 internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
@@ -37,7 +48,8 @@ internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
         var alerts = service.State.List().Active.ToLookup(alert => alert.Rule);
         var rules = service.ListRules().Select(running => Describe(running, alerts[running.Rule.Id], settings));
         var problems = settings.Faults.Where(fault =>
-            fault.Kind == AlertFaults.RuleInvalid || fault.Kind == NotificationFaults.UnknownLevel);
+            fault.Kind == AlertFaults.RuleInvalid || fault.Kind == NotificationFaults.UnknownLevel
+            || fault.Kind == NotificationFaults.UnknownTopic);
         return new RulesAnswer(
             [.. rules.OrderBy(rule => rule.Name, StringComparer.Ordinal)], [.. problems.Select(fault => fault.Cause)]);
     }
@@ -45,11 +57,17 @@ internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
     private static RuleView Describe(RunningRule running, IEnumerable<AlertRecord> alerts, AlertSettings settings)
     {
         var rule = running.Rule;
-        var state = alerts.Any(alert => alert.FiredAt > 0) ? "firing" : alerts.Any() ? "pending" : "inactive";
+        var state = rule.IsNew ? running.LearningUntil is null ? "watching" : "learning"
+            : alerts.Any(alert => alert.FiredAt > 0) ? "firing" : alerts.Any() ? "pending" : "inactive";
         return new RuleView(
             rule.Id, rule.Name, state, rule.Condition, rule.For.TotalSeconds, rule.File, rule.Expression.Scope.Tenants,
             running.Values,
             [.. settings.Receivers.Where(receiver => receiver.MayAccept(rule)).Select(receiver => receiver.Name)],
-            running.IsKept);
+            running.IsKept)
+        {
+            IsNew = rule.IsNew,
+            LearningUntil = running.LearningUntil is { } until ? DateTimeOffset.FromUnixTimeMilliseconds(until) : null,
+            LearningServices = running.LearningServices,
+        };
     }
 }

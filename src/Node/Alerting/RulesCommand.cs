@@ -44,6 +44,7 @@ internal static partial class RulesCommand
 
         if (answer.Rules.Count > 0) table.Print(screen);
         else screen.WriteLine("There are no rules. Add rule or rule_files to the alerting block.");
+        foreach (var rule in answer.Rules) NewErrorText.PrintLearning(rule, screen);
         foreach (var rule in answer.Rules.Where(rule => rule.IsKept))
             screen.WriteLine(Readable.Line($"{rule.Name} runs in its last valid form."), Tone.Warning);
         foreach (var problem in answer.Problems) screen.WriteLine(Readable.Line($"Problem: {problem}"), Tone.Warning);
@@ -54,7 +55,9 @@ internal static partial class RulesCommand
         var values = rule.Values.Where(one => one.Value is not null).ToList();
         var shown = values.Take(ValuesShownMax).Select(one =>
             (one.Tenant == StoreRoutes.DefaultTenant ? "" : $"{one.Tenant}: ")
-            + GoNumber.Shortest(Math.Round(one.Value ?? 0, 4)) + (one.Series > 1 ? $" ({one.Series} series)" : ""));
+            + (rule.IsNew ? Amount.Of((long)(one.Value ?? 0), "kind")
+                : GoNumber.Shortest(Math.Round(one.Value ?? 0, 4))
+                    + (one.Series > 1 ? $" ({one.Series} series)" : "")));
         return values.Count == 0 ? "no data"
             : string.Join(", ", shown) + (values.Count > ValuesShownMax ? ", …" : "");
     }

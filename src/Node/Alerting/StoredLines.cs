@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Node.Alerting.Rules;
 using Weir.Node.Operations.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
@@ -25,9 +26,12 @@ internal sealed class StoredLines(Func<string, long, Task<LinesAnswer>> search)
     public static string CreateFilter(LineCounter counter)
     {
         var text = counter.Spec.Text;
-        if (counter.Filter.Query is null) return text;
+        // A `new` rule needs whole entries, and the first line of each service.
+        var needsAll = counter.Spec.ListsKinds;
+        if (counter.Filter.Query is null) return needsAll ? SelectServiceTerms(text) : text;
         var tokens = LogQlLexer.Scan(text);
         var first = tokens.FindIndex(token => token.Is("{"));
+        if (needsAll) return text[tokens[first].Position..(tokens.Find(token => token.Is("}")).Position + 1)];
         var depth = 0;
         var end = tokens.FindIndex(first, token => token.Is("|") || token.Is("[") || token.Kind == LogQlTokenKind.End
             || (depth += token.Is("(") ? 1 : token.Is(")") ? -1 : 0) < 0);
@@ -55,6 +59,9 @@ internal sealed class StoredLines(Func<string, long, Task<LinesAnswer>> search)
 
         return null;
     }
+
+    private static string SelectServiceTerms(string filter) => string.Join(' ', CounterText.NormalizeFilter(filter)
+        .Split('\n').Where(term => term.StartsWith("service=", StringComparison.Ordinal)));
 
     private static LogBatch CreateBatch(LineAnswer line, LabelSet stream)
     {

@@ -110,7 +110,8 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
 
     private async Task TryAsync(AlertRule rule)
     {
-        var replay = new RuleReplay([rule], ToMilliseconds(_from));
+        IRuleReplay replay = rule.IsNew ? new KindReplay(rule, ToMilliseconds(_from))
+            : new RuleReplay([rule], ToMilliseconds(_from));
         var lines = new StoredLines((filter, start) => SearchAsync(filter, start, SearchLimits.LinesMax));
         var cut = await lines.ReadAsync(rule.Expression.Counters.Select(StoredLines.CreateFilter), _from, replay.Add);
         var end = ToMilliseconds(cut ?? to);
@@ -130,7 +131,18 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
     {
         var outcome = alerts.Count == 0 ? "not have fired" : $"have fired {Amount.Of(alerts.Count, "time")}";
         client.Screen.WriteLine(Readable.Line($"{rule.Name} would {outcome}."));
-        if (alerts.Count == 0) return;
+        if (rule.IsNew)
+        {
+            client.Screen.WriteLine("It learns in the first hour of these lines, and of each service.");
+            NewErrorText.PrintTried([.. alerts.TakeLast(AlertsShownMax)], client.Screen);
+        }
+        else if (alerts.Count > 0) PrintIncidents(alerts);
+        if (alerts.Count > AlertsShownMax)
+            client.Screen.WriteLine($"These are the last {AlertsShownMax}. --until shows earlier ones.");
+    }
+
+    private void PrintIncidents(List<AlertRecord> alerts)
+    {
         var table = new TextTable(
             new Column("fired") { IsWhole = true }, new Column("resolved") { IsWhole = true }, "labels");
         foreach (var alert in alerts.TakeLast(AlertsShownMax))
@@ -140,8 +152,6 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
         }
 
         table.Print(client.Screen);
-        if (alerts.Count > AlertsShownMax)
-            client.Screen.WriteLine($"These are the last {AlertsShownMax}. --until shows earlier ones.");
     }
 
     private Task<LinesAnswer> SearchAsync(string filter, long start, int limit) => client.GetAsync<LinesAnswer>(

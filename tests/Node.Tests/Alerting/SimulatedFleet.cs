@@ -21,7 +21,7 @@ internal sealed class SimulatedFleet : IHostInventory
 
     private readonly string _path = Path.Combine(Path.GetTempPath(), $"weir-rules-{Guid.NewGuid():N}.yaml");
     private string? _rules;
-    private byte[] _saved = [];
+    private byte[] _saved = [], _savedKinds = [];
     private TimeSpan _offsetAtSave;
 
     /// <summary>Has one rule, named Test, and a chat as its receiver.</summary>
@@ -50,6 +50,9 @@ internal sealed class SimulatedFleet : IHostInventory
 
     /// <summary>Applies at the next <see cref="Edit"/>.</summary>
     public AlertingOptions Options { get; set; }
+
+    /// <summary>The environment. It applies at the next <see cref="Edit"/>.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
 
     public AlertSettings Settings => State.Settings;
 
@@ -106,7 +109,7 @@ internal sealed class SimulatedFleet : IHostInventory
     {
         _rules = rules;
         if (rules is not null) File.WriteAllText(_path, rules);
-        var settings = new AlertSettings(Options, _ => null, Settings);
+        var settings = new AlertSettings(Options, name => Variables.GetValueOrDefault(name), Settings);
         File.Delete(_path);
         return State.Configure(settings);
     }
@@ -132,6 +135,7 @@ internal sealed class SimulatedFleet : IHostInventory
         change?.Invoke(snapshot);
         Clock = new NodeClock(Time) { Offset = offset };
         State = new AlertState(new(), Self, Clock);
+        State.MergeKinds(StoredKinds.Parser.ParseFrom(_savedKinds), isSaved: true);
         State.Merge(snapshot, isFromEvaluator: true, (Time.GetUtcNow() + _offsetAtSave).ToUnixTimeMilliseconds());
         State.StartTerm();
         Edit(_rules);
@@ -151,6 +155,7 @@ internal sealed class SimulatedFleet : IHostInventory
 
     public void Save(bool isLast)
     {
+        _savedKinds = State.TakeKinds() ?? _savedKinds;
         if (State.TakeChanges(isLast) is not { } changed) return;
         _saved = changed;
         _offsetAtSave = Clock.Offset;

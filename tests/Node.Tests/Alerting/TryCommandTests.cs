@@ -45,6 +45,21 @@ public sealed class TryCommandTests : SearchTrial
     }
 
     [Fact]
+    public async Task A_new_rule_learns_for_an_hour_and_then_lists_each_kind_once_with_its_trace()
+    {
+        var store = OpenStore();
+        Push(store, """{"app":"web"}""", (-9000, "INFO started"), (-8000, "ERROR known"), (-4000, "ERROR known"),
+            (-3000, "ERROR failed"), (-2999, "java.io.IOException: full"), (-2999, "\tat shop.Pay.run(Pay.java:1)"),
+            (-2000, "ERROR failed"), (-1999, "java.io.IOException: full"), (-1999, "\tat shop.Pay.run(Pay.java:2)"));
+        await using var rig = await ClusterRig.StartAsync(store: new StoreSearch(store, Labels));
+        const string Block = "alerting {\n rule {\n name = \"New\"\n filter = \"level>=error\"\n new = true\n }\n }";
+
+        var printed = await TryAsync(rig, 0, Write("main.alloy", Block));
+
+        Assert.Matches(@"(?s)fired 1 time.*21:23:20Z +[0-9a-f]{12} .*IOException", printed);
+    }
+
+    [Fact]
     public async Task An_invalid_rule_and_a_node_without_lines_are_no_success()
     {
         await using var rig = await StartAsync();

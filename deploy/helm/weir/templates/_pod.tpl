@@ -78,6 +78,9 @@ spec:
           valueFrom: {secretKeyRef: {{ toJson .values.alerting.urlSecret }}}
         - {name: WEIR_NOTIFY_TYPE, value: {{ .values.alerting.type | default "" | quote }}}
         {{- end }}
+        {{- with (.values.alerting).notifyOn }}
+        - {name: WEIR_NOTIFY_ON, value: {{ join "," . | quote }}}
+        {{- end }}
         {{- with .values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

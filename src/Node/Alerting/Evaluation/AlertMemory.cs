@@ -24,6 +24,9 @@ internal sealed class AlertMemory
 
     public CountTable Counts { get; }
 
+    /// <summary>It outlives the snapshot, which a writer replaces with each copy from the evaluator.</summary>
+    public KindMemory Kinds { get; init; } = new();
+
     public Urgency Changes { get; set; }
 
     /// <summary>When an evaluator saved it last.</summary>
@@ -58,6 +61,8 @@ internal sealed class AlertMemory
     {
         if (Snapshot.SavedAt > 0) Snapshot.SavedAheadMs -= stepMs;
         Snapshot.DroppedAt = Move(Snapshot.DroppedAt);
+        // For new errors, a step forward is time that has passed, as after a suspend.
+        if (stepMs < 0) Snapshot.Kinds?.ClockOffsetMs -= stepMs;
         Counts.Shift(stepMs, id => Snapshot.Counters.GetValueOrDefault(id)?.BucketMs ?? 0);
         foreach (var alert in Snapshot.Active.Values.Concat(Snapshot.Resolved))
         {

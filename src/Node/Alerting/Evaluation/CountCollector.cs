@@ -16,7 +16,7 @@ internal sealed record EvaluationRound(RuleSet Rules, LogDestinations Destinatio
 
 /// <summary>Adds up the reports of the nodes. It changes only the counts and the counters of the snapshot, and lives
 /// for one term of the evaluator.</summary>
-internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateCounts late)
+internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateCounts late, NewErrors errors)
 {
     /// <summary>A smaller difference between two clocks can be the time that a message has travelled.</summary>
     private const long SkewMsMin = 5000;
@@ -79,6 +79,12 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
             }
 
             nodes.TryAddTenant(record.Tenants, tenant);
+            if (counter.Spec.ListsKinds)
+            {
+                AddKind(new Arrival(node, sender.State.Name, skewMs, false, round.Now), counter, tenant, series);
+                continue;
+            }
+
             var streams = report.ClockMs > 0 ? series.Streams : null;
             if (counter.Spec.NamesStreams)
                 TenantMoves.Note(record, sender.Id, streams, tenant, round.Now, counter.WindowMs);
@@ -106,6 +112,15 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
             && (sender.GrantedTenants.Count == 0 || sender.GrantedTenants.Contains(tenant))
             && series.Group.Length <= CountLimits.GroupLengthMax;
         return counts ? tenant : null;
+    }
+
+    private void AddKind(Arrival arrival, LineCounter counter, string tenant, CountSeries series)
+    {
+        if (KindKey.Parse(series.Group) is not { } key || series.Buckets.Count == 0) return;
+        var readAt = Math.Clamp(
+            series.Buckets[0] * counter.BucketMs + arrival.SkewMs, arrival.Now - CountLimits.LateMsMax, arrival.Now);
+        var example = counter.Spec.KeepsExample ? FaultText.Cut(series.Example, KindExample.LengthMax) : "";
+        errors.Add(new ReportedKind(counter.Id, tenant, key, example, arrival.Name, readAt));
     }
 
     private void AddBuckets(Arrival arrival, LineCounter counter, CountPartition partition, CountSeries series)

@@ -24,6 +24,7 @@ internal sealed class Evaluator
     private readonly LateCounts _late;
     private readonly CountCollector _counts;
     private readonly RuleEvaluator _rules;
+    private readonly NewErrors _errors;
     private readonly long _startedAt;
     private RuleSet? _stored;
     private long _reviewedAt;
@@ -34,7 +35,8 @@ internal sealed class Evaluator
         _startedAt = first.Now;
         _nodes = new NodeRoster(memory, self, first);
         _late = new LateCounts(memory.Counts, first.Now);
-        _counts = new CountCollector(memory, _nodes, _late);
+        _errors = new NewErrors(memory);
+        _counts = new CountCollector(memory, _nodes, _late, _errors);
         _rules = new RuleEvaluator(memory, _nodes, _late);
         Schedule = new NotificationSchedule(memory);
     }
@@ -42,7 +44,7 @@ internal sealed class Evaluator
     public NotificationSchedule Schedule { get; }
 
     /// <summary>Whether the next round has work, even if nothing is reported.</summary>
-    public bool IsBusy => _nodes.IsSettling || _late.IsWaiting;
+    public bool IsBusy => _nodes.IsSettling || _late.IsWaiting || ErrorEvents.IsGathering(_memory.Snapshot.Kinds);
 
     public RoundOutput Run(EvaluationRound round, RoundInput input)
     {
@@ -59,11 +61,18 @@ internal sealed class Evaluator
         var faults = _rules.Evaluate(round, tracker);
         if (input.Problems is { } problems) ProblemAlerts.Update(_memory, tracker, round, problems, _startedAt);
         tracker.Trim();
+        _errors.Evaluate(round);
 
         var snapshot = _memory.Snapshot;
         if (round.Now - snapshot.DroppedAt < TimeSpan.MillisecondsPerHour) faults.Add(AlertFaults.QueueFull.Create());
         faults.AddRange(snapshot.Nodes.Values.Where(node => node.Status == CountStatus.Outdated)
             .Select(node => AlertFaults.OlderNode.Create(node.Name)));
+        if (round.Rules.Rules.Exists(rule => rule.IsNew))
+        {
+            faults.AddRange(snapshot.Nodes.Values.Where(NodeRoster.LacksKinds)
+                .Select(node => AlertFaults.ErrorsUnseen.Create(node.Name)));
+        }
+
         faults.AddRange(Schedule.Review(round.Settings, round.Now));
         if (round.Settings.Receivers.Count > 0)
         {

@@ -74,6 +74,10 @@ internal sealed class NodeRoster
     public static bool IsMissing(CountingNode node, long now) => node.Status != CountStatus.Current
         && (node.Status != CountStatus.Stopped || now - node.StatusSince < AlertLimits.DoubtMsMax);
 
+    /// <summary>Whether it counts for other rules, but is too old for <c>new</c> rules.</summary>
+    public static bool LacksKinds(CountingNode node) =>
+        node.LacksKinds && node.Status is not (CountStatus.Stopped or CountStatus.Outdated);
+
     public MissingCounts FindMissing(List<LineCounter> counters, string tenant, long now)
     {
         if (counters.Count == 0 || _absent.Count == 0) return MissingCounts.None;
@@ -153,6 +157,7 @@ internal sealed class NodeRoster
         if (round.Rules.Counters.Count == 0) return null;
 
         var node = Register(sender.Id, sender.State.Name, sender.IsWriter, round.Now);
+        node.LacksKinds = !report.ListsKinds;
         var contact = GetContact(sender);
         contact.Digest = report.Digest;
         contact.IsOutdated = report.IsIncomplete;

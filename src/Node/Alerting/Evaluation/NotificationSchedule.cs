@@ -26,7 +26,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         if (settings.Digest != _settingsDigest) NoteReload();
         _settingsDigest = settings.Digest;
         if (_setAside.Count == 0) return [];
-        var keys = memory.Snapshot.Active.Keys.Concat(memory.Snapshot.Resolved.Select(alert => alert.Key)).ToHashSet();
+        var keys = memory.Snapshot.Active.Keys.Concat(
+            memory.Snapshot.Resolved.Concat(memory.Snapshot.Events).Select(alert => alert.Key)).ToHashSet();
         foreach (var (rejection, (until, _)) in _setAside)
             if (now >= until || !keys.Contains(rejection.Key)) _setAside.Remove(rejection);
         return _setAside.Values.Select(one => one.Fault).Distinct();
@@ -44,6 +45,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             .Select(alerts => (alerts.Key, Updates: Plan(receiver, alerts, now)))
             .Where(group => group.Updates.Count > 0 && IsDue(receiver, group.Key, group.Updates, now))
             .OrderBy(group => memory.Snapshot.SentAt.GetValueOrDefault(group.Key)).ToList();
+        due.AddRange(ListEvents(receiver, now));
         if (due.Count == 0) return null;
 
         var (key, updates) = due[skipped % due.Count];
@@ -61,6 +63,13 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     public void Confirm(AlertReceiver receiver, DueMessage message, long now)
     {
         memory.NoteChange();
+        if (message.Updates is [{ Head: { IsEvent: true } sent }])
+        {
+            sent.Owed.Remove(receiver.Name);
+            memory.NoteChange(Urgency.Now);
+            return;
+        }
+
         foreach (var (head, isFiring, earlier) in message.Updates)
         {
             if (!isFiring || earlier.Count > 0 || !IsKnown(receiver, head)) memory.NoteChange(Urgency.Now);
@@ -86,7 +95,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             .With("status", failure["status"]).With("error", failure["error"]);
         var until = now + (long)receiver.Options.RepeatInterval.TotalMilliseconds;
         _setAside[Identify(receiver, update)] = (until, fault);
-        if (update.Head.ResolvedAt > 0 && now - update.Head.ResolvedAt >= RejectedMsMax)
+        var endedAt = update.Head.IsEvent ? update.Head.FiredAt : update.Head.ResolvedAt;
+        if (endedAt > 0 && now - endedAt >= RejectedMsMax)
             foreach (var alert in update.Earlier.Append(update.Head)) alert.Owed.Remove(receiver.Name);
         // The parts before it must not be repeated.
         if (message.IsLast && message.IsPart) NoteSent(receiver, message, now);
@@ -124,6 +134,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             var copy = alert.Clone();
             copy.Key += alert.Variant;
             if (hidesExample) copy.Example = "";
+            if (hidesExample && copy.IsEvent) ErrorEvents.HideTitle(copy);
             if (update.IsFiring && ReferenceEquals(alert, update.Head))
             {
                 copy.ResolvedAt = 0;
@@ -133,6 +144,14 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             update.Shown.Add(copy);
         }
     }
+
+    /// <summary>Each event is a message of its own, and is due at once.</summary>
+    private IEnumerable<(string Key, List<SeriesUpdate> Updates)> ListEvents(AlertReceiver receiver, long now) =>
+        from alert in memory.Snapshot.Events
+        where alert.Owed.Contains(receiver.Name) && receiver.Accepts(alert) && !memory.IsSilenced(alert, now)
+        let update = new SeriesUpdate(alert, IsFiring: true, [])
+        where !_setAside.ContainsKey(Identify(receiver, update))
+        select (alert.Key, new List<SeriesUpdate> { update });
 
     private List<SeriesUpdate> Plan(AlertReceiver receiver, IEnumerable<AlertRecord> alerts, long now) =>
     [

@@ -59,6 +59,12 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
         var (counted, waiting) = (ListCounted(memory.Counts), late.ListWaiting());
         foreach (var rule in rules.Rules)
         {
+            if (rule.IsNew)
+            {
+                _results[rule.Id] = (round.Now, CheckKinds(round, rule));
+                continue;
+            }
+
             var interval = rule.Expression.Short is null ? GetIntervalMs(rule) : 1;
             var isDue = round.Now / interval != _results.GetValueOrDefault(rule.Id).At / interval;
             if (!isDue && !waiting.Contains(rule.Id)) continue;
@@ -72,8 +78,13 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
     }
 
     private static bool IsCovered(RuleSet rules, AlertRecord alert) =>
-        rules.Records.TryGetValue(alert.Rule, out var rule)
+        rules.Records.TryGetValue(alert.Rule, out var rule) && !rule.IsNew
         && (rule.Tenants.Count == 0 || rule.Tenants.Contains(alert.Tenant));
+
+    /// <summary><see cref="NewErrors"/> evaluates such a rule.</summary>
+    private Fault? CheckKinds(EvaluationRound round, AlertRule rule) =>
+        round.Now - GetRecord(round.Rules.ListCounters(rule)[0]).OverflowedAt > TimeSpan.MillisecondsPerHour ? null
+            : AlertFaults.TooManyGroups.Create(rule.Name).With("new", true);
 
     private Fault? Evaluate(EvaluationRound round, AlertTracker tracker, AlertRule rule, HashSet<string> tenants)
     {

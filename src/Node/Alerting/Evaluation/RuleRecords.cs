@@ -15,7 +15,7 @@ internal static class RuleRecords
             Name = rule.Name, File = rule.File, FileOptions = fileOptions,
             Text = shortForm?.Filter ?? rule.Expression.Text,
             WindowMs = (long)(shortForm?.Window.TotalMilliseconds ?? 0), Count = shortForm?.Count ?? 0,
-            By = { shortForm?.By ?? [] },
+            By = { shortForm?.By ?? [] }, IsNew = rule.IsNew,
             Tenants = { scope.Tenants }, Destination = scope.Destination, KeepsExample = scope.KeepsExample,
             ForMs = (long)rule.For.TotalMilliseconds, KeepFiringForMs = (long)rule.KeepFiringFor.TotalMilliseconds,
             Labels = { rule.Labels.ToDictionary(one => one.Key, one => one.Value.Text) },
@@ -31,9 +31,9 @@ internal static class RuleRecords
         try
         {
             var window = TimeSpan.FromMilliseconds(record.WindowMs);
-            var expression = isShort
-                ? new RuleExpression(new ShortForm(record.Text, record.Count, window, [.. record.By]), scope)
-                : new RuleExpression(record.Text, scope);
+            var form = record.IsNew ? ShortForm.CreateNew(record.Text)
+                : new ShortForm(record.Text, record.Count, window, [.. record.By]);
+            var expression = isShort ? new RuleExpression(form, scope) : new RuleExpression(record.Text, scope);
             return new AlertRule(record.Name, expression)
             {
                 Id = id, File = record.File, For = TimeSpan.FromMilliseconds(record.ForMs),

@@ -9,7 +9,21 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>Runs rules over stored lines, and finds when they would have fired. Every line counts by its timestamp,
 /// whatever its destination.</summary>
-internal sealed class RuleReplay
+internal interface IRuleReplay
+{
+    IReadOnlyList<Fault> Faults { get; }
+
+    /// <param name="batch">Not older than the batches before it. The caller keeps it.</param>
+    /// <param name="tenant">"" for <c>fake</c>.</param>
+    void Add(LogBatch batch, string tenant);
+
+    /// <returns>Every alert that has fired, in that order. Those without <c>ResolvedAt</c> still fire, or are events.
+    /// </returns>
+    List<AlertRecord> Finish(long toMs);
+}
+
+/// <summary>Replays rules that count lines.</summary>
+internal sealed class RuleReplay : IRuleReplay
 {
     private readonly AlertMemory _memory = new(new AlertSnapshot());
     private readonly IReadOnlyList<AlertRule> _rules;
@@ -39,8 +53,6 @@ internal sealed class RuleReplay
 
     public IReadOnlyList<Fault> Faults => [.. _faults.Values];
 
-    /// <param name="batch">Not older than the batches before it. The caller keeps it.</param>
-    /// <param name="tenant">"" for <c>fake</c>.</param>
     public void Add(LogBatch batch, string tenant)
     {
         if (_counting is null || batch.Count == 0) return;
@@ -58,7 +70,6 @@ internal sealed class RuleReplay
         }
     }
 
-    /// <returns>Every alert that has fired, in that order. Those without <c>ResolvedAt</c> still fire.</returns>
     public List<AlertRecord> Finish(long toMs)
     {
         EvaluateUntil(toMs);

@@ -11,13 +11,37 @@ internal sealed record RuleValue(string Tenant, double? Value, int Series);
 /// <param name="IsKept">It is invalid or its file is missing, and its last good form runs.</param>
 internal sealed record RunningRule(AlertRule Rule, bool IsKept, IReadOnlyList<RuleValue> Values)
 {
+    /// <summary>When the first hour of a <c>new</c> rule ends; otherwise null.</summary>
+    public long? LearningUntil { get; init; }
+
+    /// <summary>The services of a <c>new</c> rule that are in their first hour.</summary>
+    public IReadOnlyList<string> LearningServices { get; init; } = [];
+
     public static List<RunningRule> List(EvaluationRound round, AlertMemory memory)
     {
         var counted = RuleEvaluator.ListCounted(memory.Counts);
-        return round.Rules.Rules.ConvertAll(rule => new RunningRule(
+        return round.Rules.Rules.ConvertAll(rule => rule.IsNew ? CountKinds(round, memory, rule) : new RunningRule(
             rule, round.Rules.IsKept(rule),
             [.. RuleEvaluator.ListTenants(round, memory.Snapshot, rule, counted).Order(StringComparer.Ordinal)
                 .Select(tenant => Measure(round, memory, rule, tenant))]));
+    }
+
+    /// <summary>The value is the number of remembered kinds, and the series are services.</summary>
+    private static RunningRule CountKinds(EvaluationRound round, AlertMemory memory, AlertRule rule)
+    {
+        var state = memory.Snapshot.Kinds;
+        var id = state?.Rules.FirstOrDefault(one => one.Value.Rule == rule.Id).Key;
+        var now = round.Now + (state?.ClockOffsetMs ?? 0);
+        var services = memory.Kinds.Services.Where(one => one.Key.Memory == id).ToList();
+        var values = services.GroupBy(one => one.Key.Tenant, (tenant, same) => new RuleValue(
+            tenant, same.Sum(one => one.Value.Kinds.Values.Count(seenAt => now - seenAt <= AlertLimits.KindMemoryMs)),
+            same.Count()));
+        return new(rule, round.Rules.IsKept(rule), [.. values.OrderBy(one => one.Tenant, StringComparer.Ordinal)])
+        {
+            LearningUntil = NewErrors.FindLearningEnd(state, rule.Id, round.Now),
+            LearningServices = [.. services.Where(one => now - one.Value.Since < AlertLimits.LearningMs)
+                .Select(one => one.Key.Service).Distinct().Order(StringComparer.Ordinal)],
+        };
     }
 
     private static RuleValue Measure(EvaluationRound round, AlertMemory memory, AlertRule rule, string tenant)

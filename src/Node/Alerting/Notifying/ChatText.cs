@@ -19,7 +19,7 @@ internal static class ChatText
     public static string CreateTitle(Notification message)
     {
         var state = message.IsFiring ? "FIRING" : message.Alerts.All(alert => alert.IsRemoved) ? "REMOVED" : "RESOLVED";
-        return $"[{state}] {Flatten(FaultText.Cut(message.Name, 150))}";
+        return $"[{(message.IsEvent ? "NEW" : state)}] {Flatten(FaultText.Cut(message.Name, 150))}";
     }
 
     /// <summary>One line with the name and the first alert's summary.</summary>
@@ -43,7 +43,7 @@ internal static class ChatText
         foreach (var alert in alerts.Take(AlertsShownMax))
         {
             if (lines.Count > 0) lines.Add("");
-            lines.AddRange(Describe(alert, shown));
+            lines.AddRange(alert.IsEvent ? DescribeEvent(alert) : Describe(alert, shown));
         }
 
         if (total - Math.Min(alerts.Count, AlertsShownMax) is > 0 and var more)
@@ -90,6 +90,18 @@ internal static class ChatText
         }
 
         if (alert.Example.Length > 0) yield return $"Example: {alert.Example}";
+    }
+
+    /// <summary>The lines of the entry come last, because a long message is cut.</summary>
+    private static IEnumerable<string> DescribeEvent(AlertRecord alert)
+    {
+        yield return Summarize(alert.Annotations);
+        yield return $"Labels: {string.Join(", ", ListLabels(alert))}";
+        var place = alert.Node.Length > 0 ? $" on {alert.Node}" : "";
+        yield return $"First seen: {Notification.FormatTime(alert.ActiveAt)}{place}";
+        yield return $"Details: {alert.Annotations.GetValueOrDefault("details", "")}";
+        foreach (var line in alert.Example.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            yield return $"| {line.Replace("\t", "    ", StringComparison.Ordinal)}";
     }
 
     /// <summary>A log line must not start a line of the message.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 
@@ -12,6 +13,9 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
     private static readonly string[] Severities = ["info", "warning", "error", "critical"];
 
     public string Name => Alerts[0].Name;
+
+    /// <summary>It is a single new error, or their summary, and no resolution will follow.</summary>
+    public bool IsEvent => Alerts[0].IsEvent;
 
     public string Tenant => Alerts[0].Tenant;
 
@@ -35,11 +39,16 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
 
     /// <returns>The fragment of the web UI's address that searches for an alert's lines; "" if it has none.</returns>
     public static string CreateSearchLink(AlertRecord alert) => alert.Filter.Length == 0 ? ""
-        : $"#/logs?filter={Uri.EscapeDataString(alert.Filter)}&since={FormatTime(alert.ActiveAt - alert.WindowMs)}"
+        : $"{GetScreen(alert)}?filter={Uri.EscapeDataString(alert.Filter)}"
+            + $"&since={FormatTime(alert.ActiveAt - alert.WindowMs)}"
             + (alert.Tenant == StoreRoutes.DefaultTenant ? "" : $"&tenant={Uri.EscapeDataString(alert.Tenant)}")
-            + "&whole";
+            + (alert.IsEvent ? "" : "&whole");
 
     /// <returns>"" without an external URL.</returns>
     public string CreateLink(AlertRecord alert) => ExternalUrl.Length == 0 ? ""
         : $"{ExternalUrl.TrimEnd('/')}/{(alert.Filter.Length > 0 ? CreateSearchLink(alert) : "#/alerts")}";
+
+    private static string GetScreen(AlertRecord alert) => !alert.IsEvent ? "#/logs"
+        : alert.Labels.TryGetValue(RuleLabels.ErrorKind, out var id) ? $"#/logs/errors/{Uri.EscapeDataString(id)}"
+        : "#/logs/errors";
 }

@@ -22,6 +22,10 @@ internal static partial class ReceiverRequests
     private const int LinkLengthMax = 800, DiscordSuppressEmbeds = 1 << 2;
     private const string AlertsPath = "/api/v2/alerts";
 
+    /// <summary>Alertmanager has no events. One lasts there beyond the usual <c>group_interval</c> of 5 minutes, after
+    /// which it is sent, and expires before any usual <c>repeat_interval</c>.</summary>
+    private const long EventMs = 15 * TimeSpan.MillisecondsPerMinute;
+
     /// <exception cref="TemplateException">The receiver's body template fails on this message.</exception>
     public static (Uri Url, HttpContent Content) Create(AlertReceiver receiver, Notification message)
     {
@@ -61,12 +65,14 @@ internal static partial class ReceiverRequests
     /// after its resolved predecessor.</summary>
     private static JsonArray CreateForAlertmanager(Notification message) => new([.. message.Alerts
         .OrderBy(alert => alert.FiredAt)
-        .Select(alert => Write(
-            alert, message, Notification.FormatTime(message.Now + 4 * NotificationSchedule.ResendMs)))]);
+        .Select(alert => Write(alert, message, Notification.FormatTime(
+            message.Now + (alert.IsEvent ? EventMs : 4 * NotificationSchedule.ResendMs))))]);
 
     private static JsonObject CreateForWebhook(string receiver, Notification message)
     {
-        var group = message.Alerts[0].Labels.Where(label => label.Key is "alertname" or "tenant").ToList();
+        // An event is a group of its own, or a receiver would take it for an update of the previous one.
+        var group = message.Alerts[0].Labels.Where(label => label.Key is "alertname" or "tenant"
+            || (message.IsEvent && label.Key is RuleLabels.Service or RuleLabels.ErrorKind)).ToList();
         return new JsonObject
         {
             ["version"] = "4",
@@ -97,7 +103,7 @@ internal static partial class ReceiverRequests
     {
         var data = CreateForWebhook(receiver, message);
         var text = CreateText(message, TemplateTextBytesMax - LinkLengthMax - 1);
-        data["ID"] = AlertRule.Hash(message.Name, message.Tenant);
+        data["ID"] = message.IsEvent ? message.Alerts[0].Key : AlertRule.Hash(message.Name, message.Tenant);
         data["title"] = ChatText.CreateTitle(message);
         data["summary"] = ChatText.CreateSummary(message);
         data["text"] = $"{text}\n{link}".TrimEnd();

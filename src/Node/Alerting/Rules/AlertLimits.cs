@@ -32,6 +32,27 @@ internal static class AlertLimits
     /// <summary>Resolved alerts that are kept for display.</summary>
     public const int HistoryMax = 200;
 
+    /// <summary>A <c>new</c> rule sends nothing for this long after it was added, or a service first wrote.</summary>
+    public const long LearningMs = TimeSpan.MillisecondsPerHour;
+
+    /// <summary>A kind of error that has not been seen for this long is new again.</summary>
+    public const long KindMemoryMs = 30 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>The kinds that a <c>new</c> rule remembers of one tenant and service, and those of all rules.</summary>
+    public const int KindsEachMax = 5000, KindsMax = 200_000;
+
+    /// <summary>Of all <c>new</c> rules and tenants.</summary>
+    public const int ServicesMax = 20_000;
+
+    /// <summary>The removed <c>new</c> rules whose memory is kept for their return.</summary>
+    public const int RemovedRulesMax = 10;
+
+    /// <summary>Of one rule, tenant and service. A summary stands for the rest.</summary>
+    public const int EventsPerHourMax = 5;
+
+    /// <summary>New errors that are kept for display, that keep their lines, and that wait for a receiver.</summary>
+    public const int EventHistoryMax = 30, EventExamplesMax = 100, EventsQueuedMax = 1000;
+
     public const int SilencesMax = 1000;
 
     /// <summary>Of one node or counter.</summary>

@@ -24,8 +24,12 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
 
     public Dictionary<string, AlertTemplate> Annotations { get; init; } = [];
 
+    /// <summary>It announces new kinds of errors, and has no alerts.</summary>
+    public bool IsNew => Expression.Short?.IsNew == true;
+
     /// <summary>When it fires, for people.</summary>
     public string Condition => Expression.Short is not { } form ? Expression.Text.Trim()
+        : form.IsNew ? $"each new kind: {form.Filter}"
         : $"{Amount.Of(form.Count, "line")} in {Amount.Time(form.Window)}"
             + $"{(form.By.Count > 0 ? $" by {string.Join(", ", form.By)}" : "")}: {form.Filter}";
 

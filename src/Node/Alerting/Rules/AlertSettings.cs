@@ -36,6 +36,8 @@ internal sealed class AlertSettings
         if (!url.IsEmpty) AddReceiver(new() { Name = UrlVariable, Url = url, Type = getVariable(TypeVariable) ?? "" });
         foreach (var receiver in Options.Receivers) AddReceiver(receiver);
         foreach (var rule in Options.Rules) AddShortRule(rule);
+        if (Topics.HasFlag(NotifyTopics.Errors) && !Options.Rules.Any(NotifyOn.Replaces))
+            AddShortRule(NotifyOn.ErrorRule);
         foreach (var (path, tenant) in RuleFileFinder.Find(Options, Faults))
             AddFile(path, tenant, previous?._files.GetValueOrDefault(path));
         ApplyLimits();
@@ -104,10 +106,18 @@ internal sealed class AlertSettings
 
     private void AddShortRule(AlertRuleOptions rule)
     {
+        if (rule.IsNew && rule.FindCountingArgument() is { } argument)
+        {
+            Reject(rule.Name, $"{argument} does not apply with new = true, which sends each kind of a service once");
+            InvalidRules.Add(("", rule.Name));
+            return;
+        }
+
         try
         {
             var summary = """{{ printf "%.0f" $value }} matching line{{ if ne $value 1.0 }}s{{ end }} in """;
-            var form = new ShortForm(rule.Filter, rule.Count, rule.Window, rule.By);
+            var form = rule.IsNew ? ShortForm.CreateNew(rule.Filter)
+                : new ShortForm(rule.Filter, rule.Count, rule.Window, rule.By);
             AddRule(new(rule.Name, new RuleExpression(form, _scope.Override(rule.Tenants, rule.Destination)))
             {
                 Labels = rule.Labels.ToDictionary(label => label.Key, one => AlertTemplate.CreateLiteral(one.Value)),

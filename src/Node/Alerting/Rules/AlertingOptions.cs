@@ -72,9 +72,11 @@ public sealed record AlertingOptions : IValidated
     }
 }
 
-/// <summary>Fires when enough lines match a search filter.</summary>
+/// <summary>Fires when enough lines match a search filter, or for each new kind of error.</summary>
 public sealed record AlertRuleOptions : IValidated
 {
+    private static readonly TimeSpan DefaultWindow = TimeSpan.FromMinutes(5);
+
     /// <summary>The name of the alert.</summary>
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
@@ -83,13 +85,18 @@ public sealed record AlertRuleOptions : IValidated
     [Argument("filter", Required = true)]
     public string Filter { get; init; } = "";
 
+    /// <summary>Sends one message for each kind of error that is new among the matching entries of a service. It takes
+    /// no <c>count</c>, <c>window</c> or <c>by</c>.</summary>
+    [Argument("new")]
+    public bool IsNew { get; init; }
+
     /// <summary>The alert fires at this many lines within the window.</summary>
     [Argument("count"), Range(Min = "1")]
     public int Count { get; init; } = 1;
 
     /// <summary>How long a line counts after it was read.</summary>
     [Argument("window"), Range(Min = "1s", Max = "744h")]
-    public TimeSpan Window { get; init; } = TimeSpan.FromMinutes(5);
+    public TimeSpan Window { get; init; } = DefaultWindow;
 
     /// <summary>Stream labels or structured metadata, such as <c>service</c>. Each combination of their values is
     /// counted separately, and is an alert of its own.</summary>
@@ -116,6 +123,10 @@ public sealed record AlertRuleOptions : IValidated
         foreach (var name in By.Where(name => !LabelText.IsName(name)))
             problems.Add("by", $"\"{name}\" is not a valid label name", "use letters, digits and underscores");
     }
+
+    /// <returns>The name of an argument that is set, and that only a rule without <c>new</c> can use.</returns>
+    internal string? FindCountingArgument() => Count != 1 ? "count" : Window != DefaultWindow ? "window"
+        : By.Any(name => name is not ("service" or "service_name")) ? "by" : null;
 }
 
 /// <summary>A service that gets notifications.</summary>

@@ -16,7 +16,13 @@ internal static class NotifyOn
     private static readonly char[] Separators = [',', ' ', '\t'];
 
     /// <summary>The rule that <c>errors</c> stands for.</summary>
-    public static AlertRuleOptions ErrorRule { get; } = new() { Name = "NewError", Filter = "level>=error" };
+    public static AlertRuleOptions ErrorRule { get; } =
+        new() { Name = "NewError", Filter = "level>=error", IsNew = true };
+
+    /// <summary>Whether a rule of the block takes the place of <see cref="ErrorRule"/>, which would repeat it.
+    /// </summary>
+    public static bool Replaces(AlertRuleOptions rule) =>
+        rule.IsNew && (rule.Name == ErrorRule.Name || (rule.Filter == ErrorRule.Filter && rule.Tenants.Count == 0));
 
     /// <param name="faults">Gets one for each unknown word.</param>
     public static NotifyTopics Parse(string? text, List<Fault> faults)

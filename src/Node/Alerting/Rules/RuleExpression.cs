@@ -18,7 +18,15 @@ internal sealed record RuleScope(IReadOnlyList<string> Tenants, string Destinati
 
 /// <summary>A rule that fires when <paramref name="Count"/> lines match a search filter.</summary>
 /// <param name="By">The labels that get an alert for each of their values.</param>
-internal sealed record ShortForm(string Filter, int Count, TimeSpan Window, IReadOnlyList<string> By);
+internal sealed record ShortForm(string Filter, int Count, TimeSpan Window, IReadOnlyList<string> By)
+{
+    public bool IsNew { get; private init; }
+
+    /// <summary>A rule for new kinds of errors. Its window is how long a node keeps kinds that it cannot report.
+    /// </summary>
+    public static ShortForm CreateNew(string filter) =>
+        new(filter, 1, TimeSpan.FromMilliseconds(CountLimits.LateMsMax), []) { IsNew = true };
+}
 
 /// <summary>The value of one group of a counter.</summary>
 /// <param name="Counter">The id of the counter in the expression.</param>
@@ -53,9 +61,10 @@ internal sealed class RuleExpression
         (Text, Scope, SearchFilter) = ($"{rule.Filter} >= {rule.Count}", scope, rule.Filter);
         Short = rule;
         var spec = new CounterSpec { Text = rule.Filter, WindowMs = (long)rule.Window.TotalMilliseconds };
+        spec.ListsKinds = rule.IsNew;
         spec.By.Add(rule.By.Select(name => name == Service ? ServiceName.Name : name).Distinct()
             .Order(StringComparer.Ordinal));
-        var lines = AddCounter(spec, new([]), CounterText.NormalizeFilter(rule.Filter));
+        var lines = AddCounter(spec, new([]), CounterText.NormalizeFilter(rule.Filter) + (rule.IsNew ? "\0new" : ""));
         _outer = new BinaryQuery(">=", lines, new NumberQuery(rule.Count), IsBool: false);
         _keptLabels = KeptLabels.Find(_outer);
     }

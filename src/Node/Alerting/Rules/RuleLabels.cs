@@ -1,3 +1,4 @@
+using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Rules;
@@ -5,12 +6,16 @@ namespace Weir.Node.Alerting.Rules;
 /// <summary>Predicts the labels of a rule's alerts, to find the receivers that can get them.</summary>
 internal static class RuleLabels
 {
+    /// <summary>The labels of a new error. Its id is that of <c>weir errors</c>.</summary>
+    public const string Service = "service", ErrorKind = ErrorKindId.Field;
+
     /// <returns>The value that the label has on every alert of the rule: "" if it is missing, and null if it depends on
     /// the lines.</returns>
     public static string? Predict(AlertRule rule, string name)
     {
         if (name == "alertname") return rule.Name;
         if (name is "overflow" or "exported_tenant") return null;
+        if (rule.IsNew && name is Service or ErrorKind) return null;
         if (rule.Labels.TryGetValue(name, out var template)) return template.IsLiteral ? template.Text : null;
         if (rule.Expression.Short is { } form) return form.By.Contains(name) ? null : "";
 

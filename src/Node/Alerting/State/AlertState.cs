@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
@@ -32,6 +33,7 @@ internal sealed class AlertState
     public AlertState(AlertSnapshot stored, string self, TimeProvider time)
     {
         _memory = new AlertMemory(stored);
+        _memory.Kinds.Merge(stored.Kinds?.Recent ?? []);
         _self = self;
         _clock = new ClockWatch(time);
         // A clock that was set back meanwhile shows in a save from the future. One that was set forward is a downtime.
@@ -45,6 +47,15 @@ internal sealed class AlertState
     public AlertSettings Settings => _settings;
 
     public bool IsEvaluating => _isEvaluating;
+
+    /// <inheritdoc cref="KindMemory.Generation"/>
+    public long KindsGeneration
+    {
+        get
+        {
+            lock (_gate) return _memory.Kinds.Generation;
+        }
+    }
 
     /// <returns>The counters of all rules that run.</returns>
     public CounterList Configure(AlertSettings settings)
@@ -91,7 +102,7 @@ internal sealed class AlertState
         {
             if (_memory.Changes > Urgency.None || _evaluator?.IsBusy != false) return TimeSpan.Zero;
             var hasResults = !_memory.Counts.IsEmpty || _memory.Snapshot.Active.Count > 0;
-            return (_rules?.Rules ?? []).Where(rule => hasResults || rule.Expression.DetectsAbsence)
+            return (_rules?.Rules ?? []).Where(rule => !rule.IsNew && (hasResults || rule.Expression.DetectsAbsence))
                 .Select(rule => TimeSpan.FromMilliseconds(RuleEvaluator.GetIntervalMs(rule))).Append(longest).Min();
         }
     }
@@ -125,6 +136,7 @@ internal sealed class AlertState
         {
             var now = ReadClock();
             var snapshot = _memory.Snapshot;
+            var ofKinds = GetRules(now).Rules.FindAll(rule => rule.IsNew);
             return new AlertListing(
                 [.. snapshot.Active.Values.Select(alert => alert.Clone())],
                 [.. snapshot.Resolved.Where(alert => !alert.IsSuperseded).Select(alert => alert.Clone())],
@@ -132,6 +144,12 @@ internal sealed class AlertState
                 [.. snapshot.Nodes.Values.Where(node => NodeRoster.IsMissing(node, now)).Select(node => node.Clone())])
             {
                 HasSeveralTenants = _memory.HasSeveralTenants,
+                Events = [.. snapshot.Events.Select(alert => alert.Clone())],
+                NodesWithoutKinds = [.. snapshot.Nodes.Values
+                    .Where(node => ofKinds.Count > 0 && NodeRoster.LacksKinds(node)).Select(node => node.Name)],
+                Learning = [.. ofKinds
+                    .Select(rule => (rule.Name, Until: NewErrors.FindLearningEnd(snapshot.Kinds, rule.Id, now) ?? 0))
+                    .Where(one => one.Until > 0)],
             };
         }
     }
@@ -223,6 +241,37 @@ internal sealed class AlertState
         lock (_gate) return _memory.Serialize();
     }
 
+    /// <returns>The kinds of errors if they have to be saved, which is before the snapshot; otherwise null.</returns>
+    public byte[]? TakeKinds(bool hasFailed = false)
+    {
+        lock (_gate)
+        {
+            if (!_memory.Kinds.IsUnsaved && !hasFailed) return null;
+            _memory.Kinds.IsUnsaved = false;
+            return SerializeKinds();
+        }
+    }
+
+    public byte[] SerializeKinds()
+    {
+        lock (_gate) return _memory.Kinds.Write().ToByteArray();
+    }
+
+    /// <param name="isSaved">They come from this node's file, and not from another writer.</param>
+    public void MergeKinds(StoredKinds other, bool isSaved)
+    {
+        lock (_gate)
+        {
+            var kinds = _memory.Kinds;
+            kinds.Merge(other.Services);
+            kinds.Expire(other.Generation);
+            kinds.Generation = Math.Max(kinds.Generation, other.Generation);
+            kinds.IsUnsaved |= !isSaved;
+        }
+
+        if (!isSaved) Wake.Set();
+    }
+
     /// <summary>Adopts the snapshot of another writer if it is newer, and merges the silences.</summary>
     /// <param name="sentAt">By the other writer's clock; 0 if it did not say.</param>
     public void Merge(AlertSnapshot other, bool isFromEvaluator, long sentAt)
@@ -235,7 +284,8 @@ internal sealed class AlertState
             if (isNewer && !_isEvaluating)
             {
                 MergeSilences(other, own);
-                _memory = new AlertMemory(other);
+                _memory = new AlertMemory(other) { Kinds = _memory.Kinds };
+                _memory.Kinds.Merge(other.Kinds?.Recent ?? []);
                 _rules = null;
                 if (skewMs != 0) _memory.Shift(skewMs);
             }

@@ -107,6 +107,7 @@ internal sealed class CountReporter
         var leftOut = _counting.CountEarlyLines();
         if (leftOut > 0)
             _uncounted = AlertFaults.LinesUncounted.Create().With("lines", leftOut) with { Since = _time.GetUtcNow() };
+        var isEntryOpen = _counting.EndEntries(isLast);
         var pending = _counting.ListPending();
         var stored = new StoredCountReports();
         ByteString bytes;
@@ -117,7 +118,7 @@ internal sealed class CountReporter
             var isRepeat = _unconfirmed is not null;
             var hasNews = isRepeat || pending.Count > 0 || _hasSourceNews;
             var isDue = isLast || _time.GetElapsedTime(_sentAt) >= (isRepeat ? ResendAfter : isUrgent ? GapMin : _gap);
-            if (!_isAsked && !(isDue && hasNews)) return !hasNews;
+            if (!_isAsked && !(isDue && hasNews)) return !hasNews && !isEntryOpen;
 
             var report = _unconfirmed ??= TakeReport(pending);
             if (isRepeat) report.HasMore = pending.Count > 0;
@@ -151,6 +152,7 @@ internal sealed class CountReporter
     private void Describe(CountReport report, bool isRepeat)
     {
         report.Digest = _counters.Digest;
+        report.ListsKinds = true;
         report.IsIncomplete = !_isComplete;
         report.IsBehind = _readCounters is not null;
         report.ReadCounters.Clear();

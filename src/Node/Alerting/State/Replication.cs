@@ -15,14 +15,21 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<byte>> _incoming = [];
-    private HashSet<(string Id, DateTimeOffset StartedAt)> _peers = [];
-    private long _sentAt;
 
-    public void Receive(string writer, SnapshotPart part)
+    /// <summary>The writers that have told of older kinds of errors than this one has.</summary>
+    private HashSet<string> _behind = [];
+
+    private HashSet<(string Id, DateTimeOffset StartedAt)> _peers = [];
+    private long _sentAt, _sentGeneration;
+
+    public void Receive(string writer, AlertControl control)
     {
+        if ((control.Snapshot ?? control.Kinds) is not { } part) return;
+        var isBehind = part.HasKindsGeneration && part.KindsGeneration < state.KindsGeneration;
         List<byte>? bytes;
         lock (_gate)
         {
+            if (isBehind) _behind.Add(writer);
             if (part.Offset == 0) _incoming[writer] = [];
             if (!_incoming.TryGetValue(writer, out bytes) || bytes.Count != part.Offset) return;
             bytes.AddRange(part.Content.Span);
@@ -30,7 +37,8 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
             _incoming.Remove(writer);
         }
 
-        state.Merge(AlertSnapshot.Parser.ParseFrom(bytes.ToArray()), part.IsFromEvaluator, part.ClockMs);
+        if (control.Kinds is not null) state.MergeKinds(StoredKinds.Parser.ParseFrom(bytes.ToArray()), isSaved: false);
+        else state.Merge(AlertSnapshot.Parser.ParseFrom(bytes.ToArray()), part.IsFromEvaluator, part.ClockMs);
     }
 
     /// <param name="saved">The snapshot, if it has just changed.</param>
@@ -41,21 +49,42 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
         _peers = [.. cluster.Members.Writers.Where(id => id != cluster.Self.Id).Select(cluster.Members.Find)
             .Where(peer => peer?.State.Alerting is not null).Select(peer => (peer!.Id, peer.StartedAt))];
         var isDue = state.TakeSilenceNews() || (isEvaluator && saved is not null)
-            || Math.Abs(now - _sentAt) >= RepeatMs;
-        if (_peers.Count == 0 || (!isDue && _peers.IsSubsetOf(before))) return;
+            || Math.Abs(now - _sentAt) >= RepeatMs || !_peers.IsSubsetOf(before);
+        var header = new SnapshotPart
+        {
+            IsFromEvaluator = isEvaluator, ClockMs = now, KindsGeneration = state.KindsGeneration,
+        };
+
+        // The kinds are large and change rarely, so only a writer that lacks them gets them.
+        HashSet<string> behind;
+        lock (_gate) (behind, _behind) = (_behind, []);
+        var isChanged = isEvaluator && header.KindsGeneration != _sentGeneration;
+        _sentGeneration = header.KindsGeneration;
+        var lacking = _peers.Where(peer => isChanged || behind.Contains(peer.Id) || !before.Contains(peer)).ToList();
+        if (header.KindsGeneration > 0 && lacking.Count > 0)
+            await SendPartsAsync(lacking, state.SerializeKinds(), header, part => new() { Kinds = part });
+        if (_peers.Count == 0 || !isDue) return;
 
         _sentAt = now;
         saved = isEvaluator && saved is not null ? saved : state.Serialize();
-        for (var offset = 0; offset < saved.Length; offset += PartBytes)
+        await SendPartsAsync([.. _peers], saved, header, part => new() { Snapshot = part });
+    }
+
+    /// <summary>A writer that cannot be reached is new in the next round, and gets everything.</summary>
+    private async Task SendPartsAsync(
+        List<(string Id, DateTimeOffset StartedAt)> peers, byte[] content, SnapshotPart header,
+        Func<SnapshotPart, AlertControl> wrap)
+    {
+        for (var offset = 0; offset < content.Length; offset += PartBytes)
         {
-            var part = new SnapshotPart
+            var part = new SnapshotPart(header)
             {
-                Offset = offset, Total = saved.Length, IsFromEvaluator = isEvaluator, ClockMs = now,
-                Content = ByteString.CopyFrom(saved, offset, Math.Min(PartBytes, saved.Length - offset)),
+                Offset = offset, Total = content.Length,
+                Content = ByteString.CopyFrom(content, offset, Math.Min(PartBytes, content.Length - offset)),
             };
-            var message = new NodeMessage { AlertControl = new AlertControl { Snapshot = part }.ToByteString() };
-            foreach (var peer in _peers.ToList())
-                if (!await cluster.SendAsync(peer.Id, message)) _peers.Remove(peer);
+            var message = new NodeMessage { AlertControl = wrap(part).ToByteString() };
+            foreach (var peer in peers)
+                if (_peers.Contains(peer) && !await cluster.SendAsync(peer.Id, message)) _peers.Remove(peer);
         }
     }
 }

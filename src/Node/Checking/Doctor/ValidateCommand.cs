@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Weir.Node.Alerting.Rules;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
 using Weir.Node.Terminal;
@@ -32,6 +33,7 @@ internal static class ValidateCommand
             var name = path.Value(parsed)!;
             var read = await ComponentTrial.RunAsync(
                 new ConfigurationReader(stability.Value(parsed), format.Value(parsed), host).ReadPath(name), cancel);
+            read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
             var streams = parsed.InvocationConfiguration;
             if (parsed.GetValue(output) == "json") streams.Output.WriteLine(FindingsJson.Render(read));
             else Print(name, read, streams.Output, streams.Error);

@@ -44,6 +44,23 @@ internal static class AlertingTrial
         };
     }
 
+    /// <summary>Adds an error for each unknown word of <c>WEIR_NOTIFY_ON</c>.</summary>
+    public static ReadConfiguration CheckTopics(ReadConfiguration read, string? value)
+    {
+        var faults = new List<Fault>();
+        NotifyOn.Parse(value, faults);
+        if (value is null || faults.Count == 0) return read;
+        var source = new SourceFile(NotifyOn.Variable, value);
+        var found = ReadConfiguration.Of(null, [.. faults.Select(fault => new Diagnostic(
+            DiagnosticSeverity.Error,
+            new SourcePlace(source, value.IndexOf(fault.Subject, StringComparison.Ordinal), fault.Subject.Length),
+            fault.Cause, fault.Remedy) { Code = "alerting" })]);
+        return read with
+        {
+            Plans = null, Errors = [.. read.Errors, .. found.Errors], Findings = [.. read.Findings, .. found.Findings],
+        };
+    }
+
     /// <summary>Points to the name of the rule, receiver or file if the block has it as a literal.</summary>
     private static Diagnostic Describe(Fault fault, SourcePlace block)
     {

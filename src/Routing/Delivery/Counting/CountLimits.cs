@@ -33,6 +33,21 @@ internal static class CountLimits
     /// <summary>The streams that one series of a report names.</summary>
     public const int StreamsMax = 16;
 
+    /// <summary>For a <c>new</c> rule, a node reports each service and kind of error once in this time.</summary>
+    public const long KindPeriodMs = 10 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>Of one service and rule.</summary>
+    public const int KindsPerPeriodMax = 2000;
+
+    /// <summary>A service with more kinds in a period leaves the last fifth of the groups to other services.</summary>
+    public const int KindsBeforeFlood = 100, FloodGroupsMax = GroupsMax / 5 * 4;
+
+    /// <summary>The sources whose last entry is kept until it has ended, and the bytes of those entries.</summary>
+    public const int OpenEntriesMax = 20_000, OpenBytesMax = 32 << 20;
+
+    /// <summary>How long an entry waits for its next line while its source is blocked.</summary>
+    public const long BlockedEntryMsMax = 2 * TimeSpan.MillisecondsPerMinute;
+
     public const int LabelLengthMax = 200, GroupLengthMax = 2000, ExampleBytesMax = 500;
 
     /// <summary>Loki's <c>creation_grace_period</c>: it rejects entries that are further in the future.</summary>

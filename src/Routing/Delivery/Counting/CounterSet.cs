@@ -17,12 +17,9 @@ internal sealed class CounterSet
     public CounterSet(LineCounter[] counters)
     {
         _counters = counters;
-        ById = counters.ToDictionary(counter => counter.Id);
         _keywords = [.. counters.Select(counter => Keywords.Find(counter.Filter))];
         _index = new KeywordIndex(_keywords);
     }
-
-    public Dictionary<string, LineCounter> ById { get; }
 
     /// <inheritdoc cref="BatchCounter.IsReplay"/>
     public bool IsReplay { get; init; }

@@ -31,7 +31,7 @@ internal sealed class LineCounter
         }
 
         CountsBytes = _function is "bytes_over_time" or "bytes_rate";
-        BucketMs = Math.Max(
+        BucketMs = spec.ListsKinds ? 1000 : Math.Max(
             1000, Math.Max(RangeMs / CountLimits.BucketsPerWindow, OffsetMs / CountLimits.BucketsPerOffset));
     }
 

@@ -22,17 +22,20 @@ internal sealed class LineCounting(TimeProvider time)
     private readonly Dictionary<string, HashSet<string>> _sources = [];
 
     private volatile CounterSet? _set;
+    private volatile KindCounting? _kinds;
+    private Dictionary<string, LineCounter> _counters = [];
     private EarlyLines? _early;
     private volatile bool _isExpecting;
     private long _sinceMs;
 
     /// <summary>Without rules, these reads are all that a batch costs.</summary>
-    public bool IsActive => _isExpecting || _set is not null;
+    public bool IsActive => _isExpecting || _set is not null || _kinds is not null;
 
     /// <summary>Set at the first count since the last report.</summary>
     public Signal Counted { get; } = new();
 
-    private Dictionary<string, LineCounter> Counters => _set?.ById ?? [];
+    /// <summary>Takes the id of a source component. A blocked source is not silent.</summary>
+    public Func<string, bool> IsBlocked { get; set; } = _ => false;
 
     /// <summary>Keeps the lines from now on, to count them after the next <see cref="Install"/>.</summary>
     public void ExpectCounters()
@@ -45,12 +48,16 @@ internal sealed class LineCounting(TimeProvider time)
     public bool Install(CounterList list)
     {
         LineCounter[] counters = [.. list.Specs.Select(Compile).OfType<LineCounter>()];
-        var set = counters.Length == 0 ? null : new CounterSet(counters);
+        var ofLines = Array.FindAll(counters, counter => !counter.Spec.ListsKinds);
+        var ofKinds = Array.FindAll(counters, counter => counter.Spec.ListsKinds);
+        var set = ofLines.Length == 0 ? null : new CounterSet(ofLines);
         lock (_gate)
         {
+            _counters = counters.ToDictionary(counter => counter.Id);
             _set = set;
+            _kinds = ofKinds.Length == 0 ? null : new KindCounting(ofKinds, _kinds?.Entries ?? new(), AddKinds);
             _isExpecting = false;
-            foreach (var id in _sources.Keys.Except(Counters.Keys).ToList()) _sources.Remove(id);
+            foreach (var id in _sources.Keys.Except(_counters.Keys).ToList()) _sources.Remove(id);
         }
 
         return counters.Length == list.Specs.Count;
@@ -93,15 +100,20 @@ internal sealed class LineCounting(TimeProvider time)
             Match(lines, batch.Source, batch.Destination, batch.TargetOf, batch.Tenants, age);
         }
 
-        return _set is null ? 0 : early.LeftOut;
+        return IsActive ? early.LeftOut : 0;
     }
+
+    /// <summary>Finds the kinds of the entries that have ended because their source is silent.</summary>
+    /// <param name="isLast">The sources have stopped, so all entries have ended.</param>
+    /// <returns>Whether an entry still waits for its next line.</returns>
+    public bool EndEntries(bool isLast) => _kinds?.EndSilent(GetReadTime(TimeSpan.Zero), IsBlocked, isLast) == true;
 
     /// <returns>The counters that have counts to report.</returns>
     public List<LineCounter> ListPending()
     {
         lock (_gate)
         {
-            var (counters, now) = (Counters, ReadClock());
+            var (counters, now) = (_counters, ReadClock());
             _pending.Expire(counters, now, _late);
             _late.Expire(counters, now - CountLimits.LateMsMax);
             return [.. _pending.Partitions.Concat(_late.Partitions).Select(one => counters[one.Counter]).Distinct()];
@@ -169,7 +181,7 @@ internal sealed class LineCounting(TimeProvider time)
             _late.LostUntilMs = stored.LostUntilMs;
             foreach (var series in stored.Pending.Select(one => one.Clone()))
             {
-                if (!Counters.TryGetValue(series.Counter, out var counter)) continue;
+                if (!_counters.TryGetValue(series.Counter, out var counter)) continue;
                 if (counter.IsByArrival && series.Buckets is [0]) series.Buckets[0] = counter.GetBucket(now);
                 for (var i = 0; i < series.Buckets.Count; i++)
                     (series.Buckets[i] < counter.GetFirstBucket(now) ? _late : _pending).Copy(counter, series, i);
@@ -180,6 +192,7 @@ internal sealed class LineCounting(TimeProvider time)
     private void Match(
         LogBatch batch, string source, string destination, ReadOnlySpan<int> targetOf, string[] tenants, TimeSpan age)
     {
+        if (_kinds?.Read(batch, source, destination, targetOf, tenants, GetReadTime(age)) == true) Counted.Set();
         if (_set is not { } set) return;
         var counter = set.Rent();
         var tallies = counter.Count(batch, destination, targetOf, tenants);
@@ -213,6 +226,27 @@ internal sealed class LineCounting(TimeProvider time)
         }
     }
 
+    private void AddKinds(List<KindSighting> sightings)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            var wasEmpty = _pending.IsEmpty;
+            foreach (var kind in sightings)
+            {
+                var partition = new CountPartition(kind.Counter.Id, kind.Destination, kind.Tenant);
+                if (kind.IsFlood && _pending.Find(partition).Count() >= CountLimits.FloodGroupsMax) continue;
+                var bucket = kind.Counter.GetBucket(Math.Min(kind.ReadAtMs, now));
+                _pending.Add(kind.Counter, partition, kind.Key.Format(), bucket, 1, 1)?.Example = kind.Example;
+            }
+
+            if (wasEmpty && !_pending.IsEmpty) Counted.Set();
+        }
+    }
+
+    private ReadTime GetReadTime(TimeSpan age) => new(
+        (time.GetUtcNow() - age).ToUnixTimeMilliseconds(), (long)time.GetElapsedTime(0).TotalMilliseconds);
+
     /// <summary>After a step of the clock, the counts keep their age.</summary>
     private long ReadClock()
     {
@@ -224,7 +258,7 @@ internal sealed class LineCounting(TimeProvider time)
         return now;
     }
 
-    private long GetBucketMs(string id) => Counters.GetValueOrDefault(id)?.BucketMs ?? 0;
+    private long GetBucketMs(string id) => _counters.GetValueOrDefault(id)?.BucketMs ?? 0;
 
     private static LineCounter? Compile(CounterSpec spec)
     {

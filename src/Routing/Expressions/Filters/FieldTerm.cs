@@ -18,6 +18,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
     private readonly bool _namesRequest = name is "status" or "method" or "path";
     private readonly FieldFinder _finder = new(condition.Accepts);
 
+    public string Name => name;
+
     /// <summary>Text that the metadata or the line of every match contains, unless a label decides.</summary>
     public string? Required =>
         !isNegated && condition.Exact is { Length: > 0 } value && (asWord is null || Ascii.IsValid(value))

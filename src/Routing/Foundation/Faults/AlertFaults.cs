@@ -44,7 +44,8 @@ internal static class AlertFaults
     {
         Meaning = "A rule has reached the limit of groups or alerts. Further groups are not evaluated.",
         Cause = "the rule {subject} has too many groups, and some are left out",
-        Remedy = "aggregate by labels with few values, as in sum by (service) (…)",
+        Remedy = "[[{new:if}narrow the filter of this rule; in other rules, ]]aggregate by labels with few values, "
+            + "as in sum by (service) (…)",
     };
 
     public static readonly FaultKind ReceiverInvalid = new("alert.receiver_invalid", FaultLevel.Warning)
@@ -104,6 +105,14 @@ internal static class AlertFaults
     {
         Meaning = "A node's release is too old to count lines for the rules. Absence rules fire without them.",
         Cause = "alert rules do not see the lines of {subject}, which runs an older release",
+        Remedy = "upgrade the nodes that `weir alerts` names",
+    };
+
+    public static readonly FaultKind ErrorsUnseen = new("alert.errors_unseen", FaultLevel.Note)
+    {
+        Meaning = "A node runs release 0.4.0, which cannot tell kinds of errors apart. Its lines count for all rules "
+            + "except those with `new = true`.",
+        Cause = "new errors on {subject} are not announced, because it runs an older release",
         Remedy = "upgrade the nodes that `weir alerts` names",
     };
 

@@ -15,5 +15,6 @@ weir_tenants: []
 # Alerts. In a fleet, only the writers get these settings.
 weir_notify_url: ""
 weir_notify_type: ""
+weir_notify_on: []
 weir_alert_rule_files: []
 weir_evaluates_alerts: "{{ weir_writers | length == 0 or inventory_hostname in weir_writers }}"

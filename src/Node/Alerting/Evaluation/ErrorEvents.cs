@@ -1,0 +1,172 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Store;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Fingerprints;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Turns new kinds of errors into events, within each service's limit, for one round. An event is sent once to
+/// each receiver, and never resolves.</summary>
+internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
+{
+    /// <summary>A summary waits until no kind has come for this long, which is longer than an entry stays open.
+    /// </summary>
+    private const long QuietMs = 7000, GatherMsMax = 60_000;
+
+    private const long HourMs = TimeSpan.MillisecondsPerHour;
+
+    /// <summary>A link searches from this long before the event, because a line can be read late.</summary>
+    private const long LookBackMs = TimeSpan.MillisecondsPerDay;
+
+    private readonly KindState _state = memory.Snapshot.Kinds;
+
+    private long Now => round.Now + _state.ClockOffsetMs;
+
+    /// <summary>Whether a summary will be due within a minute.</summary>
+    public static bool IsGathering(KindState? state) =>
+        state?.Budgets.Values.Any(budget => budget.Withheld > 0 && budget.SummaryAt == 0) == true;
+
+    /// <summary>A title is text from a log line, like an example.</summary>
+    public static void HideTitle(AlertRecord copy)
+    {
+        if (copy.Labels.ContainsKey(RuleLabels.ErrorKind))
+            copy.Annotations["summary"] = Describe(copy.Labels.GetValueOrDefault(RuleLabels.Service, ""), "");
+    }
+
+    /// <param name="id">The key of the rule's memory.</param>
+    public void Announce(string id, AlertRule rule, ReportedKind kind)
+    {
+        var service = kind.Key.Service;
+        var errorId = ErrorKindId.Format(ErrorKindId.Of(service, kind.Key.Fingerprint ?? 0));
+        var alert = Create(rule, kind.Tenant, service, RuleLabels.ErrorKind, errorId);
+        if (memory.IsSilenced(alert, round.Now)) return;
+
+        var key = $"{id}\n{kind.Tenant}\n{service}";
+        if (!_state.Budgets.TryGetValue(key, out var budget))
+            _state.Budgets[key] = budget = new KindBudget { Memory = id, Tenant = kind.Tenant, Service = service };
+        Expire(budget);
+        if (budget.SentAt.Count >= AlertLimits.EventsPerHourMax)
+        {
+            if (budget.Withheld++ == 0) budget.FirstWithheldAt = Now;
+            budget.LastWithheldAt = Now;
+            return;
+        }
+
+        budget.SentAt.Add(Now);
+        var text = kind.Example.Split('\n', 2);
+        alert.Annotations["summary"] = Describe(service, text[0]);
+        alert.Annotations["details"] = $"weir errors {errorId}";
+        alert.Example = text.ElementAtOrDefault(1) ?? "";
+        alert.Node = kind.Node;
+        alert.ActiveAt = kind.ReadAt;
+        alert.Value = 1;
+        Queue(alert);
+    }
+
+    /// <summary>Announces the kinds beyond the limit of each service, at most once an hour.</summary>
+    /// <param name="rules">By the key of their memory.</param>
+    public void Summarize(IReadOnlyDictionary<string, AlertRule> rules)
+    {
+        foreach (var (key, budget) in _state.Budgets.ToList())
+        {
+            Expire(budget);
+            var rule = rules.GetValueOrDefault(budget.Memory);
+            var isGathered = Now - budget.LastWithheldAt >= QuietMs || Now - budget.FirstWithheldAt >= GatherMsMax;
+            if (budget is { Withheld: > 0, SummaryAt: 0 } && isGathered)
+            {
+                if (rule is not null) Summarize(rule, budget);
+                budget.Withheld = 0;
+                budget.SummaryAt = Now;
+                memory.NoteChange(Urgency.Now);
+            }
+
+            if (budget is { Withheld: 0, SummaryAt: 0, SentAt.Count: 0 }) _state.Budgets.Remove(key);
+        }
+    }
+
+    /// <summary>Keeps the history and the queue within their limits, because each snapshot has them.</summary>
+    public void Trim()
+    {
+        var events = memory.Snapshot.Events;
+        foreach (var alert in events.Where(alert => alert.Owed.Count > 0 && memory.IsSilenced(alert, round.Now)))
+        {
+            alert.Owed.Clear();
+            memory.NoteChange();
+        }
+
+        if (events.Count <= AlertLimits.EventHistoryMax) return;
+        var names = round.Settings.Receivers.Select(receiver => receiver.Name).Concat(ListInvalidReceivers()).ToList();
+        var kept = events.Where((alert, i) => i >= events.Count - AlertLimits.EventHistoryMax
+            || alert.Owed.Any(names.Contains)).ToList();
+        while (kept.Count > AlertLimits.EventsQueuedMax)
+        {
+            // The noisiest service of the noisiest tenant loses its oldest events, so that it displaces no others.
+            var largest = kept.GroupBy(alert => alert.Tenant).MaxBy(tenant => tenant.Count())!
+                .GroupBy(alert => alert.Filter).MaxBy(service => service.Count())!;
+            var dropped = largest.Take((largest.Count() + 1) / 2).ToHashSet(ReferenceEqualityComparer.Instance);
+            kept.RemoveAll(dropped.Contains);
+            memory.Snapshot.DroppedAt = round.Now;
+        }
+
+        foreach (var alert in kept.SkipLast(AlertLimits.EventExamplesMax)) alert.Example = "";
+        events.Clear();
+        events.Add(kept);
+    }
+
+    private static string Describe(string service, string title) =>
+        $"New error in {service}{(title.Length > 0 ? $": {title}" : "")}";
+
+    private static bool IsPlain(string value) =>
+        value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/');
+
+    private void Summarize(AlertRule rule, KindBudget budget)
+    {
+        var alert = Create(rule, budget.Tenant, budget.Service, "overflow", "true");
+        alert.Annotations["summary"] = $"{Amount.Of(budget.Withheld, "more new kind", "more new kinds")} of errors in "
+            + $"{budget.Service}, beyond the {AlertLimits.EventsPerHourMax} an hour that are sent one by one";
+        var tenant = budget.Tenant == StoreRoutes.DefaultTenant || !IsPlain(budget.Tenant) ? ""
+            : $" --tenant {budget.Tenant}";
+        alert.Annotations["details"] = $"weir errors{(IsPlain(budget.Service) ? $" {alert.Filter}" : "")}{tenant}";
+        alert.ActiveAt = budget.FirstWithheldAt - _state.ClockOffsetMs;
+        alert.Value = budget.Withheld;
+        if (!memory.IsSilenced(alert, round.Now)) Queue(alert);
+    }
+
+    private void Expire(KindBudget budget)
+    {
+        while (budget.SentAt.Count > 0 && Now - budget.SentAt[0] >= HourMs) budget.SentAt.RemoveAt(0);
+        if (Now - budget.SummaryAt >= HourMs) budget.SummaryAt = 0;
+    }
+
+    /// <param name="label">With its value, it tells the event from the others of its service.</param>
+    private AlertRecord Create(AlertRule rule, string tenant, string service, string label, string value)
+    {
+        var alert = new AlertRecord
+        {
+            Key = AlertRule.Hash(rule.Id, tenant, service, value, $"{round.Now}"), Rule = rule.Id, Name = rule.Name,
+            Tenant = tenant, IsEvent = true, FiredAt = round.Now, WindowMs = LookBackMs,
+            Filter = $"service={(IsPlain(service) ? service : LogFilter.Quote(service))}",
+        };
+        AlertTracker.SetLabels(alert, new Condition("", labelled =>
+        {
+            foreach (var (name, template) in rule.Labels) labelled.Labels[name] = template.Text;
+            labelled.Labels[RuleLabels.Service] = service;
+            labelled.Labels[label] = value;
+        }));
+        return alert;
+    }
+
+    /// <summary>A receiver with an invalid URL or type gets the event once it has been corrected.</summary>
+    private void Queue(AlertRecord alert)
+    {
+        alert.Owed.Add(round.Settings.Receivers.Where(receiver => receiver.Accepts(alert))
+            .Select(receiver => receiver.Name).Union(ListInvalidReceivers()));
+        memory.Snapshot.Events.Add(alert);
+        memory.NoteChange(Urgency.Now);
+    }
+
+    private IEnumerable<string> ListInvalidReceivers() =>
+        round.Settings.InvalidReceivers.Select(fault => fault.Subject);
+}

@@ -1,0 +1,142 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>A service, as one rule knows it. Fingerprints of different versions cannot be compared, so each version
+/// learns by itself.</summary>
+/// <param name="Memory">The key of the rule's <see cref="KindRule"/>.</param>
+internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version)
+{
+    public static ServiceKey Of(ServiceKinds record) =>
+        new(record.Memory, record.Tenant, record.Service, record.Version);
+}
+
+/// <summary>What a rule has seen of one service.</summary>
+internal sealed class KnownService
+{
+    /// <summary>When its first line was read.</summary>
+    public long Since { get; set; } = long.MaxValue;
+
+    public long SeenAt { get; set; }
+
+    /// <summary>When each fingerprint was last seen.</summary>
+    public Dictionary<ulong, long> Kinds { get; } = [];
+}
+
+/// <summary>The kinds of errors that <c>new</c> rules have seen. Copies are merged by union, so their order does not
+/// matter. It is too large for each snapshot, which has only the changes since it was last stored.</summary>
+internal sealed class KindMemory
+{
+    /// <summary>A service or tenant at a limit gives up this part of it at a time, so that it is sorted rarely.
+    /// </summary>
+    private const int EvictedPart = 20;
+
+    private readonly Dictionary<ServiceKey, KnownService> _services = [];
+    private int _kinds;
+
+    public IReadOnlyDictionary<ServiceKey, KnownService> Services => _services;
+
+    /// <summary>When an evaluator has last moved the changes of its snapshot here; 0 if none has.</summary>
+    public long Generation { get; set; }
+
+    public bool IsUnsaved { get; set; }
+
+    public static ServiceKinds CreateRecord(ServiceKey key, KnownService service) => new()
+    {
+        Memory = key.Memory, Tenant = key.Tenant, Service = key.Service, Version = key.Version,
+        Since = service.Since, SeenAt = service.SeenAt,
+    };
+
+    public KnownService AddService(ServiceKey key, long since, long seenAt)
+    {
+        if (!_services.TryGetValue(key, out var service))
+        {
+            if (_services.Count >= AlertLimits.ServicesMax) EvictServices();
+            _services[key] = service = new KnownService();
+        }
+
+        service.Since = Math.Min(service.Since, since);
+        service.SeenAt = Math.Max(service.SeenAt, seenAt);
+        return service;
+    }
+
+    public void AddKind(KnownService service, ulong fingerprint, long seenAt)
+    {
+        if (!service.Kinds.TryGetValue(fingerprint, out var before))
+        {
+            if (service.Kinds.Count >= AlertLimits.KindsEachMax) EvictKinds(service);
+            while (_kinds >= AlertLimits.KindsMax) EvictKinds(FindLargest());
+            _kinds++;
+        }
+
+        service.Kinds[fingerprint] = Math.Max(before, seenAt);
+    }
+
+    public void Merge(IEnumerable<ServiceKinds> records)
+    {
+        foreach (var record in records)
+        {
+            var service = AddService(ServiceKey.Of(record), record.Since, record.SeenAt);
+            foreach (var (fingerprint, time) in record.Fingerprints.Zip(record.Times))
+                AddKind(service, fingerprint, time);
+        }
+    }
+
+    /// <summary>Removes the old kinds. A service stays, or its first error after a month would only be learned.
+    /// </summary>
+    public void Expire(long now)
+    {
+        foreach (var service in _services.Values)
+        {
+            foreach (var (fingerprint, seenAt) in service.Kinds)
+                if (now - seenAt > AlertLimits.KindMemoryMs && service.Kinds.Remove(fingerprint)) _kinds--;
+        }
+    }
+
+    /// <summary>Removes the services of all other rules.</summary>
+    public void Keep(ICollection<string> memories)
+    {
+        foreach (var key in _services.Keys.Where(key => !memories.Contains(key.Memory)).ToList()) Remove(key);
+    }
+
+    public StoredKinds Write()
+    {
+        var stored = new StoredKinds { Generation = Generation };
+        foreach (var (key, service) in _services)
+        {
+            var record = CreateRecord(key, service);
+            record.Fingerprints.Add(service.Kinds.Keys);
+            record.Times.Add(service.Kinds.Values);
+            stored.Services.Add(record);
+        }
+
+        return stored;
+    }
+
+    private KnownService FindLargest() => _services.GroupBy(one => one.Key.Tenant, one => one.Value)
+        .MaxBy(tenant => tenant.Sum(service => service.Kinds.Count))!.MaxBy(service => service.Kinds.Count)!;
+
+    private void EvictKinds(KnownService service)
+    {
+        var oldest = service.Kinds.OrderBy(kind => kind.Value).Take(AlertLimits.KindsEachMax / EvictedPart).ToList();
+        foreach (var (fingerprint, _) in oldest) service.Kinds.Remove(fingerprint);
+        service.Kinds.TrimExcess();
+        _kinds -= oldest.Count;
+    }
+
+    /// <summary>Names that come and go, such as those of one-off containers, make room before a service that has
+    /// written for longer than its first hour.</summary>
+    private void EvictServices()
+    {
+        var largest = _services.GroupBy(one => one.Key.Tenant).MaxBy(tenant => tenant.Count())!.ToList();
+        var evicted = largest.OrderBy(one => one.Value.SeenAt - one.Value.Since >= AlertLimits.LearningMs)
+            .ThenBy(one => one.Value.SeenAt).Take(largest.Count / EvictedPart + 1);
+        foreach (var (key, _) in evicted) Remove(key);
+    }
+
+    private void Remove(ServiceKey key)
+    {
+        if (_services.Remove(key, out var service)) _kinds -= service.Kinds.Count;
+    }
+}

@@ -1,0 +1,168 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Counting;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>A kind of error, or a service, that a node has reported.</summary>
+/// <param name="Counter">The id of its counter.</param>
+/// <param name="Example">From <see cref="KindExample"/>.</param>
+/// <param name="ReadAt">By the evaluator's clock.</param>
+internal sealed record ReportedKind(
+    string Counter, string Tenant, KindKey Key, string Example, string Node, long ReadAt);
+
+/// <summary>Evaluates the <c>new</c> rules: it decides which reported kinds are new, and remembers them. It lives for
+/// one term of the evaluator.</summary>
+/// <remarks>Its times are those of <see cref="KindState.ClockOffsetMs"/>.</remarks>
+internal sealed class NewErrors(AlertMemory memory)
+{
+    /// <summary>The changes in the snapshot, about 14 KiB, from which the whole memory is stored instead.</summary>
+    private const int RecentMax = 1000;
+
+    /// <summary>A flood of kinds stores the whole memory at most this often, or for each tenth of its limit.</summary>
+    private const long StoreGapMs = 60_000;
+
+    /// <summary>What is seen again changes the state at most this often.</summary>
+    private const long KindRefreshMs = TimeSpan.MillisecondsPerHour, ServiceRefreshMs = TimeSpan.MillisecondsPerDay;
+
+    /// <summary>Counts towards <see cref="RecentMax"/> for the names in a service's record.</summary>
+    private const int ServiceWeight = 5;
+
+    private readonly List<ReportedKind> _reported = [];
+    private readonly Dictionary<ServiceKey, ServiceKinds> _recent = [];
+
+    /// <summary>By the key of their memory.</summary>
+    private readonly Dictionary<string, AlertRule> _rules = [];
+
+    private RuleSet? _ruleSet;
+
+    private KindState State => memory.Snapshot.Kinds ??= new KindState();
+
+    /// <returns>When a rule's first hour ends; null if that is past.</returns>
+    public static long? FindLearningEnd(KindState? state, string rule, long now)
+    {
+        var record = state?.Rules.Values.FirstOrDefault(one => one.Rule == rule);
+        var end = (record is null ? now : record.Since - state!.ClockOffsetMs) + AlertLimits.LearningMs;
+        return end > now ? end : null;
+    }
+
+    public void Add(ReportedKind kind) => _reported.Add(kind);
+
+    public void Evaluate(EvaluationRound round)
+    {
+        if (round.Rules != _ruleSet) Assign(round);
+        if (memory.Snapshot.Kinds is not { } state) return;
+        var now = round.Now + state.ClockOffsetMs;
+        var events = new ErrorEvents(memory, round);
+        if (_reported.Count > 0)
+        {
+            var byCounter = _rules.ToLookup(one => round.Rules.ListCounters(one.Value)[0].Id);
+            // The report of a host that was cut off can have a service's first hour and the time after it.
+            foreach (var kind in _reported.OrderBy(kind => kind.ReadAt))
+            {
+                foreach (var (id, rule) in byCounter[kind.Counter])
+                    if (Learn(id, kind)) events.Announce(id, rule, kind);
+            }
+
+            _reported.Clear();
+            _reported.TrimExcess();
+        }
+
+        Compact(now);
+        events.Summarize(_rules);
+        events.Trim();
+    }
+
+    /// <summary>Gives each rule its memory. One that was renamed, or was missing for a while, finds its former one.
+    /// </summary>
+    private void Assign(EvaluationRound round)
+    {
+        _ruleSet = round.Rules;
+        _rules.Clear();
+        var rules = round.Rules.Rules.FindAll(rule => rule.IsNew);
+        if (rules.Count == 0 && memory.Snapshot.Kinds is null) return;
+        var before = State.Rules.Clone();
+        var now = round.Now + State.ClockOffsetMs;
+        Succeed((rule, record) => record.Rule == rule.Id);
+        Succeed((rule, record) => record.Name == rule.Name);
+        Succeed((rule, record) => record.Filter == rule.Expression.SearchFilter);
+        foreach (var rule in rules)
+        {
+            var id = AlertRule.Hash(rule.Id, $"{now}");
+            State.Rules[id] = new KindRule { Since = now };
+            _rules[id] = rule;
+        }
+
+        foreach (var (id, record) in State.Rules)
+        {
+            var rule = _rules.GetValueOrDefault(id);
+            record.Rule = rule?.Id ?? "";
+            record.Name = rule?.Name ?? record.Name;
+            record.Filter = rule?.Expression.SearchFilter ?? record.Filter;
+            record.RemovedAt = rule is not null ? 0 : record.RemovedAt > 0 ? record.RemovedAt : now;
+        }
+
+        var dropped = State.Rules.Where(one => one.Value.RemovedAt > 0).OrderByDescending(one => one.Value.RemovedAt)
+            .Where((one, i) => i >= AlertLimits.RemovedRulesMax || now - one.Value.RemovedAt > AlertLimits.KindMemoryMs)
+            .ToList();
+        foreach (var (id, _) in dropped) State.Rules.Remove(id);
+        memory.Kinds.Keep(State.Rules.Keys);
+        if (!before.Equals(State.Rules)) memory.NoteChange(Urgency.Now);
+
+        void Succeed(Func<AlertRule, KindRule, bool> isSame) => rules.RemoveAll(rule =>
+            State.Rules.Any(one => isSame(rule, one.Value) && _rules.TryAdd(one.Key, rule)));
+    }
+
+    /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>
+    private bool Learn(string id, ReportedKind kind)
+    {
+        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
+        var readAt = kind.ReadAt + State.ClockOffsetMs;
+        var service = memory.Kinds.Services.GetValueOrDefault(key);
+        var refreshMs = service?.SeenAt - service?.Since < AlertLimits.LearningMs ? KindRefreshMs : ServiceRefreshMs;
+        if (service is null || readAt < service.Since || readAt - service.SeenAt >= refreshMs)
+        {
+            memory.NoteChange(service is null ? Urgency.Now : Urgency.Soon);
+            service = memory.Kinds.AddService(key, readAt, readAt);
+            GetRecent(key, service);
+        }
+
+        if (kind.Key.Fingerprint is not { } fingerprint) return false;
+        var isKnown = service.Kinds.TryGetValue(fingerprint, out var seenAt)
+            && readAt - seenAt <= AlertLimits.KindMemoryMs;
+        if (isKnown && readAt - seenAt < KindRefreshMs) return false;
+
+        // The node reports it only once, so it has to be saved before the report is confirmed.
+        memory.NoteChange(isKnown ? Urgency.Soon : Urgency.Now);
+        memory.Kinds.AddKind(service, fingerprint, readAt);
+        var recent = GetRecent(key, service);
+        recent.Fingerprints.Add(fingerprint);
+        recent.Times.Add(readAt);
+        return !isKnown && readAt >= Math.Max(State.Rules[id].Since, service.Since) + AlertLimits.LearningMs;
+    }
+
+    private ServiceKinds GetRecent(ServiceKey key, KnownService service)
+    {
+        if (!_recent.TryGetValue(key, out var record))
+            State.Recent.Add(_recent[key] = record = KindMemory.CreateRecord(key, service));
+        record.Since = service.Since;
+        record.SeenAt = service.SeenAt;
+        return record;
+    }
+
+    /// <summary>Moves the changes out of the snapshot, which is written and replicated every few seconds.</summary>
+    private void Compact(long now)
+    {
+        var changes = State.Recent.Sum(record => ServiceWeight + record.Fingerprints.Count);
+        var isDue = changes >= AlertLimits.KindsMax / 10
+            || (changes >= RecentMax && Math.Abs(now - memory.Kinds.Generation) >= StoreGapMs);
+        if (!isDue) return;
+        State.Recent.Clear();
+        _recent.Clear();
+        memory.Kinds.Keep(State.Rules.Keys);
+        memory.Kinds.Expire(now);
+        memory.Kinds.Generation = Math.Max(now, memory.Kinds.Generation + 1);
+        memory.Kinds.IsUnsaved = true;
+        memory.NoteChange(Urgency.Now);
+    }
+}

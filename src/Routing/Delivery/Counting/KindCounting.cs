@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>The counters of the <c>new</c> rules of a node. Any thread.</summary>
+/// <param name="counters">At least one.</param>
+/// <param name="report">Does not keep the list.</param>
+internal sealed class KindCounting(LineCounter[] counters, OpenEntries entries, Action<List<KindSighting>> report)
+{
+    /// <summary>At most one for each thread that has counted at the same time.</summary>
+    private readonly ConcurrentQueue<KindFinder> _idle = new();
+
+    public OpenEntries Entries => entries;
+
+    /// <inheritdoc cref="KindFinder.Read"/>
+    public bool Read(
+        LogBatch batch, string component, string destination, ReadOnlySpan<int> targetOf, string[] tenants,
+        ReadTime now)
+    {
+        var finder = Rent();
+        var beginsToWait = finder.Read(batch, component, destination, targetOf, tenants, now);
+        Return(finder);
+        return beginsToWait;
+    }
+
+    /// <inheritdoc cref="KindFinder.EndSilent"/>
+    /// <returns>Whether an entry still waits.</returns>
+    public bool EndSilent(ReadTime now, Func<string, bool> isBlocked, bool isLast)
+    {
+        if (!entries.IsAwaited) return false;
+        var finder = Rent();
+        finder.EndSilent(now, isBlocked, isLast);
+        Return(finder);
+        return entries.IsAwaited;
+    }
+
+    private KindFinder Rent() => _idle.TryDequeue(out var idle) ? idle : new(counters, entries);
+
+    private void Return(KindFinder finder)
+    {
+        if (finder.Found.Count > 0) report(finder.Found);
+        finder.Found.Clear();
+        _idle.Enqueue(finder);
+    }
+}

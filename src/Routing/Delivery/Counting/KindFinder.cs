@@ -1,0 +1,257 @@
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Fingerprints;
+using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>When a batch was read.</summary>
+/// <param name="WallMs">Since the epoch.</param>
+/// <param name="MonotonicMs">Measures silence.</param>
+internal readonly record struct ReadTime(long WallMs, long MonotonicMs)
+{
+    public long Period => WallMs / CountLimits.KindPeriodMs;
+}
+
+/// <summary>Joins lines into entries as a search does, and finds the kinds of those that match <c>new</c> rules. For
+/// one thread at a time.</summary>
+/// <remarks>Only the first entry of a kind in a period allocates, and an entry of more than a kilobyte.</remarks>
+internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
+{
+    private const int PlansMax = 10_000;
+    private const long SilenceMs = EntryReader.PauseMax / UnixNanoseconds.PerMillisecond;
+
+    private readonly FilterMatcher[] _matchers = [.. counters.Select(counter => new FilterMatcher(counter.Filter))];
+    private readonly LogFilter[] _scopes = [.. counters.Select(counter => GetScope(counter.Filter))];
+    private readonly LabelSetCache<StreamPlan> _plans = new(PlansMax);
+
+    /// <summary>The caller takes them, and clears the list.</summary>
+    public List<KindSighting> Found { get; } = [];
+
+    /// <inheritdoc cref="BatchCounter.Count" path="/param"/>
+    /// <returns>Whether an entry has begun to wait for <see cref="EndSilent"/>, while none did.</returns>
+    public bool Read(
+        LogBatch batch, string component, string destination, ReadOnlySpan<int> targetOf, string[] tenants,
+        ReadTime now)
+    {
+        if (entries.TryBeginPeriod(now.Period) || entries.IsFull) Sweep(now);
+        var isAwaited = false;
+        OpenEntry? open = null;
+        try
+        {
+            for (var i = 0; i < batch.Count; i++)
+            {
+                if (targetOf[i] < 0) continue;
+                ref var entry = ref batch[i];
+                var plan = GetPlan(entry.Labels);
+                if (plan.Covering.Length == 0) continue;
+                var metadata = batch.Metadata(entry);
+                var source = metadata.IsEmpty ? plan.Key : plan.Key + EntrySource.GetKey(metadata);
+                var origin = new EntryOrigin(destination, tenants[targetOf[i]], source);
+                if (open is null || open.Origin != origin)
+                {
+                    isAwaited |= Leave(ref open);
+                    open = plan.Last = entries.Enter(plan.Last, origin, plan.Service);
+                    open.Component = component;
+                    open.LastLineMs = now.MonotonicMs;
+                    NoteService(open, plan, now);
+                }
+
+                ReadLine(open, plan, entry, metadata, batch.Line(entry), now);
+            }
+        }
+        finally
+        {
+            isAwaited |= Leave(ref open);
+        }
+
+        return isAwaited && entries.SetAwaited(true);
+    }
+
+    /// <summary>Ends the entries whose source has been silent for the longest pause within an entry.</summary>
+    /// <param name="isBlocked">Takes a source component. Its next line may be waiting for room.</param>
+    /// <param name="isLast">Ends all entries.</param>
+    public void EndSilent(ReadTime now, Func<string, bool> isBlocked, bool isLast)
+    {
+        entries.SetAwaited(false);
+        foreach (var open in entries.All)
+        {
+            lock (open.Gate)
+            {
+                if (!open.IsAwaited) continue;
+                if (now.MonotonicMs - open.LastLineMs < CountLimits.BlockedEntryMsMax && isBlocked(open.Component))
+                    open.BlockedMs = now.MonotonicMs;
+                if (isLast || now.MonotonicMs - Math.Max(open.LastLineMs, open.BlockedMs) >= SilenceMs) End(open, now);
+                else entries.SetAwaited(true);
+            }
+        }
+    }
+
+    /// <summary>A service's first hour begins with its first line of any level or output, and a trace can have other
+    /// level labels than its first line.</summary>
+    private static LogFilter GetScope(LogFilter filter)
+    {
+        return new LogFilter
+        {
+            Fields = [.. filter.Fields.Where(term => Divides(term.Name))],
+            Query = filter.Query is not { } query ? null
+                : new LogQuery(new([.. query.Selector.Matchers.Where(matcher => Divides(matcher.Name))]), []),
+        };
+
+        static bool Divides(string name) => name != "stream" && !LineLevels.IsField(name);
+    }
+
+    /// <returns>Whether its entry waits for silence.</returns>
+    private static bool Leave(ref OpenEntry? open)
+    {
+        var isAwaited = open?.IsAwaited == true;
+        open?.Gate.Exit();
+        open = null;
+        return isAwaited;
+    }
+
+    private static KindSighting Describe(OpenEntry open, LineCounter counter, ulong? fingerprint, long readAtMs) => new(
+        counter, open.Origin.Destination, open.Origin.Tenant,
+        new KindKey(ErrorFingerprint.Version, fingerprint, open.Service.Name), readAtMs);
+
+    /// <summary>On a host, the writers decide the tenant of a line that has none.</summary>
+    private static bool Covers(LineCounter counter, string tenant) =>
+        counter.Spec.Tenants.Count == 0 || tenant.Length == 0 || counter.Spec.Tenants.Contains(tenant);
+
+    private void ReadLine(
+        OpenEntry open, StreamPlan plan, in Entry entry, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line,
+        ReadTime now)
+    {
+        // A JSON record is a whole entry, and need not be parsed if a label has its level.
+        if (plan.Level is { } labelled && LineShape.IsJson(line))
+        {
+            open.Skip();
+            if (open.Stream is not null) End(open, now);
+            var level = metadata.IsEmpty ? labelled : LineLevels.OfMetadata(metadata) ?? labelled;
+            if (plan.Wants(level)) Match(open, plan, new(metadata, line, level, entry.Timestamp, now.WallMs), now);
+            return;
+        }
+
+        open.Read(entry.Timestamp, plan.Level, metadata, line);
+        if (open.Continues)
+        {
+            // The rest of an entry that silence has ended is no error of its own.
+            if (open.Stream is null) return;
+            open.Append(line);
+            if (open.MayGrow) open.IsAwaited = GetPlan(open.Stream).Wants(open.Level);
+            else End(open, now);
+            return;
+        }
+
+        if (open.Stream is not null) End(open, now);
+        var isWanted = plan.Wants(open.Level);
+        if (!open.MayGrow)
+        {
+            if (isWanted) Match(open, plan, new(metadata, line, open.Level, entry.Timestamp, now.WallMs), now);
+        }
+        else if (isWanted || open.Level < LineLevel.Warn) // its trace can still make it an error
+        {
+            open.Begin(entry, metadata, line, now.WallMs);
+            open.IsAwaited = isWanted;
+        }
+    }
+
+    private void End(OpenEntry open, ReadTime now)
+    {
+        var plan = open.Stream is null ? null : GetPlan(open.Stream);
+        if (plan?.Wants(open.KeptLevel) == true)
+            Match(open, plan, new(open.Metadata, open.Text, open.KeptLevel, open.Timestamp, open.ReadAtMs), now);
+        open.Release();
+    }
+
+    private void Match(OpenEntry open, StreamPlan plan, EndedEntry entry, ReadTime now)
+    {
+        ulong? fingerprint = null;
+        foreach (var number in plan.Selected)
+        {
+            var (counter, matcher) = (counters[number], _matchers[number]);
+            matcher.Timestamp = entry.Timestamp;
+            matcher.Level = entry.Level;
+            if (!Covers(counter, open.Origin.Tenant) || !matcher.IsMatch(plan.Stream, entry.Metadata, entry.Text))
+                continue;
+            fingerprint ??= ErrorFingerprint.Of(entry.Text, entry.Metadata);
+            if (!open.Service.TryAdd(counter, fingerprint, now.Period, out var isFlood)) continue;
+            var example = counter.Spec.KeepsExample ? KindExample.Create(entry.Text, entry.Metadata) : "";
+            Found.Add(Describe(open, counter, fingerprint, entry.ReadAtMs) with
+            {
+                Example = example, IsFlood = isFlood,
+            });
+        }
+    }
+
+    private void NoteService(OpenEntry open, StreamPlan plan, ReadTime now)
+    {
+        if (open.Noted == (counters, now.Period)) return;
+        open.Noted = (counters, now.Period);
+        foreach (var counter in plan.Covering)
+        {
+            if (Covers(counter, open.Origin.Tenant) && open.Service.TryAdd(counter, null, now.Period, out _))
+                Found.Add(Describe(open, counter, null, now.WallMs));
+        }
+    }
+
+    /// <summary>Forgets the sources that have been silent for a period or, at a limit, all of them.</summary>
+    private void Sweep(ReadTime now)
+    {
+        var isFull = entries.IsFull;
+        foreach (var open in entries.All)
+        {
+            lock (open.Gate)
+            {
+                if (!isFull && now.MonotonicMs - open.LastLineMs < CountLimits.KindPeriodMs) continue;
+                End(open, now);
+                entries.Forget(open);
+            }
+        }
+
+        entries.ForgetServices();
+    }
+
+    private StreamPlan GetPlan(LabelSet stream) => _plans.Find(stream) ?? _plans.Add(stream, CreatePlan(stream));
+
+    private StreamPlan CreatePlan(LabelSet stream)
+    {
+        int[] selected = [.. Enumerable.Range(0, counters.Length).Where(i => counters[i].Filter.Selects(stream))];
+        var levels = selected.Aggregate(0, (all, i) => all | counters[i].Filter.Levels);
+        return new StreamPlan(stream, [.. counters.Where((_, i) => _scopes[i].Selects(stream))], selected, levels);
+    }
+
+    /// <summary>The results that depend only on a stream's labels.</summary>
+    /// <param name="Covering">The rules that cover its service.</param>
+    /// <param name="Selected">The numbers of the rules that can match its entries.</param>
+    /// <param name="Levels">Those that any of the selected rules wants, as in <see cref="LogFilter.Levels"/>.</param>
+    private sealed record StreamPlan(LabelSet Stream, LineCounter[] Covering, int[] Selected, int Levels)
+    {
+        public ulong Key { get; } = EntrySource.GetKey(Stream);
+
+        public string Service { get; } = FaultText.Cut(ServiceName.Of(Stream), CountLimits.LabelLengthMax);
+
+        public LineLevel? Level { get; } = LineLevels.OfStream(Stream);
+
+        public OpenEntry? Last { get; set; }
+
+        public bool Wants(LineLevel level) => (Levels & (1 << (int)level)) != 0;
+    }
+
+    private readonly ref struct EndedEntry(
+        ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> text, LineLevel level, long timestamp, long readAtMs)
+    {
+        public ReadOnlySpan<byte> Metadata { get; } = metadata;
+
+        public ReadOnlySpan<byte> Text { get; } = text;
+
+        public LineLevel Level { get; } = level;
+
+        public long Timestamp { get; } = timestamp;
+
+        public long ReadAtMs { get; } = readAtMs;
+    }
+}

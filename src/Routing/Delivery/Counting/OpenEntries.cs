@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>The sources that <c>new</c> rules follow. It outlives a change of the rules, so that a reload cuts no
+/// stack trace. Any thread.</summary>
+internal sealed class OpenEntries
+{
+    private readonly ConcurrentDictionary<EntryOrigin, OpenEntry> _sources = [];
+    private readonly ConcurrentDictionary<(string Destination, string Tenant, string Name), ReportedKinds> _services =
+        [];
+
+    private long _bytes, _period;
+    private int _count, _isAwaited;
+
+    /// <summary>At a limit, all entries have to be ended, and their sources forgotten.</summary>
+    public bool IsFull => _count > CountLimits.OpenEntriesMax || _bytes > CountLimits.OpenBytesMax;
+
+    /// <summary>Whether an entry may be waiting for its source's silence.</summary>
+    public bool IsAwaited => Volatile.Read(ref _isAwaited) == 1;
+
+    public IEnumerable<OpenEntry> All => _sources.Select(one => one.Value);
+
+    /// <returns>The source, with its gate entered.</returns>
+    public OpenEntry Enter(OpenEntry? last, EntryOrigin origin, string service)
+    {
+        for (var open = last?.Origin == origin ? last : null; ; open = null)
+        {
+            open ??= _sources.TryGetValue(origin, out var known) ? known : Add(origin, service);
+            open.Gate.Enter();
+            if (!open.IsForgotten) return open;
+            open.Gate.Exit();
+        }
+    }
+
+    /// <param name="open">Its gate is held.</param>
+    public void Forget(OpenEntry open)
+    {
+        open.IsForgotten = true;
+        open.Release();
+        if (_sources.TryRemove(KeyValuePair.Create(open.Origin, open))) Interlocked.Decrement(ref _count);
+    }
+
+    /// <summary>Removes the services that have no source left.</summary>
+    public void ForgetServices()
+    {
+        var used = All.Select(open => open.Service).ToHashSet();
+        foreach (var (key, service) in _services)
+            if (!used.Contains(service)) _services.TryRemove(key, out _);
+    }
+
+    /// <returns>True for the first caller in a period.</returns>
+    public bool TryBeginPeriod(long period) => _period != period && Interlocked.Exchange(ref _period, period) != period;
+
+    /// <returns>Whether it was false before.</returns>
+    public bool SetAwaited(bool isAwaited) => Interlocked.Exchange(ref _isAwaited, isAwaited ? 1 : 0) == 0;
+
+    public void Charge(int bytes) => Interlocked.Add(ref _bytes, bytes);
+
+    private OpenEntry Add(EntryOrigin origin, string service)
+    {
+        var reported = _services.GetOrAdd((origin.Destination, origin.Tenant, service), key => new(key.Name));
+        var created = new OpenEntry(this, origin, reported);
+        var open = _sources.GetOrAdd(origin, created);
+        if (open == created) Interlocked.Increment(ref _count);
+        return open;
+    }
+}
+
+/// <summary>The kinds of one service that this node has reported in the current period. A frequent error then costs
+/// neither allocations nor reports. Any thread.</summary>
+internal sealed class ReportedKinds(string service)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<LineCounter, HashSet<ulong?>> _byCounter = [];
+    private long _period;
+
+    public string Name => service;
+
+    /// <param name="fingerprint">Null for the service itself.</param>
+    /// <returns>False if it has been reported, or the service has reported too many.</returns>
+    public bool TryAdd(LineCounter counter, ulong? fingerprint, long period, out bool isFlood)
+    {
+        lock (_gate)
+        {
+            // Another thread can still be in the previous period. Only a step of the clock goes back further.
+            if (period > _period || period < _period - 1)
+            {
+                _byCounter.Clear();
+                _period = period;
+            }
+
+            if (!_byCounter.TryGetValue(counter, out var reported)) _byCounter[counter] = reported = [];
+            isFlood = reported.Count > CountLimits.KindsBeforeFlood;
+            return reported.Count <= CountLimits.KindsPerPeriodMax && reported.Add(fingerprint);
+        }
+    }
+}
