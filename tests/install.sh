@@ -46,6 +46,7 @@ if [[ ${1:-all} != fast && ${1:-all} != simulations ]]; then
   need chromium chromium
   need npm npm
   need javac default-jdk-headless
+  need /usr/share/mkdocs/themes/material mkdocs-material
   need shellcheck shellcheck
   need pyflakes3 pyflakes3
   need gcc gcc

@@ -15,6 +15,7 @@ public enum Need
     Kcat,
     Kubernetes,
     Loki,
+    MkDocs,
     Namespaces,
     NativeBuild,
     Nginx,

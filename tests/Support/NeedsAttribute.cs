@@ -42,6 +42,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
             ? null : "kube-apiserver and etcd: ./test.sh installs them where micromamba is",
         Need.Loki => Environment.GetEnvironmentVariable("WEIR_LOKI") is { Length: > 0 }
             ? null : "Loki: WEIR_LOKI names its binary",
+        Need.MkDocs => Package("mkdocs-material", "/usr/share/mkdocs/themes/material"),
         Need.Namespaces => FindLacking(Need.Root) ?? Package("iproute2", "ip") ?? Package("nftables", "nft"),
         Need.NativeBuild => Environment.GetEnvironmentVariable("WEIR_BINARY") is { Length: > 0 }
             ? null : "the native build: WEIR_BINARY names it, and ./test.sh builds it",

@@ -1,0 +1,119 @@
+# The manual as a site with search: see "The documentation site" in CONTRIBUTING.md.
+site_name: Weir
+site_dir: artifacts/site
+strict: true
+use_directory_urls: false # reference/components.md and the folder of that name would share one URL
+hooks: [deploy/site/hooks.py]
+extra_css: [site.css]
+extra:
+  generator: false
+  # The search does not know plurals or synonyms, and ranks any heading above a page. These words put a page first.
+  keywords:
+    alerts.md: [alert, notification]
+    levels.md: [level, multiline]
+    patterns.md: [pattern, noisy]
+    tenants.md: [tenant, X-Scope-OrgID]
+
+theme:
+  name: material
+  custom_dir: deploy/site/theme
+  font: false # the theme would load its fonts from another host
+  logo: icon.svg
+  favicon: icon.svg
+  features: [navigation.tabs, navigation.top, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      primary: teal
+      toggle: {icon: material/weather-night, name: Use dark colours}
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      primary: teal
+      toggle: {icon: material/weather-sunny, name: Use light colours}
+
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - sane_lists
+  - toc: {permalink: true}
+
+nav:
+  - Start:
+      - Contents: README.md
+      - What Weir is: project/README.md
+      - first-hour.md
+      - install.md
+      - coming-from/promtail.md
+      - coming-from/alloy.md
+      - coming-from/fluent-bit.md
+      - coming-from/vector.md
+      - project/CHANGELOG.md
+  - Logs and alerts:
+      - search.md
+      - levels.md
+      - patterns.md
+      - web-ui.md
+      - alerts.md
+      - alert-behaviour.md
+      - Telegram, Teams and PagerDuty: alert-webhooks.md
+  - Operate:
+      - Send data:
+          - docker-logs.md
+          - grafana-cloud.md
+          - tenants.md
+          - delivery-guarantees.md
+          - backlogs.md
+      - Deploy:
+          - operations.md
+          - kubernetes.md
+          - Kustomize: project/deploy/kubernetes/README.md
+          - Ansible: project/deploy/ansible/README.md
+          - security.md
+          - memory.md
+          - performance.md
+          - uninstall.md
+      - Run a fleet:
+          - reference/cluster.md
+          - high-availability.md
+          - hosts.md
+          - fleet-configuration.md
+          - config-plan.md
+          - key-rotation.md
+          - reference/rabbitmq.md
+  - Troubleshoot:
+      - troubleshooting.md
+      - reference/problems.md
+      - health.md
+      - runbook.md
+      - reference/ledger.md
+      - reference/monitoring.md
+  - Reference:
+      - reference/components/README.md
+      - Running without a configuration: reference/components.md
+      - reference/commands.md
+      - reference/command-line.md
+      - reference/api.md
+      - reference/config-doctor.md
+      - reference/pipeline-tests.md
+      - Logs:
+          - Files: reference/files.md
+          - reference/syslog.md
+          - Push API: reference/source-api.md
+          - reference/templates.md
+          - reference/secret-filter.md
+          - loki.write: reference/loki-write.md
+          - reference/answers.md
+          - TLS, proxies and timeouts: reference/connections.md
+      - Metrics:
+          - reference/scraping.md
+          - reference/prometheus-operator.md
+          - reference/exporters.md
+          - reference/remote-write.md
+      - reference/opentelemetry.md
+      - reference/ottl.md
+  - Contribute:
+      - project/CONTRIBUTING.md
+      - project/ARCHITECTURE.md
+      - decisions/README.md
+      - formats/README.md
+      - project/bench/README.md

@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.StaticFiles;
+using Microsoft.Playwright;
+using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers;
+using Weir.Node.Sources.Push;
+using Weir.Support;
+
+namespace Weir.Cluster.Tests.Site;
+
+[Needs(Need.Chromium, Need.MkDocs)]
+public sealed class SiteTests : IDisposable
+{
+    private static readonly (string Query, string Page)[] Searches =
+    [
+        ("stack trace", "levels.html"), ("disk full", "troubleshooting.html"), ("tenant", "tenants.html"),
+        ("source.gap", "reference/problems.html"),
+    ];
+
+    private readonly DirectoryInfo _site = Directory.CreateTempSubdirectory("weir-site-");
+
+    public void Dispose() => _site.Delete(recursive: true);
+
+    [Fact]
+    public async Task The_manual_builds_strictly_is_searchable_on_a_phone_and_needs_no_other_host()
+    {
+        var configuration = Path.Combine(Repository.Root, "mkdocs.yml");
+        (await Machine.RunAsync("/usr/bin/mkdocs", "build", "-q", "-s", "-f", configuration, "-d", _site.FullName))
+            .Expect(0);
+        await using var server = await ServeAsync();
+        await using var browser = await Chromium.StartAsync();
+        var page = await browser.OpenAsync(isPhone: true);
+        var requested = new ConcurrentBag<string>();
+        page.Request += (_, request) => requested.Add(request.Url);
+
+        await page.GotoAsync($"{server.Address}index.html");
+        await page.ClickAsync(".md-header__button[for=__search]");
+        await Assertions.Expect(page.GetByText("Type to start searching")).ToBeVisibleAsync();
+
+        var first = page.Locator(".md-search-result__link").First;
+        foreach (var (query, expected) in Searches)
+        {
+            await page.FillAsync(".md-search__input", query);
+            await page.PressAsync(".md-search__input", "End"); // the theme searches when a key is released
+            await Assertions.Expect(page.Locator(
+                $".md-search-result__item:first-child > a[href^='{server.Address}{expected}']").First)
+                .ToBeVisibleAsync();
+        }
+
+        await first.ClickAsync();
+        await Assertions.Expect(page.Locator("#sourcegap")).ToBeAttachedAsync();
+        Assert.Equal(390, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+        Assert.All(requested, url => Assert.StartsWith($"{server.Address}", url, StringComparison.Ordinal));
+    }
+
+    private async Task<ApiServer> ServeAsync()
+    {
+        var types = new FileExtensionContentTypeProvider();
+        var server = new ApiServer(new IPEndPoint(IPAddress.Loopback, 0), new ListenerSettings(), routes =>
+            routes.MapGet("/{**path}", context =>
+            {
+                var file = _site.FullName + context.Request.Path.Value;
+                if (File.Exists(file) && types.TryGetContentType(file, out var type))
+                {
+                    context.Response.ContentType = type;
+                    return context.Response.SendFileAsync(file);
+                }
+
+                context.Response.StatusCode = StatusCodes.Status404NotFound;
+                return Task.CompletedTask;
+            }));
+        await server.StartAsync(default);
+        return server;
+    }
+}
