@@ -31,13 +31,15 @@ groups:
           runbook: docs/runbook.md#superuserlogin
 
       # Needs `events = true` in loki.source.docker. Exit code 143 is an ordinary `docker stop`.
+      # Each task of a Swarm service has a new name, SERVICE.SLOT.TASK, so crashes are counted by service and slot.
       - alert: ContainerCrashLoop
         expr: |
-          sum by (host, project, service, crashed) (count_over_time(
-            {weir_event="container"} |= `event=die` !~ `exit_code=(0|143)\b` | logfmt crashed="container" [10m]
+          sum by (host, project, service, crashed, slot) (count_over_time(
+            {weir_event="container"} |= `event=die` !~ `exit_code=(0|143)\b`
+              | regexp `container=(?P<crashed>\S+?)(?:\.(?P<slot>[0-9a-z]+)\.[0-9a-z]{25})? exit_code=` [10m]
           )) >= 3
         labels: {severity: critical}
         annotations:
           summary: 'The container {{ $labels.crashed }} has crashed {{ $value }} times in 10 minutes'
-          remedy: 'Read its last lines with `docker logs {{ $labels.crashed }}`. Exit code 137 often means too little memory'
+          remedy: 'Read its last lines with `docker {{ if $labels.slot }}service {{ end }}logs {{ $labels.crashed }}`. Exit code 137 often means too little memory'
           runbook: docs/runbook.md#containercrashloop

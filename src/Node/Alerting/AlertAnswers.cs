@@ -23,7 +23,19 @@ internal sealed record AlertsAnswer(
 
     /// <summary>The names of the firing log alerts that no receiver matches. Null from a node of 0.4.0.</summary>
     public IReadOnlyList<string>? UnroutedAlerts { get; init; }
+
+    /// <summary>The findings of host checks are sent, and not only shown.</summary>
+    public bool SendsHostFindings { get; init; }
+
+    /// <summary>The first parts that the host checks cannot see. Null from a node of 0.4.0.</summary>
+    public IReadOnlyList<UncheckedPart>? Unchecked { get; init; }
+
+    /// <summary>The number of all those parts.</summary>
+    public int UncheckedCount { get; init; }
 }
+
+/// <param name="Subject">A mount or the address of a container engine; "" for the whole node.</param>
+internal sealed record UncheckedPart(string Node, string Subject, string Reason);
 
 internal sealed record LearningRule(string Name, DateTimeOffset Until);
 
@@ -33,7 +45,11 @@ internal sealed record LearningRule(string Name, DateTimeOffset Until);
 /// <param name="Search">The fragment of the web UI's address that searches for its lines.</param>
 internal sealed record AlertView(
     string Id, string Name, string State, Dictionary<string, string> Labels, Dictionary<string, string> Annotations,
-    double? Value, string Example, string Search, DateTimeOffset Since, DateTimeOffset? ResolvedAt);
+    double? Value, string Example, string Search, DateTimeOffset Since, DateTimeOffset? ResolvedAt)
+{
+    /// <summary>The host check that it is a finding of; null for other alerts.</summary>
+    public string? Check { get; init; }
+}
 
 internal sealed record SilenceView(
     string Id, Dictionary<string, string> Matchers, DateTimeOffset StartsAt, DateTimeOffset EndsAt, string Author,

@@ -41,7 +41,8 @@ internal sealed record AlertContext(
 /// replicates.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
-    AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication)
+    AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication,
+    HostCoverage hosts)
 {
     /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
@@ -82,6 +83,7 @@ internal sealed class AlertLoop(
             output = state.Evaluate(node.ListDestinations(), new(reports, problems, ListMembers, members.Inventory));
         }
 
+        hosts.Judge();
         await SaveAsync();
         foreach (var (id, order) in output.Orders)
             await node.Cluster.SendAsync(

@@ -21,6 +21,8 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
     public const string HostHint = "this node is a host, and the writers evaluate the alerts: use a writer, or set an "
         + "operator token in " + AdminToken.Variable;
 
+    private const int UncheckedMax = 100;
+
     private static readonly TimeSpan SilenceMax = TimeSpan.FromDays(366);
 
     public void Map(IEndpointRouteBuilder routes)
@@ -47,7 +49,9 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             .Select(id => node.Cluster.Members.Find(id)?.State)
             .FirstOrDefault(one => one?.Alerting?.IsEvaluating == true);
         var state = service.State.List();
-        var shown = settings.IsConfigured || node.IsWriter ? state : AlertListing.Empty;
+        var shown = settings.IsConfigured || node.IsWriter ? state
+            : node.IsHost ? AlertListing.Empty : state.SelectFindings();
+        var gaps = tenants is null ? service.Hosts.ListUnchecked() : [];
         var answer = new AlertsAnswer(
             settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
             evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
@@ -65,6 +69,9 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             UnroutedRules = tenants is not null ? 0
                 : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
+            SendsHostFindings = settings is { HostChecks: not null, Receivers.Count: > 0 } && !node.IsHost,
+            Unchecked = [.. gaps.Take(UncheckedMax)],
+            UncheckedCount = gaps.Count,
         };
         return AdminServer.JsonAsync(context, tenants is null ? answer
             : answer with { Evaluator = "", Rules = 0, Receivers = [], Silences = [], MissingNodes = [] });
@@ -139,7 +146,10 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
         alert.Labels.ToDictionary(), alert.Annotations.ToDictionary(),
         alert.Tenant.Length > 0 && double.IsFinite(alert.Value) ? alert.Value : null, alert.Example,
         Notification.CreateSearchLink(alert), ToTime(alert.ActiveAt),
-        alert.IsEvent ? ToTime(alert.ActiveAt) : alert.ResolvedAt > 0 ? ToTime(alert.ResolvedAt) : null);
+        alert.IsEvent ? ToTime(alert.ActiveAt) : alert.ResolvedAt > 0 ? ToTime(alert.ResolvedAt) : null)
+    {
+        Check = HostCheckKind.Find(alert)?.Id,
+    };
 
     private static SilenceView Describe(string id, SilenceRecord silence) => new(
         id, silence.Matchers.ToDictionary(), ToTime(silence.StartsAt), ToTime(silence.EndsAt), silence.Author,

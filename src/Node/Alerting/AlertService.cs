@@ -2,6 +2,7 @@ using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Alerting.State;
+using Weir.Node.HostChecks;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Foundation.Actors;
@@ -11,7 +12,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Alerting;
 
 /// <summary>Alerting on one node: its settings, its loops and its faults. Every node has it, because hosts count for
-/// the writers' rules. Without rules and receivers, it sleeps.</summary>
+/// the writers' rules. Without rules and receivers, it only judges the host checks.</summary>
 internal sealed class AlertService : IAsyncDisposable
 {
     private const string Id = "alerts";
@@ -37,7 +38,8 @@ internal sealed class AlertService : IAsyncDisposable
     private bool _isPinned;
     private long _readAt;
 
-    public AlertService(AlertContext node)
+    /// <param name="machine">Null if the node does not check its host.</param>
+    public AlertService(AlertContext node, HostMachine? machine)
     {
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
@@ -49,7 +51,8 @@ internal sealed class AlertService : IAsyncDisposable
         var countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
         _reporter = new CountReporter(node.Delivery.Taps.Counting, countsFile, node.Time, node.Cluster.SendAsync);
         if (node.IsHost || node.IsWriter) _reporter.ExpectCounters();
-        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication);
+        Hosts = new HostCoverage(node, State, machine);
+        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication, Hosts);
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
@@ -58,6 +61,8 @@ internal sealed class AlertService : IAsyncDisposable
     public AlertContext Context { get; }
 
     public AlertState State { get; }
+
+    public HostCoverage Hosts { get; }
 
     public AlertSettings Settings => State.Settings;
 
@@ -94,6 +99,7 @@ internal sealed class AlertService : IAsyncDisposable
         _listComponents = listComponents;
         ReadSettings();
         return Task.WhenAll(
+            Hosts.RunAsync(parent, listComponents, stop),
             parent.CreateChild(Id, "loop").RunAsync(EvaluateAsync, RestartPolicy.Forever, stop),
             parent.CreateChild("alert counts", "loop").RunAsync(_reporter.RunAsync, RestartPolicy.Forever, stop));
     }
@@ -141,12 +147,16 @@ internal sealed class AlertService : IAsyncDisposable
 
     private void Report(List<Fault> faults)
     {
+        // Findings on a full disk cannot be saved. Without a receiver, no message can be repeated for that.
+        var storage = Settings.IsConfigured || !_stateFile.HasFailed ? _stateFile.Fault : null;
         faults.AddRange(
-            Settings.Faults.Append(_stateFile.Fault).Append(_kindsFile.Fault).Append(_reporter.Fault).OfType<Fault>());
+            Settings.Faults.Append(storage).Append(_kindsFile.Fault).Append(_reporter.Fault).OfType<Fault>());
         if (Context.IsHost && Settings is { IsConfigured: true, Options.WhenCutOff: false })
             faults.Add(AlertFaults.UnusedOnHost.Create("alerting settings"));
         else if (Context.IsHost && _block is { Rules.Count: > 0 } or { HasRuleFiles: true })
             faults.Add(AlertFaults.UnusedOnHost.Create("alert rules"));
+        else if (Context.IsHost && _block?.HostChecks is not null)
+            faults.Add(AlertFaults.UnusedOnHost.Create("host check settings"));
         var before = _health.Current.Faults;
         if (faults.Count + before.Count > 0) _health.Report(faults, "");
         if (!_health.Current.Faults.SequenceEqual(before)) Context.Cluster.Presence.Changed();
@@ -161,6 +171,7 @@ internal sealed class AlertService : IAsyncDisposable
         return new()
         {
             Evaluator = _reporter.Evaluator,
+            HostReport = Hosts.Report,
             IsCounting = isCounting,
             IsEvaluating = State.IsEvaluating,
             SettingsDigest = Context.IsWriter ? Settings.Digest : "",

@@ -13,7 +13,7 @@ namespace Weir.Node.Alerting;
 /// <summary><c>weir alerts</c> and its subcommands.</summary>
 internal static class AlertsCommand
 {
-    private const int NamesShownMax = 20;
+    private const int NamesShownMax = 20, UncheckedShownMax = 10;
     private const string SetupHint = $"Set {AlertSettings.UrlVariable}, or add an alerting block with a receiver.";
 
     public static Command Create()
@@ -76,7 +76,7 @@ internal static class AlertsCommand
         foreach (var name in arguments.Where(argument => !argument.Contains('=')))
         {
             var known = answer.Alerts.Select(alert => alert.Name).Concat(FaultCatalogue.All.Select(kind => kind.Code))
-                .ToList();
+                .Concat(HostCheckKind.All.Select(kind => kind.Name)).ToList();
             if (!known.Contains(name))
             {
                 var rules = await client.GetAsync<RulesAnswer>(RuleRoutes.Path, cancel);
@@ -138,6 +138,7 @@ internal static class AlertsCommand
         if (answer.Alerts.Count > 0) alerts.Print(screen);
         else if (answer is { IsConfigured: true, Role: not "host" }) screen.WriteLine("No alert is firing or pending.");
         NewErrorText.Print(answer, screen);
+        PrintHostNotes(answer, screen);
         foreach (var one in answer.Silences)
             screen.WriteLine($"Silence {one.Id}: {FormatMatchers(one)} until {one.EndsAt:u} {one.Comment}".Trim());
         if (answer.UnroutedAlerts is { Count: > 0 } unrouted)
@@ -156,6 +157,25 @@ internal static class AlertsCommand
         var names = answer.MissingNodes.Take(NamesShownMax).Select(node => $"{node.Name} ({node.Reason})");
         screen.WriteLine($"Counts are missing from {Amount.Of(answer.MissingNodes.Count, "node")}: "
             + $"{string.Join(", ", names)}. Alerts that rest on them do not resolve.", Tone.Warning);
+    }
+
+    private static void PrintHostNotes(AlertsAnswer answer, Screen screen)
+    {
+        if (!answer.SendsHostFindings && answer.Alerts.Any(alert => alert.Check is not null))
+        {
+            screen.WriteLine("The findings of host checks are not sent. To be notified, configure a receiver, and add "
+                + $"host to {NotifyOn.Variable} or host_checks {{ }} to the alerting block.");
+        }
+
+        var parts = answer.Unchecked?.Take(UncheckedShownMax).ToList() ?? [];
+        foreach (var part in parts)
+        {
+            var place = part.Subject.Length > 0 ? $"{part.Subject} on {part.Node}" : part.Node;
+            screen.WriteLine(Readable.Line($"Not checked: {place}: {part.Reason}"));
+        }
+
+        if (answer.UncheckedCount > parts.Count)
+            screen.WriteLine($"Not checked: {answer.UncheckedCount - parts.Count} more. See `weir alerts --json`.");
     }
 
     private static string FormatMatchers(SilenceView silence) => Format(silence.Matchers.Where(matcher =>

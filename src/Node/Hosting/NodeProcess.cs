@@ -8,6 +8,7 @@ using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
 using Weir.Node.Features;
+using Weir.Node.HostChecks;
 using Weir.Node.Migration;
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Operations.Monitoring;
@@ -139,7 +140,11 @@ internal sealed class NodeProcess(
                 ? new CopySettings(age, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
             Access = access,
             ExpectsPeers = settings.ExpectsPeers,
-            Ties = new() { Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new(), IsBuiltIn = IsBuiltIn },
+            Ties = new()
+            {
+                Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new(), IsBuiltIn = IsBuiltIn,
+                Machine = HostMachine.Find(),
+            },
             OpenFleet = (identity, spool) => Fleets.Open(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
                 identity, spool, actors.System, events, _time),

@@ -87,7 +87,8 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
             identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(ties),
             searches) { Exits = new UncleanExits(Spool.Directory, Log, time) };
         await using var alerting = alerts = Ties.IsTrial ? null : new AlertService(
-            new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff));
+            new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff),
+            Ties.Machine);
         ties = ServedPath is null ? ties : ties with
         {
             Links = links,

@@ -1,5 +1,6 @@
 using Weir.Node.Alerting;
 using Weir.Node.Cluster;
+using Weir.Node.HostChecks;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Sources;
@@ -18,6 +19,9 @@ internal sealed record NodeTies
     public Func<bool> IsBuiltIn { get; init; } = () => false;
 
     public LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
+
+    /// <summary>Null: the node does not check its host.</summary>
+    public HostMachine? Machine { get; init; }
 
     /// <summary>Ends the run, as SIGTERM does.</summary>
     public Action Stop { get; init; } = () => { };

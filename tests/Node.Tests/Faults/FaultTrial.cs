@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Weir.Node.Configuration;
 using Weir.Node.Features;
+using Weir.Node.HostChecks;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Spool;
@@ -49,6 +50,9 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
 
     private protected FaultyFileSystem FileSystem { get; } = new();
 
+    /// <summary>Null: the node does not check its host.</summary>
+    private protected HostMachine? Machine { get; set; }
+
     private protected BuiltNode Running { get; private set; } = null!;
 
     private protected AdminRig Admin { get; private set; } = null!;
@@ -71,7 +75,7 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
         var builder = new NodeBuilder(log, new NodeEvents(Log, metrics), new SpoolOptions { Directory = SpoolPath })
         {
             Time = Time,
-            Ties = new() { FileSystem = FileSystem },
+            Ties = new() { FileSystem = FileSystem, Machine = Machine },
             OpenEndpoint = (id, _) => OpenEndpoint(id),
         };
         _running = Task.Run(() => builder.BuildAsync(async node =>

@@ -17,6 +17,7 @@ internal sealed class AlertMemory
         Snapshot = snapshot;
         Counts = CountTable.Restore(snapshot.Counts);
         snapshot.Counts.Clear();
+        StoredFindings.Unpack(snapshot);
     }
 
     /// <summary>Without its counts.</summary>
@@ -50,7 +51,9 @@ internal sealed class AlertMemory
     public byte[] Serialize()
     {
         Snapshot.Counts.Add(Counts.All);
+        StoredFindings.Pack(Snapshot);
         var bytes = Snapshot.ToByteArray();
+        StoredFindings.Unpack(Snapshot);
         Snapshot.Counts.Clear();
         return bytes;
     }

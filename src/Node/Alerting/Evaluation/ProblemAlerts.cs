@@ -22,7 +22,9 @@ internal static class ProblemAlerts
         var byCode = problems.Where(problem => problem.Level >= least)
             .ToLookup(problem => problem.Code.Length > 0 ? problem.Code : ComponentFaults.Unclassified.Code);
         var codes = byCode.Select(same => same.Key).OrderBy(code => FaultCatalogue.Find(code) is null).Take(CodesMax)
-            .Union(memory.Snapshot.Active.Values.Where(alert => alert.Tenant.Length == 0).Select(alert => alert.Rule));
+            .Union(memory.Snapshot.Active.Values
+                .Where(alert => alert.Tenant.Length == 0 && !HostCheckKind.IsFinding(alert))
+                .Select(alert => alert.Rule));
         var isStarting = round.Now - startedAt < options.ProblemsFor.TotalMilliseconds;
         // When only the cause of an outage changes, the old alert lasts until the new one has fired.
         var pending = memory.Snapshot.Active.Values.Where(alert => alert is { Tenant: "", FiredAt: 0 })

@@ -72,7 +72,8 @@ internal static class ChatText
     /// <param name="shown">The annotations of earlier alerts, which are not repeated.</param>
     private static IEnumerable<string> Describe(AlertRecord alert, HashSet<string> shown)
     {
-        if (alert.IsRemoved) yield return "The rule was removed, so this alert is no longer checked.";
+        var gone = HostCheckKind.IsFinding(alert) ? "The node is gone" : "The rule was removed";
+        if (alert.IsRemoved) yield return $"{gone}, so this alert is no longer checked.";
         var isResolved = alert.ResolvedAt > 0 && !alert.IsRemoved;
         if (alert.Annotations.TryGetValue("summary", out var summary))
             yield return isResolved ? $"Resolved: {summary}" : summary;

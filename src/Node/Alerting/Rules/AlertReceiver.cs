@@ -25,6 +25,9 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     /// <summary>Null unless it is a webhook with a template.</summary>
     public BodyTemplate? Body { get; private init; }
 
+    /// <summary>Whether it gets the findings of host checks. Its settings decide that before they use it.</summary>
+    public bool TakesFindings { get; set; }
+
     /// <summary>People read its messages.</summary>
     public bool IsChat => type is not (ReceiverType.Alertmanager or ReceiverType.Webhook) || Body is not null;
 
@@ -46,6 +49,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     }
 
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
+        && (TakesFindings || !HostCheckKind.IsFinding(alert))
         && _match.All(label => label.Value?.IsMatch(alert.Labels.GetValueOrDefault(label.Key, "")) == true);
 
     /// <summary>Whether it accepts at least some alerts of a rule.</summary>

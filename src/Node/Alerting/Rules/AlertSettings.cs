@@ -29,6 +29,7 @@ internal sealed class AlertSettings
         // The receivers of the block have not asked for fewer messages.
         if (!Topics.HasFlag(NotifyTopics.Problems) && Options.Receivers.Count == 0)
             Options = Options with { Problems = AlertedProblems.None };
+        HostChecks = Options.HostChecks ?? (Topics.HasFlag(NotifyTopics.Host) ? new HostCheckOptions() : null);
         _scope = new RuleScope(Options.Tenants, Options.Destination, Options.ExampleLines);
         var url = new Secret(getVariable(UrlVariable) ?? "");
         if (block is null && url.IsEmpty && Topics == NotifyTopics.Problems) return;
@@ -45,7 +46,7 @@ internal sealed class AlertSettings
         if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
         Digest = AlertRule.Hash([
-            $"{Options.Problems} {Options.ProblemsFor}{(Topics.HasFlag(NotifyTopics.Host) ? " host" : "")}",
+            $"{Options.Problems} {Options.ProblemsFor}{HostChecks}",
             .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.Type} {one.Url} {string.Join(',', one.Options.Match)} "
                 + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}"
@@ -56,6 +57,9 @@ internal sealed class AlertSettings
     public AlertingOptions Options { get; }
 
     public NotifyTopics Topics { get; }
+
+    /// <summary>Null unless the findings of host checks are to be sent.</summary>
+    public HostCheckOptions? HostChecks { get; }
 
     /// <summary>Writers compare it. "" if alerting is not configured.</summary>
     public string Digest { get; } = "";
@@ -101,7 +105,11 @@ internal sealed class AlertSettings
     {
         if (Receivers.Exists(receiver => receiver.Name == options.Name))
             Faults.Add(AlertFaults.ReceiverInvalid.Create(options.Name).With("duplicate", true));
-        else if (AlertReceiver.Create(options, Faults) is { } receiver) Receivers.Add(receiver);
+        else if (AlertReceiver.Create(options, Faults) is { } receiver)
+        {
+            receiver.TakesFindings = HostChecks is not null;
+            Receivers.Add(receiver);
+        }
     }
 
     private void AddShortRule(AlertRuleOptions rule)

@@ -59,6 +59,10 @@ public sealed record AlertingOptions : IValidated
     [Block("rule")]
     public IReadOnlyList<AlertRuleOptions> Rules { get; init; } = [];
 
+    /// <summary>Sends the findings of host checks to the receivers. Without it, they are only shown.</summary>
+    [Block("host_checks")]
+    public HostCheckOptions? HostChecks { get; init; }
+
     /// <summary>Where notifications go.</summary>
     [Block("receiver")]
     public IReadOnlyList<AlertReceiverOptions> Receivers { get; init; } = [];

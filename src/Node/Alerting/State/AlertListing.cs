@@ -1,4 +1,5 @@
 using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.State;
@@ -24,6 +25,12 @@ internal sealed record AlertListing(
 
     /// <summary>The <c>new</c> rules that are in their first hour, and when that ends.</summary>
     public IReadOnlyList<(string Name, long Until)> Learning { get; init; } = [];
+
+    /// <summary>Leaves out the alerts of settings that the node no longer has.</summary>
+    public AlertListing SelectFindings() => Empty with
+    {
+        Active = [.. Active.Where(HostCheckKind.IsFinding)], Resolved = [.. Resolved.Where(HostCheckKind.IsFinding)],
+    };
 
     public bool IsSilenced(AlertRecord alert, long now) =>
         Silences.Values.Any(silence => AlertMemory.Mutes(silence, alert, now));

@@ -95,6 +95,16 @@ internal sealed class AlertState
         }
     }
 
+    /// <inheritdoc cref="HostAlerts"/>
+    public void JudgeHosts(Dictionary<string, CheckedNode> nodes, Func<string, bool> isExpected)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            new HostAlerts(_memory, _settings, nodes, isExpected, now).Update();
+        }
+    }
+
     /// <returns>How long the next round can wait if nothing is reported; zero if it has work.</returns>
     public TimeSpan GetRest(TimeSpan longest)
     {

@@ -14,7 +14,8 @@ internal sealed partial class RemedyOptions(params (string Name, string? Value)[
 
     public string AddTo(string remedy) => AskingCommand().Replace(remedy, command => $"{command.Value[..^1]}{_text}`");
 
-    private static string Quote(string value) =>
+    /// <returns>One word for a shell.</returns>
+    public static string Quote(string value) =>
         PlainWord().IsMatch(value) ? value : $"'{value.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     /// <summary>Not those that are to run on another host.</summary>

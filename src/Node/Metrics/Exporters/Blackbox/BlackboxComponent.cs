@@ -45,7 +45,9 @@ internal sealed class BlackboxComponent(
         var addresses = targets.Select(target => target.Address).ToHashSet(StringComparer.Ordinal);
         var icmp = new IcmpSockets(createSocket ?? ((family, type, protocol) => new(family, type, protocol)), Report);
         lock (_reporting) (_icmp, _targets) = (icmp, targets.Count);
-        _prober = new BlackboxProber(modules, addresses, options.TimeoutMargin, icmp, Time);
+        var prober = new BlackboxProber(modules, addresses, options.TimeoutMargin, icmp, Time);
+        if (_prober is not null) prober.Succeed(_prober);
+        _prober = prober;
         var before = _page;
         _page = pages.Add(Id, _prober);
         before?.Dispose();

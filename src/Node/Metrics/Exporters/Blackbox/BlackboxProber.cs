@@ -8,7 +8,17 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 
 /// <summary>How a target was when it was asked last.</summary>
 /// <param name="Problem">Null where the probe succeeded.</param>
-public sealed record ProbeStatus(string Target, string Module, string? Problem, DateTimeOffset At);
+public sealed record ProbeStatus(string Target, string Module, string? Problem, DateTimeOffset At)
+{
+    /// <summary>With a problem: the first of the consecutive failures.</summary>
+    internal DateTimeOffset FailingSince { get; init; }
+
+    /// <summary>The longest time between two probes; zero after the first.</summary>
+    internal TimeSpan Interval { get; init; }
+
+    /// <inheritdoc cref="Probe.ExpiresAt"/>
+    internal DateTimeOffset? ExpiresAt { get; init; }
+}
 
 /// <summary>Runs the modules of a configuration against targets.</summary>
 /// <param name="known">Targets of the configuration: others are asked for this process alone.</param>
@@ -31,6 +41,13 @@ internal sealed class BlackboxProber(
     private readonly ConcurrentDictionary<(string, string), ProbeStatus> _last = new();
 
     public IReadOnlyList<ProbeStatus> Statuses => [.. _last.Values];
+
+    /// <summary>Continues the results of the targets that a reload has not removed.</summary>
+    public void Succeed(BlackboxProber former)
+    {
+        foreach (var (key, status) in former._last)
+            if (IsKnown(status.Target) || !former.IsKnown(status.Target)) _last[key] = status;
+    }
 
     public async ValueTask<string> ProbeAsync(PageQuery query, FamilyPage page, CancellationToken cancel)
     {
@@ -65,10 +82,23 @@ internal sealed class BlackboxProber(
 
         page.Add(Success, isGood ? 1 : 0);
         page.Add(Duration, probe.SecondsSince(started));
-        if (_last.Count >= StatusesMax) _last.Clear();
-        _last[(query.Target, name)] =
-            new ProbeStatus(query.Target, name, isGood ? null : probe.Problem, time.GetUtcNow());
+        Record(probe, name, isGood);
         return "";
+    }
+
+    private bool IsKnown(string target) => known.Contains(target);
+
+    private void Record(Probe probe, string module, bool isGood)
+    {
+        var now = time.GetUtcNow();
+        if (!_last.TryGetValue((probe.Target, module), out var before) && _last.Count >= StatusesMax + known.Count)
+            _last.Clear();
+        _last[(probe.Target, module)] = new ProbeStatus(probe.Target, module, isGood ? null : probe.Problem, now)
+        {
+            FailingSince = before?.Problem is null ? now : before.FailingSince,
+            Interval = before is null ? TimeSpan.Zero : new(Math.Max(before.Interval.Ticks, (now - before.At).Ticks)),
+            ExpiresAt = probe.ExpiresAt ?? (isGood ? null : before?.ExpiresAt),
+        };
     }
 
     private Task<bool> RunAsync(ProbeModule module, Probe probe, CancellationToken cancel) =>

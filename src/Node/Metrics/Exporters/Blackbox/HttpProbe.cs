@@ -245,6 +245,6 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         page.Add(HasTls, answer is not null && url.Scheme == Uri.UriSchemeHttps ? 1 : 0);
         page.Add(HttpVersion, answer is null ? 0 : answer.Version.Major + answer.Version.Minor / 10.0);
         if (answer?.Content.Headers.LastModified is { } modified) page.Add(LastModified, modified.ToUnixTimeSeconds());
-        _tls.AddTo(page);
+        _tls.AddTo(probe);
     }
 }

@@ -27,6 +27,9 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
     /// <summary>Why it failed; "" while it has not.</summary>
     public string Problem { get; private set; } = "";
 
+    /// <summary>When the first of the server's certificates expires; null if it has shown none.</summary>
+    public DateTimeOffset? ExpiresAt { get; set; }
+
     public long Now => time.GetTimestamp();
 
     public double SecondsSince(long start) => time.GetElapsedTime(start).TotalSeconds;

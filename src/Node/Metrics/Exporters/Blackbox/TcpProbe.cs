@@ -42,7 +42,7 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
         }
         finally
         {
-            _tls.AddTo(probe.Page);
+            _tls.AddTo(probe);
             await stream.DisposeAsync();
         }
     }

@@ -51,9 +51,12 @@ internal sealed class TlsFacts
     public void Note(SslStream stream) =>
         (IsKnown, _protocol, _cipher) = (true, stream.SslProtocol, stream.NegotiatedCipherSuite);
 
-    public void AddTo(FamilyPage page)
+    public void AddTo(Probe probe)
     {
+        // An expired certificate fails the handshake.
+        if (_earliest != default) probe.ExpiresAt = new DateTimeOffset(_earliest.ToUniversalTime());
         if (!IsKnown) return;
+        var page = probe.Page;
         page.Add(EarliestExpiry, SecondsOf(_earliest));
         if (_chain is { } chain) page.Add(ChainExpiry, SecondsOf(chain));
         page.Add(Version, 1, ("version", NameOf(_protocol)));

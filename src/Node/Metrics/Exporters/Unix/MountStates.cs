@@ -29,7 +29,7 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
             next = await WaitAsync(turn, work, cancel);
             turn.Answers.AsSpan(turn.First, next - turn.First).CopyTo(answers.AsSpan(turn.First));
             if (next == paths.Count) break;
-            answers[next++] = new MountAnswer("mountpoint timeout", default);
+            answers[next++] = MountAnswer.TimedOut;
         }
 
         return answers;
@@ -61,7 +61,7 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
             var path = turn.Paths[i];
             if (!_unanswered.TryAdd(path, 0))
             {
-                turn.Answers[i] = new MountAnswer("mountpoint timeout", default);
+                turn.Answers[i] = MountAnswer.TimedOut;
             }
             else
             {
@@ -109,4 +109,9 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
 /// <summary>What a file system said.</summary>
 /// <param name="Problem">Why there is no state; "" when there is one.</param>
 /// <param name="State">Its sizes.</param>
-internal readonly record struct MountAnswer(string Problem, LinuxHost.FileSystemState State);
+internal readonly record struct MountAnswer(string Problem, LinuxHost.FileSystemState State)
+{
+    public static MountAnswer TimedOut => new("mountpoint timeout", default) { IsTimedOut = true };
+
+    public bool IsTimedOut { get; private init; }
+}

@@ -1,0 +1,95 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Node.HostChecks;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Turns the readings of host checks into alerts, for one round. The hysteresis is in the alerts, so it
+/// survives the restart of any node. Only a reading, or a settled check without one, resolves an alert.</summary>
+/// <param name="nodes">Those that are there and have reported, by id.</param>
+/// <param name="isExpected">Whether a node that is away will return.</param>
+internal sealed class HostAlerts(
+    AlertMemory memory, AlertSettings settings, Dictionary<string, CheckedNode> nodes, Func<string, bool> isExpected,
+    long now)
+{
+    /// <summary>How long the findings of a node that is away are kept, if it is retired and if it is expected.
+    /// </summary>
+    private const long RetiredMsMax = 10 * TimeSpan.MillisecondsPerMinute, AwayMsMax = TimeSpan.MillisecondsPerDay;
+
+    /// <summary>The readings of two nodes on one machine can be this far apart.</summary>
+    private const long SkewMsMax = 2 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>The hysteresis of a check whose result is only good or bad: two looks in a row.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(50);
+
+    private readonly AlertTracker _tracker = new(memory, settings.Receivers, now);
+
+    public void Update()
+    {
+        var options = settings.HostChecks ?? new HostCheckOptions();
+        // On a machine with a host and a writer, the finding is the host's.
+        var findings = nodes.Values.OrderBy(node => node.IsWriter)
+            .SelectMany(node => node.Report.Readings.Take(HostCheckKind.All.Count * HostCheckLimits.ReadingsMax)
+                .Select(reading => (reading.Check, Finding: new HostFinding(node, reading, options, now))))
+            .ToLookup(one => one.Check, one => one.Finding);
+        foreach (var kind in HostCheckKind.All) Update(kind, findings[kind.Check]);
+        _tracker.Trim();
+    }
+
+    private void Update(HostCheckKind kind, IEnumerable<HostFinding> findings)
+    {
+        var active = _tracker.Find(kind.Rule).ToDictionary(alert => alert.Key);
+        var owners = FindOwners(kind, active.Values);
+        var isMeasured = new Dictionary<string, bool>();
+        var conditions = new List<Condition>();
+        foreach (var finding in findings)
+        {
+            var key = AlertTracker.GetKey(kind.Rule, "", finding.Key);
+            var alert = active.GetValueOrDefault(key);
+            if (alert is not null) isMeasured[key] = !finding.IsUnknown;
+            if (finding.IsUnknown || (!TryClaim(owners, finding.Resource, key) && alert is null)) continue;
+            if (finding.Holds(alert))
+            {
+                conditions.Add(finding.CreateCondition(kind, alert));
+                if (alert is not null && alert.Annotations.GetValueOrDefault("summary") != finding.Summary)
+                    memory.NoteChange();
+            }
+            else if (alert is not null && finding.Usage is { } usage) alert.Annotations["now"] = usage;
+        }
+
+        var flaps = kind.Check is HostCheck.Hang or HostCheck.Health or HostCheck.Probe or HostCheck.Certificate;
+        var policy = new AlertPolicy(kind.Rule, kind.Name, "", TimeSpan.Zero, flaps ? RecoveryTime : TimeSpan.Zero, [])
+        {
+            IsHeld = IsHeld,
+        };
+        _tracker.Update(policy, conditions);
+        foreach (var alert in active.Values.Where(alert => alert is { HeldAt: > 0, ResolvedAt: 0 })) Review(alert);
+        foreach (var alert in active.Values.Where(alert => !IsHeld(alert))) alert.Annotations.Remove("note");
+
+        bool IsHeld(AlertRecord alert) => isMeasured.TryGetValue(alert.Key, out var known) ? !known
+            : !nodes.TryGetValue(alert.HostId, out var node) || node.Report.Unsettled.Contains(kind.Check);
+    }
+
+    /// <returns>The key of the alert that stands for each resource.</returns>
+    private Dictionary<string, string> FindOwners(HostCheckKind kind, IEnumerable<AlertRecord> active)
+    {
+        var ended = memory.Snapshot.Resolved
+            .Where(alert => alert.Rule == kind.Rule && now - alert.ResolvedAt < SkewMsMax);
+        return active.Concat(ended).Where(alert => !alert.IsExcess).DistinctBy(alert => alert.Resource)
+            .ToDictionary(alert => alert.Resource, alert => alert.Key);
+    }
+
+    private static bool TryClaim(Dictionary<string, string> owners, string resource, string key) =>
+        resource.Length == 0 || owners.TryAdd(resource, key) || owners[resource] == key;
+
+    /// <summary>Says why an alert is held, and gives it up if its node stays away.</summary>
+    private void Review(AlertRecord alert)
+    {
+        var isAway = !nodes.ContainsKey(alert.HostId);
+        alert.Annotations["note"] = isAway
+            ? "The node is not reporting, so this is its last known state."
+            : "This is the last known state: the node cannot confirm a recovery yet.";
+        if (isAway && now - alert.HeldAt >= (isExpected(alert.HostId) ? AwayMsMax : RetiredMsMax))
+            _tracker.Remove(alert);
+    }
+}

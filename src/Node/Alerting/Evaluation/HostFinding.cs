@@ -1,0 +1,158 @@
+using System.Globalization;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.HostChecks;
+using Weir.Node.Operations.Requests;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Judges and describes one reading of a host check.</summary>
+/// <param name="now">Milliseconds since the epoch.</param>
+internal sealed class HostFinding(CheckedNode node, HostReading reading, HostCheckOptions options, long now)
+{
+    private const int ClearPercentBelow = 10, CriticalPercent = 98;
+    private const long CriticalFreeBytes = 5_000_000_000;
+
+    /// <summary>A disk under load can miss one look.</summary>
+    private const int HangSecondsMin = 30;
+
+    /// <summary>A probe's duration varies, so two that are scraped a minute apart can end a little closer.</summary>
+    private const double ProbeTolerance = 0.9;
+
+    private static readonly TimeSpan CriticalValidity = TimeSpan.FromDays(3);
+
+    /// <summary>Among the findings of its check.</summary>
+    public string Key => $"{node.Id}/{Cut(reading.Project)}/{Subject}";
+
+    /// <summary>Equal for the nodes of one machine that measure the same thing; "" if they cannot.</summary>
+    public string Resource => node.Report.BootId.Length == 0 || reading.Check >= HostCheck.Probe ? ""
+        : Cut($"{node.Report.BootId}/{(reading.Device.Length > 0 ? reading.Device : $"{reading.Project}/{Subject}")}");
+
+    public bool IsUnknown => reading.IsUnknown;
+
+    /// <summary>For a file system; otherwise null.</summary>
+    public string? Usage => reading.Check switch
+    {
+        HostCheck.Disk => $"{Percent} full, with {Amount.Bytes(reading.Free)} free",
+        HostCheck.Inodes => $"{Percent} of its inodes, with {Amount.Of(reading.Free, "inode")} free",
+        _ => null,
+    };
+
+    public string Summary => reading.Check switch
+    {
+        HostCheck.Disk => $"{Subject} on {node.Name} is {Usage}.",
+        HostCheck.Inodes => $"{Subject} on {node.Name} uses {Usage}.",
+        HostCheck.Hang => $"{Subject} on {node.Name} hangs: it has not responded for {Duration}.",
+        HostCheck.Memory when Subject.Length == 0 =>
+            $"The kernel on {node.Name} has killed {Amount.Of(reading.Value, "process", "processes")} for lack of "
+            + $"memory in {Amount.Time(HostCheckLimits.KillWindow)}.",
+        HostCheck.Memory => $"{Service} on {node.Name} has run out of memory {Amount.Of(reading.Value, "time")} in "
+            + $"{Amount.Time(HostCheckLimits.KillWindow)}, and the kernel has killed a process.",
+        HostCheck.Crashes => $"{Service} on {node.Name} has crashed {Amount.Of(reading.Value, "time")} in "
+            + $"{Amount.Time(HostCheckLimits.CrashWindow)}, last with exit code {Cut(reading.Detail)}.",
+        HostCheck.Health => $"{Service} on {node.Name} has {Amount.Of(reading.Value, "unhealthy container")}.",
+        HostCheck.Probe => $"The probe of {Subject} from {node.Name} has failed for {Duration}: {Cut(reading.Detail)}",
+        _ => string.Create(CultureInfo.InvariantCulture,
+            $"The certificate of {Subject}, probed from {node.Name}, {Expiry}, on {ExpiresAt:yyyy-MM-dd HH:mm} UTC."),
+    };
+
+    private string Subject => Cut(reading.Subject);
+
+    private string Service => reading.Project.Length > 0 ? $"{Subject} (project {Cut(reading.Project)})" : Subject;
+
+    private string Percent => string.Create(CultureInfo.InvariantCulture, $"{reading.Value} %");
+
+    private string Duration => Amount.Time(TimeSpan.FromSeconds(Math.Clamp(reading.Value, 0, int.MaxValue)));
+
+    private DateTimeOffset ExpiresAt => DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(reading.Value, 0, uint.MaxValue));
+
+    private TimeSpan Validity => ExpiresAt - DateTimeOffset.FromUnixTimeMilliseconds(now);
+
+    private string Expiry => Validity > TimeSpan.Zero ? $"expires in {Amount.Time(Validity)}" : "has expired";
+
+    private long Threshold => reading.Check switch
+    {
+        HostCheck.Disk => options.DiskPercent,
+        HostCheck.Inodes => options.InodePercent,
+        HostCheck.Hang => HangSecondsMin,
+        HostCheck.Crashes => options.ContainerCrashes,
+        HostCheck.Probe => (long)(ProbeTolerance * options.ProbeFor.TotalSeconds),
+        HostCheck.Certificate => options.CertificateDays,
+        _ => 1,
+    };
+
+    private bool IsCritical => reading.Check switch
+    {
+        HostCheck.Disk => reading.Value >= CriticalPercent && reading.Free < CriticalFreeBytes,
+        HostCheck.Inodes => reading.Value >= CriticalPercent,
+        HostCheck.Certificate => Validity < CriticalValidity,
+        HostCheck.Memory or HostCheck.Health => false,
+        _ => true,
+    };
+
+    private string Remedy
+    {
+        get
+        {
+            var subject = RemedyOptions.Quote(Subject);
+            var container = RemedyOptions.Quote(Cut(reading.Container));
+            var isSwarm = reading.Container.Length == 0;
+            return reading.Check switch
+            {
+                HostCheck.Disk => $"Find the largest folders with `sudo du -xh -d 2 {subject} | sort -h | tail`.",
+                HostCheck.Inodes =>
+                    $"Find the folders with the most files with `sudo du -x --inodes -d 3 {subject} | sort -n | tail`.",
+                HostCheck.Hang => "Check its device or its FUSE process, and `sudo journalctl -k -n 50`.",
+                HostCheck.Memory when Subject.Length == 0 =>
+                    "Find the process with `sudo journalctl -k | grep -i 'killed process'`.",
+                HostCheck.Memory => "Raise its memory limit or the host's memory, or reduce what it uses.",
+                HostCheck.Crashes or HostCheck.Health when isSwarm =>
+                    $"Read its last lines with `docker service logs --tail 50 {subject}` on a manager.",
+                HostCheck.Crashes => $"Read its last lines with `docker logs --tail 50 {container}`.",
+                HostCheck.Health =>
+                    "Read the output of its health check with `docker inspect -f '{{json .State.Health}}' "
+                    + $"{container}`.",
+                HostCheck.Probe => "Check the service, and the network between it and this node.",
+                _ => "Renew the certificate, and reload the server that presents it.",
+            };
+        }
+    }
+
+    /// <param name="alert">Its alert, if it has one. That lasts until the reading is well below the threshold, unless
+    /// the threshold has been edited.</param>
+    public bool Holds(AlertRecord? alert)
+    {
+        var threshold = Threshold;
+        if (reading.Check == HostCheck.Certificate) return Validity.TotalDays < threshold;
+        if (alert?.Threshold != threshold) return reading.Value >= threshold;
+        return reading.Check is not (HostCheck.Disk or HostCheck.Inodes)
+            || reading.Value >= Math.Max(threshold - ClearPercentBelow, (threshold + 1) / 2);
+    }
+
+    /// <param name="before">Its alert, if it has one. The severity never falls, so a recovery is one message.</param>
+    public Condition CreateCondition(HostCheckKind kind, AlertRecord? before)
+    {
+        var isCritical = IsCritical || (before is not null && AlertTracker.GetSeverity(before) == "critical");
+        return new Condition(Key, alert =>
+        {
+            alert.Labels[AlertTracker.SeverityLabel] = isCritical ? "critical" : "warning";
+            alert.Labels["node"] = node.Name;
+            alert.Labels["project"] = Cut(reading.Project);
+            alert.Labels[kind.Label] = Subject;
+            alert.Annotations["summary"] = Summary;
+            alert.Annotations["remedy"] = Remedy;
+        })
+        {
+            Annotate = alert =>
+            {
+                alert.HostId = node.Id;
+                alert.Resource = Resource;
+                alert.Threshold = Threshold;
+            },
+        };
+    }
+
+    private static string Cut(string text) => FaultText.Cut(text, HostCheckLimits.TextLengthMax);
+}

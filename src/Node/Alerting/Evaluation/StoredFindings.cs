@@ -1,0 +1,34 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>On disk and between writers, the findings of host checks are in a field of their own. Release 0.4.0 keeps
+/// that field unread. Among the other alerts, it would send them to receivers that have not asked for them.</summary>
+internal static class StoredFindings
+{
+    public static void Pack(AlertSnapshot snapshot)
+    {
+        snapshot.Findings.Add(snapshot.Active.Values.Concat(snapshot.Resolved).Where(HostCheckKind.IsFinding));
+        if (snapshot.Findings.Count == 0) return;
+        foreach (var finding in snapshot.Findings) snapshot.Active.Remove(finding.Key);
+        Replace(snapshot, snapshot.Resolved.Where(alert => !HostCheckKind.IsFinding(alert)));
+    }
+
+    public static void Unpack(AlertSnapshot snapshot)
+    {
+        if (snapshot.Findings.Count == 0) return;
+        foreach (var finding in snapshot.Findings.Where(one => one.ResolvedAt == 0))
+            snapshot.Active[finding.Key] = finding;
+        var ended = snapshot.Findings.Where(one => one.ResolvedAt > 0);
+        Replace(snapshot, snapshot.Resolved.Concat(ended).OrderBy(alert => alert.ResolvedAt));
+        snapshot.Findings.Clear();
+    }
+
+    private static void Replace(AlertSnapshot snapshot, IEnumerable<AlertRecord> resolved)
+    {
+        var kept = resolved.ToList();
+        snapshot.Resolved.Clear();
+        snapshot.Resolved.Add(kept);
+    }
+}

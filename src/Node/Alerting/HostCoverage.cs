@@ -1,0 +1,86 @@
+using Google.Protobuf;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.State;
+using Weir.Node.HostChecks;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Alerting;
+
+/// <summary>The host checks that a node answers for: those of the fleet on a writer, and otherwise its own.</summary>
+internal sealed class HostCoverage
+{
+    /// <summary>A writer judges once a second, and every 11 s with 5,000 hosts.</summary>
+    private const long PauseMsMin = 900, PauseMsPerNode = 2;
+
+    private readonly AlertContext _node;
+    private readonly AlertState _state;
+    private readonly HostChecker? _checker;
+    private long _judgedAt, _pauseMs;
+
+    /// <param name="machine">Null if the node does not look at its host.</param>
+    public HostCoverage(AlertContext node, AlertState state, HostMachine? machine)
+    {
+        _node = node;
+        _state = state;
+        if (machine is not null) _checker = new HostChecker(machine, node.Time, WakeIfAlone);
+    }
+
+    /// <summary>What the node tells the writers.</summary>
+    public ByteString Report => _node.IsHost || _node.IsWriter ? OwnReport : ByteString.Empty;
+
+    private ByteString OwnReport => _checker?.Report ?? ByteString.Empty;
+
+    /// <summary>Runs this node's own checks.</summary>
+    public Task RunAsync(Supervisor parent, Func<IReadOnlyList<ComponentState>> listComponents, CancellationToken stop)
+    {
+        if (_checker is null) return Task.CompletedTask;
+        var child = parent.CreateChild("host checks", "loop");
+        return child.RunAsync(cancel => _checker.RunAsync(child, listComponents, cancel), RestartPolicy.Forever, stop);
+    }
+
+    /// <summary>Updates the findings. A standalone node does that even if it evaluates nothing else.</summary>
+    public void Judge()
+    {
+        if ((_node.IsHost || _node.IsWriter) && !_state.IsEvaluating) return;
+        if (_node.IsWriter && Math.Abs(_node.Now - _judgedAt) < _pauseMs) return;
+        // The writers judge a host. It must not repeat their messages while it is cut off.
+        var nodes = _node.IsHost ? [] : ListNodes();
+        _judgedAt = _node.Now;
+        _pauseMs = PauseMsMin + PauseMsPerNode * nodes.Count;
+        var inventory = _node.IsWriter ? _node.Cluster.Members.Inventory : null;
+        _state.JudgeHosts(nodes.ToDictionary(one => one.Id), id => inventory?.IsRetired(id) == false);
+    }
+
+    /// <returns>What the checks cannot see, by node.</returns>
+    public List<UncheckedPart> ListUnchecked()
+    {
+        var silent = _node.IsWriter ? _node.Cluster.Members.All.Select(DescribeSilence).OfType<UncheckedPart>() : [];
+        var gaps = ListNodes().SelectMany(one =>
+            one.Report.Gaps.Select(gap => new UncheckedPart(one.Name, gap.Subject, gap.Reason)));
+        return [.. silent, .. gaps.OrderBy(gap => gap.Node, StringComparer.Ordinal)];
+    }
+
+    private static UncheckedPart? DescribeSilence(Member member)
+    {
+        if (member.Condition == MemberCondition.Left) return null;
+        if (!member.IsLive) return new UncheckedPart(member.State.Name, "", "the node is unreachable");
+        return member.State.Alerting?.HostReport.IsEmpty == false ? null
+            : new UncheckedPart(member.State.Name, "", "the node is starting, or runs a release before 0.5.0");
+    }
+
+    private List<CheckedNode> ListNodes()
+    {
+        if (_node.IsWriter) return [.. _node.Cluster.Members.All.Select(CheckedNode.Read).OfType<CheckedNode>()];
+        var self = _node.Cluster.Self;
+        return CheckedNode.Read(self.Id, self.Name, isWriter: false, OwnReport) is { } own ? [own] : [];
+    }
+
+    /// <summary>In a fleet, the report travels with the node's next state, and writers have rounds of their own.
+    /// </summary>
+    private void WakeIfAlone()
+    {
+        if (!_node.IsHost && !_node.IsWriter) _state.Wake.Set();
+    }
+}

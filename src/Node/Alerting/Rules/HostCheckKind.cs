@@ -1,0 +1,32 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>A host check, as the built-in rule whose alerts are its findings.</summary>
+/// <param name="Id">In the API.</param>
+/// <param name="Name">Of its alerts.</param>
+/// <param name="Label">Has the subject of a finding.</param>
+internal sealed record HostCheckKind(HostCheck Check, string Id, string Name, string Label)
+{
+    /// <summary>Neither the id of a rule nor the code of a problem has a colon.</summary>
+    private const string RulePrefix = "host:";
+
+    public static IReadOnlyList<HostCheckKind> All { get; } =
+    [
+        new(HostCheck.Disk, "disk", "DiskSpaceLow", "mount"),
+        new(HostCheck.Inodes, "inodes", "DiskInodesLow", "mount"),
+        new(HostCheck.Hang, "hang", "FileSystemHangs", "mount"),
+        new(HostCheck.Memory, "memory", "OutOfMemoryKill", "service"),
+        new(HostCheck.Crashes, "crashes", "ContainerCrashing", "service"),
+        new(HostCheck.Health, "health", "ContainerUnhealthy", "service"),
+        new(HostCheck.Probe, "probe", "ProbeFailing", "target"),
+        new(HostCheck.Certificate, "certificate", "CertificateExpiring", "target"),
+    ];
+
+    public string Rule { get; } = RulePrefix + Id;
+
+    public static bool IsFinding(AlertRecord alert) => alert.Rule.StartsWith(RulePrefix, StringComparison.Ordinal);
+
+    /// <returns>Null unless the alert is a finding.</returns>
+    public static HostCheckKind? Find(AlertRecord alert) => All.FirstOrDefault(kind => kind.Rule == alert.Rule);
+}

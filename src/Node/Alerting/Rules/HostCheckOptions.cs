@@ -1,0 +1,29 @@
+using Weir.Routing.Configuration.Binding;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>The thresholds of host checks. In a fleet, those of the writers apply to all nodes.</summary>
+public sealed record HostCheckOptions
+{
+    /// <summary>A file system is a finding when this percentage of its space is used, and until the percentage has
+    /// fallen by more than 10.</summary>
+    [Argument("disk_percent"), Range(Min = "1", Max = "100")]
+    public int DiskPercent { get; init; } = 90;
+
+    /// <summary>The same for its inodes.</summary>
+    [Argument("inode_percent"), Range(Min = "1", Max = "100")]
+    public int InodePercent { get; init; } = 90;
+
+    /// <summary>A container or service is a finding at this many crashes in 10 minutes, and until it has had none for
+    /// 10 minutes.</summary>
+    [Argument("container_crashes"), Range(Min = "1")]
+    public int ContainerCrashes { get; init; } = 3;
+
+    /// <summary>How long a probe of <c>prometheus.exporter.blackbox</c> must keep failing.</summary>
+    [Argument("probe_for"), Range(Min = "0s", Max = "24h")]
+    public TimeSpan ProbeFor { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The certificate of a probe's target is a finding this many days before it expires.</summary>
+    [Argument("certificate_days"), Range(Min = "0", Max = "60")]
+    public int CertificateDays { get; init; } = 14;
+}

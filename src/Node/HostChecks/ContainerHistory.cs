@@ -1,0 +1,142 @@
+using Weir.Node.Docker;
+using Weir.Protocol.Cluster;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+using Message = Docker.DotNet.Models.Message;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>The recent crashes and kills of one engine's containers, and which of them are unhealthy. It decides
+/// without I/O or a clock. One caller at a time.</summary>
+internal sealed class ContainerHistory
+{
+    /// <summary>Of each collection. A crash loop adds some 15 incidents in ten minutes.</summary>
+    private const int EntriesMax = 4096;
+
+    private const string Terminated = "143", Killed = "137";
+
+    /// <summary>An exit within this time after a signal from the engine was requested. A longer grace period ends
+    /// with another signal.</summary>
+    private static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(1);
+
+    /// <summary>Podman reports no signal, but a stop right after the exit.</summary>
+    private static readonly TimeSpan StopEventWithin = TimeSpan.FromSeconds(5);
+
+    private readonly List<Incident> _incidents = [];
+    private readonly Dictionary<string, DateTimeOffset> _signalledAt = [];
+    private readonly Dictionary<string, Owner> _unhealthy = [];
+
+    /// <summary>The events that <see cref="Take"/> needs.</summary>
+    public static IReadOnlyList<string> Actions { get; } = ["die", "health_status", "kill", "oom", "start", "stop"];
+
+    /// <summary>The latest kill for lack of memory.</summary>
+    public DateTimeOffset KilledAt { get; private set; }
+
+    /// <summary>Docker reports only changes of health, so the present state comes from a list.</summary>
+    public void TakeList(IEnumerable<ContainerListResponse> containers)
+    {
+        _unhealthy.Clear();
+        var unhealthy = containers.Where(one => one.Status?.Contains("(unhealthy)", StringComparison.Ordinal) == true);
+        foreach (var container in unhealthy.Take(EntriesMax))
+        {
+            var name = container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID;
+            _unhealthy[container.ID] = FindOwner(container.Labels, name);
+        }
+    }
+
+    /// <returns>Whether the readings have changed.</returns>
+    public bool Take(Message message, DateTimeOffset at)
+    {
+        var id = message.GetContainerId();
+        var attributes = message.Actor?.Attributes;
+        var owner = FindOwner(attributes, Find(attributes, "name") ?? id);
+        switch (message.Action?.Split(':', 2, StringSplitOptions.TrimEntries))
+        {
+            case ["kill"]:
+                if (_signalledAt.Count >= EntriesMax) _signalledAt.Clear();
+                _signalledAt[id] = at;
+                return false;
+            case ["start"]:
+                _signalledAt.Remove(id);
+                return _unhealthy.Remove(id);
+            case ["stop"]:
+                return _incidents.RemoveAll(one =>
+                    one.Id == id && one.ExitCode == Killed && !one.WasUnhealthy && at - one.At < StopEventWithin) > 0;
+            case ["oom"]:
+                Add(new Incident(HostCheck.Memory, id, owner, at));
+                return true;
+            case ["die"]:
+                return TakeExit(id, owner, attributes, at);
+            case ["health_status", var health]:
+                return TakeHealth(id, owner, health);
+            case ["health_status"]:
+                return TakeHealth(id, owner, Find(attributes, EventReader.HealthAttribute));
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Forgets what is too old to count.</summary>
+    /// <returns>A reading for each check and service.</returns>
+    public List<HostReading> Read(DateTimeOffset now)
+    {
+        _incidents.RemoveAll(one => now - one.At
+            >= (one.Check == HostCheck.Memory ? HostCheckLimits.KillWindow : HostCheckLimits.CrashWindow));
+        foreach (var (id, at) in _signalledAt)
+            if (now - at >= StopWithin) _signalledAt.Remove(id);
+        var unhealthy = _unhealthy.Select(one => new Incident(HostCheck.Health, one.Key, one.Value, now));
+        return
+        [
+            .. from incident in _incidents.Concat(unhealthy)
+               group incident by (incident.Check, incident.Owner.Project, incident.Owner.Service) into same
+               let latest = same.Last()
+               select new HostReading
+               {
+                   Check = latest.Check, Subject = latest.Owner.Service, Project = latest.Owner.Project,
+                   Container = latest.Owner.Container, Detail = latest.ExitCode, Value = same.Count(),
+               },
+        ];
+    }
+
+    private static string? Find(IDictionary<string, string>? labels, string name) =>
+        labels is not null && labels.TryGetValue(name, out var value) && !string.IsNullOrEmpty(value) ? value : null;
+
+    /// <summary>Each task of a Swarm service is a container with a new name.</summary>
+    private static Owner FindOwner(IDictionary<string, string>? labels, string name)
+    {
+        if (Find(labels, "com.docker.swarm.service.name") is { } swarm) return new Owner(swarm, "", "");
+        // The containers of `docker compose run` have the labels of the service, and are not part of it.
+        var isOneOff = Find(labels, "com.docker.compose.oneoff") == "True";
+        return !isOneOff && Find(labels, "com.docker.compose.service") is { } service
+            ? new Owner(service, Find(labels, "com.docker.compose.project") ?? "", name) : new Owner(name, "", name);
+    }
+
+    private bool TakeExit(string id, Owner owner, IDictionary<string, string>? attributes, DateTimeOffset at)
+    {
+        var code = Find(attributes, "exitCode") ?? Find(attributes, "containerExitCode") ?? "0";
+        var wasUnhealthy = _unhealthy.Remove(id);
+        var wasSignalled = _signalledAt.Remove(id, out var signalledAt) && at - signalledAt < StopWithin;
+        // Swarm stops a task that is unhealthy, and starts another one.
+        var isCrash = wasUnhealthy || !(wasSignalled || code is "0" or Terminated);
+        var isKilled = Find(attributes, "oomKilled") == "true"; // Podman has no event "oom"
+        if (isKilled) Add(new Incident(HostCheck.Memory, id, owner, at));
+        if (isCrash) Add(new Incident(HostCheck.Crashes, id, owner, at, code, wasUnhealthy));
+        return isCrash || isKilled;
+    }
+
+    private bool TakeHealth(string id, Owner owner, string? health) => health == "unhealthy"
+        ? _unhealthy.Count < EntriesMax && _unhealthy.TryAdd(id, owner) : _unhealthy.Remove(id);
+
+    private void Add(Incident incident)
+    {
+        if (_incidents.Count >= EntriesMax) _incidents.RemoveAt(0);
+        _incidents.Add(incident);
+        if (incident.Check == HostCheck.Memory) KilledAt = incident.At;
+    }
+
+    /// <param name="Service">The container's name, if it belongs to none.</param>
+    /// <param name="Container">"" for a Swarm service.</param>
+    private sealed record Owner(string Service, string Project, string Container);
+
+    private sealed record Incident(
+        HostCheck Check, string Id, Owner Owner, DateTimeOffset At, string ExitCode = "", bool WasUnhealthy = false);
+}

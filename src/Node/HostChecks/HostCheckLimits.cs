@@ -1,0 +1,24 @@
+namespace Weir.Node.HostChecks;
+
+/// <summary>The periods and sizes of host checks. All nodes have the same.</summary>
+internal static class HostCheckLimits
+{
+    /// <summary>Of one check, the worst first.</summary>
+    public const int ReadingsMax = 100;
+
+    public const int GapsMax = 20;
+
+    /// <summary>Characters of a name or a reason.</summary>
+    public const int TextLengthMax = 250;
+
+    /// <summary>Certificates that last longer are not reported.</summary>
+    public const int CertificateDaysMax = 60;
+
+    public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a crash counts.</summary>
+    public static readonly TimeSpan CrashWindow = TimeSpan.FromMinutes(10);
+
+    /// <summary>How long a kill for lack of memory counts.</summary>
+    public static readonly TimeSpan KillWindow = TimeSpan.FromMinutes(30);
+}

@@ -1,0 +1,157 @@
+using Google.Protobuf;
+using Weir.Node.Docker;
+using Weir.Node.Metrics.Exporters.Containers;
+using Weir.Node.Platform.Linux;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Looks at the host once a minute, and keeps the figures as a <see cref="HostReport"/>. The running
+/// components tell it which container engines and probes there are. It writes nothing to disk.</summary>
+internal sealed class HostChecker
+{
+    /// <summary>Components that wait for the exports of others have started by then.</summary>
+    private static readonly TimeSpan SecondLookAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>The events of one exit, and those of a replay, share a report.</summary>
+    private static readonly TimeSpan EventsGap = TimeSpan.FromSeconds(2);
+
+    /// <summary>After a boot, file systems can be mounted and components configured this much later.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
+
+    private readonly Dictionary<string, RunningWatch> _engines = [];
+    private readonly Signal _changed = new();
+    private readonly TimeProvider _time;
+    private readonly DiskCheck _disks;
+    private readonly MemoryCheck _memory;
+    private readonly Action _reported;
+    private readonly string _bootId;
+    private readonly long _startedAt;
+    private volatile ByteString _report = ByteString.Empty;
+
+    /// <param name="reported">Is called after each look and each change.</param>
+    public HostChecker(HostMachine machine, TimeProvider time, Action reported)
+    {
+        var files = new HostFiles();
+        _time = time;
+        _disks = new DiskCheck(machine, files, time);
+        _memory = new MemoryCheck(machine, files, time);
+        _reported = reported;
+        _bootId = files.TryReadText($"{machine.Proc}/sys/kernel/random/boot_id", out var id) ? id : "";
+        _startedAt = time.GetTimestamp();
+    }
+
+    /// <summary>An encoded <see cref="HostReport"/>; empty before the first look.</summary>
+    public ByteString Report => _report;
+
+    private TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
+
+    /// <param name="supervisor">The one that runs this loop.</param>
+    public async Task RunAsync(
+        Supervisor supervisor, Func<IReadOnlyList<ComponentState>> listComponents, CancellationToken cancel)
+    {
+        try
+        {
+            for (var rest = SecondLookAfter; ; rest = CommonPeriod.Rest(HostCheckLimits.Interval, _time))
+            {
+                var next = new Deadline(_time, rest);
+                var components = listComponents();
+                await FollowEnginesAsync(supervisor, components);
+                var killedAt = _engines.Values.Select(one => one.Watch.KilledAt).DefaultIfEmpty().Max();
+                HostReport[] look =
+                [
+                    _memory.Look(killedAt), ProbeCheck.Look(components, _time.GetUtcNow(), Uptime),
+                    await _disks.LookAsync(cancel),
+                ];
+                Publish(look);
+                while (next.Left is { Ticks: > 0 } left && await _changed.WaitAsync(left, _time, cancel))
+                {
+                    await Task.Delay(EventsGap, _time, cancel);
+                    Publish(look);
+                }
+            }
+        }
+        finally
+        {
+            await FollowEnginesAsync(supervisor, []);
+        }
+    }
+
+    private static (string Address, HttpClientOptions Http)? FindEngine(ComponentState component) =>
+        component.Options switch
+        {
+            DockerSourceOptions source => (source.Host, source.Http),
+            DockerDiscoveryOptions discovery => (discovery.Host, discovery.Http),
+            ContainerExporterOptions exporter => (exporter.DockerHost, exporter.DockerClient),
+            _ => null,
+        };
+
+    private static string Cut(string text) => FaultText.Cut(text, HostCheckLimits.TextLengthMax);
+
+    /// <summary>Two addresses can lead to one engine, and only the worst reading of a subject counts.</summary>
+    private static void AddWorst(HostReport report, IGrouping<HostCheck, HostReading> readings)
+    {
+        var sorted = readings.OrderBy(one => one.IsUnknown)
+            .ThenBy(one => readings.Key == HostCheck.Certificate ? one.Value : -one.Value)
+            .ThenBy(one => one.Subject, StringComparer.Ordinal).DistinctBy(one => (one.Project, one.Subject)).ToList();
+        report.Readings.Add(sorted.Take(HostCheckLimits.ReadingsMax).Select(one => new HostReading(one)
+        {
+            Subject = Cut(one.Subject), Project = Cut(one.Project), Container = Cut(one.Container),
+            Detail = Cut(one.Detail),
+        }));
+        if (sorted.Count <= HostCheckLimits.ReadingsMax) return;
+        if (sorted[^1].IsUnknown) report.Unsettled.Add(readings.Key);
+        var first = sorted[HostCheckLimits.ReadingsMax];
+        if (first.IsUnknown) return;
+        report.Gaps.Add(new HostGap
+        {
+            Subject = Cut(first.Subject),
+            Reason = $"a check reports only its {HostCheckLimits.ReadingsMax} worst results",
+        });
+    }
+
+    private async Task FollowEnginesAsync(Supervisor supervisor, IReadOnlyList<ComponentState> components)
+    {
+        var wanted = components.Select(FindEngine).Where(engine => engine?.Address.Length > 0)
+            .Select(engine => engine!.Value).DistinctBy(engine => engine.Address).ToDictionary();
+        foreach (var (address, running) in _engines.ToList())
+        {
+            if (OptionEquality.AreEqual(wanted.GetValueOrDefault(address), running.Watch.Http)) continue;
+            _engines.Remove(address);
+            await running.Stop.CancelAsync();
+            await running.Loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            running.Stop.Dispose();
+        }
+
+        foreach (var (address, http) in wanted.Where(engine => !_engines.ContainsKey(engine.Key)))
+        {
+            var watch = new EngineWatch(address, http, _changed, _time);
+            var stop = new CancellationTokenSource();
+            var loop = supervisor.CreateChild(ProbeCheck.HideSecrets(address), "stream", "host checks/engine")
+                .RunAsync(watch.RunAsync, RestartPolicy.Forever, stop.Token);
+            _engines[address] = new RunningWatch(watch, stop, loop);
+        }
+    }
+
+    private void Publish(HostReport[] look)
+    {
+        var parts = look.Concat(_engines.Values.Select(one => one.Watch.Read())).ToList();
+        var report = new HostReport { BootId = _bootId };
+        report.Unsettled.Add(
+            Uptime < WarmUp ? Enum.GetValues<HostCheck>() : parts.SelectMany(part => part.Unsettled).Distinct());
+        if (Uptime < HostCheckLimits.KillWindow) report.Unsettled.Add(HostCheck.Memory);
+        foreach (var readings in parts.SelectMany(part => part.Readings).GroupBy(reading => reading.Check))
+            AddWorst(report, readings);
+        report.Gaps.Add(parts.SelectMany(part => part.Gaps).Take(HostCheckLimits.GapsMax)
+            .Select(gap => new HostGap { Subject = Cut(gap.Subject), Reason = Cut(gap.Reason) }));
+        _report = report.ToByteString();
+        _reported();
+    }
+
+    private sealed record RunningWatch(EngineWatch Watch, CancellationTokenSource Stop, Task Loop);
+}

@@ -1,0 +1,17 @@
+using Weir.Node.Metrics.Exporters.Containers;
+using Weir.Node.Metrics.Exporters.Unix;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Where the checks find the host.</summary>
+/// <param name="Proc">The <c>/proc</c> of this process.</param>
+/// <param name="HostProc">That of the host. It differs in a container that has the host's root mounted.</param>
+/// <param name="Root">Where that root is mounted; "" if it is not.</param>
+internal sealed record HostMachine(string Proc, string HostProc, string Root, MountStates.Reader ReadFileSystem)
+{
+    public static HostMachine Find()
+    {
+        var host = HostFolders.Find();
+        return new HostMachine("/proc", host.Proc, host.Root.TrimEnd('/'), LinuxHost.ReadFileSystem);
+    }
+}

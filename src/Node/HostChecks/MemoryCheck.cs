@@ -1,0 +1,47 @@
+using Weir.Node.Platform.Linux;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Counts the processes that the kernel kills for lack of memory, by <c>oom_kill</c> in
+/// <c>/proc/vmstat</c>. That needs no access to the kernel's log, and names no process.</summary>
+internal sealed class MemoryCheck(HostMachine machine, HostFiles files, TimeProvider time)
+{
+    /// <summary>An engine's event and the kernel's counter can fall on different sides of a look.</summary>
+    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(5);
+
+    private readonly Queue<(long At, long Kills)> _recent = new();
+    private DateTimeOffset _lookedAt;
+    private long? _total;
+
+    /// <param name="containerKilledAt">The latest kill in a container. It explains the kills since the last look,
+    /// because the counter includes those.</param>
+    public HostReport Look(DateTimeOffset containerKilledAt)
+    {
+        var report = new HostReport();
+        if (ReadTotal() is not { } total)
+        {
+            report.Gaps.Add(new HostGap { Subject = "/proc/vmstat", Reason = "cannot read the counter oom_kill" });
+            return report;
+        }
+
+        if (total > _total && containerKilledAt < _lookedAt - Slack)
+            _recent.Enqueue((time.GetTimestamp(), total - _total.Value));
+        _total = total;
+        _lookedAt = time.GetUtcNow();
+        while (_recent.Count > 0 && time.GetElapsedTime(_recent.Peek().At) >= HostCheckLimits.KillWindow)
+            _recent.Dequeue();
+        if (_recent.Count > 0)
+            report.Readings.Add(new HostReading { Check = HostCheck.Memory, Value = _recent.Sum(one => one.Kills) });
+        return report;
+    }
+
+    private long? ReadTotal()
+    {
+        if (!files.TryRead($"{machine.Proc}/vmstat", out var content)) return null;
+        var lines = new TextFields(content);
+        while (lines.TryTakeLine(out var line))
+            if (line.Take().SequenceEqual("oom_kill"u8) && line.TryTakeNumber(out var total)) return (long)total;
+        return null;
+    }
+}

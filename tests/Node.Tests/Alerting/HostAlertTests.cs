@@ -1,0 +1,209 @@
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
+using Weir.Protocol.Cluster;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Alerting;
+
+/// <summary>How an evaluator turns the reports of nodes into messages, on a manual clock.</summary>
+public sealed class HostAlertTests
+{
+    private readonly ManualTime _time = new();
+    private readonly Dictionary<string, CheckedNode> _nodes = [];
+    private readonly List<string> _sent = [];
+    private AlertingOptions? _block;
+    private string? _topics = "problems,host";
+    private bool _isExpected = true;
+    private AlertState _state;
+
+    public HostAlertTests() => _state = Start(new AlertSnapshot());
+
+    [Fact]
+    public void Restarts_a_failover_and_an_absence_between_the_thresholds_send_nothing()
+    {
+        Report("web", 89);
+        Report("web", 90);
+        Report("web", 85);
+        FailOver();
+        _nodes.Clear();
+        Run(minutes: 60);
+        FailOver();
+        Run();
+        _nodes["web"] = new CheckedNode("web", "web", false, new() { Unsettled = { HostCheck.Disk } });
+        Run();
+        Report("web", 80);
+        Assert.Equal(["firing web warning"], _sent);
+
+        Report("web", 79);
+        FailOver();
+        Report("web", 89);
+
+        Assert.Equal(["firing web warning", "resolved web warning"], _sent);
+    }
+
+    [Fact]
+    public void A_disk_is_critical_only_with_little_left_and_stays_so_until_it_resolves()
+    {
+        Report("web", 99, free: 6_000_000_000);
+        Report("web", 99, free: 4_000_000_000);
+        Report("web", 85);
+        Report("web", 10);
+
+        Assert.Equal(["firing web warning", "firing web critical", "resolved web critical"], _sent);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("problems")]
+    public void A_url_alone_gets_no_findings_and_a_writer_of_0_4_finds_none_to_send(string? topics)
+    {
+        _topics = topics;
+        FailOver();
+
+        Report("web", 95);
+        Report("db", 95);
+        Report("db", 5);
+
+        Assert.Empty(_sent);
+        var stored = AlertSnapshot.Parser.ParseFrom(_state.Serialize());
+        Assert.Empty(stored.Active);
+        Assert.Empty(stored.Resolved);
+        var restored = Start(stored).List();
+        Assert.Equal("web", Assert.Single(restored.Active).HostId);
+        Assert.Equal("db", Assert.Single(restored.Resolved).HostId);
+    }
+
+    [Fact]
+    public void A_raised_threshold_applies_at_once()
+    {
+        Report("web", 92);
+        _block = new() { HostChecks = new() { DiskPercent = 95 } };
+        FailOver();
+        Run();
+
+        Assert.Equal(["firing web warning", "resolved web warning"], _sent);
+    }
+
+    [Theory]
+    [InlineData(true, 24 * 60)]
+    [InlineData(false, 10)]
+    public void The_findings_of_a_node_that_stays_away_end_as_removed(bool isExpected, int minutes)
+    {
+        _isExpected = isExpected;
+        Report("web", 92);
+        _nodes.Clear();
+        Run(minutes - 1);
+        Run();
+        Assert.Single(_sent);
+
+        Run();
+
+        Assert.Equal(["firing web warning", "removed web warning"], _sent);
+    }
+
+    [Fact]
+    public void A_host_and_a_writer_on_one_machine_share_a_finding()
+    {
+        Report("web", 10, machine: "one");
+        Report("writer", 95, machine: "one");
+        Report("web", 95, machine: "one");
+        _nodes.Remove("web");
+        Run(minutes: 30);
+        Report("web", 10, machine: "one");
+        Report("writer", 10, machine: "one");
+
+        Assert.Equal(["firing web warning", "resolved web warning"], _sent);
+    }
+
+    [Theory]
+    [InlineData((int)HostCheck.Crashes, 2, 3, 1)]
+    [InlineData((int)HostCheck.Probe, 45, 60, 0)]
+    [InlineData((int)HostCheck.Hang, 10, 60, 0)]
+    public void A_count_fires_at_its_threshold_and_lasts_while_there_is_a_reading(int check, int below, int at, int low)
+    {
+        ReportValue(below);
+        Assert.Empty(_sent);
+        ReportValue(at);
+        ReportValue(low);
+        Run(minutes: 2);
+        Assert.Single(_sent);
+
+        _nodes["web"].Report.Readings.Clear();
+        Run();
+        Run();
+
+        Assert.Equal(["firing web critical", "resolved web critical"], _sent);
+
+        void ReportValue(int value)
+        {
+            var reading = new HostReading { Check = (HostCheck)check, Subject = "api", Value = value };
+            _nodes["web"] = new CheckedNode("web", "web", false, new() { Readings = { reading } });
+            Run();
+        }
+    }
+
+    [Fact]
+    public void The_shipped_crash_rule_follows_a_swarm_service_and_ignores_its_rolling_update()
+    {
+        var fleet = new SimulatedFleet(
+            SimulatedFleet.SendTo(SimulatedFleet.Receiver("ntfy")),
+            File.ReadAllText(Path.Combine(Repository.Root, "deploy/loki/rules.yaml")));
+        var names = Enumerable.Range(1, 3).SelectMany(run => new[]
+        {
+            $"shop_mail.1.{new string((char)('a' + run), 25)}", $"shop_api.{run}.{new string('z', 25)}", "db.1.eu",
+        });
+
+        fleet.Hosts[0].Read(
+            names.Select(name => $"event=die container={name} exit_code=137"), "", "", 0, "weir_event", "container");
+        fleet.Run(30);
+
+        Assert.Equal(
+            ["docker logs db.1.eu", "docker service logs shop_mail"],
+            fleet.Firing.Select(alert => alert.Annotations["remedy"].Split('`')[1]).Order(StringComparer.Ordinal));
+    }
+
+    private void Report(string node, int percent, long free = 1 << 20, string? machine = null)
+    {
+        var disk = new HostReading
+        {
+            Check = HostCheck.Disk, Subject = "/", Device = "8:1", Value = percent, Free = free,
+        };
+        _nodes[node] = new CheckedNode(
+            node, node, node == "writer", new HostReport { BootId = machine ?? node, Readings = { disk } });
+        Run();
+    }
+
+    private AlertState Start(AlertSnapshot stored)
+    {
+        var state = new AlertState(stored, "w", _time);
+        state.Configure(new AlertSettings(_block, name => name switch
+        {
+            AlertSettings.UrlVariable => "http://127.0.0.1:1/",
+            AlertSettings.TypeVariable => "ntfy",
+            NotifyOn.Variable => _topics,
+            _ => null,
+        }, null));
+        state.StartTerm();
+        return state;
+    }
+
+    private void FailOver() => _state = Start(AlertSnapshot.Parser.ParseFrom(_state.Serialize()));
+
+    /// <summary>Runs one round, and lets time pass. Reminders are not recorded.</summary>
+    private void Run(int minutes = 1)
+    {
+        _state.Evaluate(new LogDestinations(new Dictionary<string, string>()), new([], [], () => [], null));
+        _state.JudgeHosts(_nodes, _ => _isExpected);
+        var receiver = _state.Settings.Receivers[0];
+        while (_state.FindDue(receiver) is { } due)
+        {
+            _sent.AddRange(due.Alerts.Where(alert => alert.ResolvedAt > 0 || alert.Notified.Count == 0).Select(alert =>
+                (alert.IsRemoved ? "removed" : alert.ResolvedAt > 0 ? "resolved" : "firing")
+                + $" {alert.Labels["node"]} {alert.Labels["severity"]}"));
+            _state.NoteAnswer(receiver, due);
+        }
+
+        _time.Advance(TimeSpan.FromMinutes(minutes));
+    }
+}

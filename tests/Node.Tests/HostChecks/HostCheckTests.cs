@@ -1,0 +1,221 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Weir.Node.HostChecks;
+using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Tests.Alerting;
+using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Metrics.Exporters.Unix;
+using Weir.Support;
+
+namespace Weir.Node.Tests.HostChecks;
+
+/// <summary>From configuration text to findings and messages, in a whole node on a scripted host.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA2213", Justification = "DisposeAsync does.")]
+public sealed class HostCheckTests : AlertTrial
+{
+    private readonly WebhookSink _sink = new();
+    private readonly HostTree _host = new();
+    private readonly ManualResetEventSlim _responds = new(initialState: true);
+    private volatile int _usedPercent = 10, _inodePercent = 10;
+
+    public HostCheckTests()
+    {
+        _host.With("proc/self/mountinfo", "1 0 8:1 / / ro - ext4 a rw\n2 1 8:2 / /data ro - ext4 b rw\n");
+        SetKills(7);
+        Machine = new HostMachine($"{_host.Root}/proc", $"{_host.Root}/proc", "", Measure);
+        Step = TimeSpan.FromSeconds(2);
+    }
+
+    private string Receiver => $"receiver {{\n name = \"ops\"\n type = \"webhook\"\n url = \"{_sink.Url}\"\n }}";
+
+    public override async Task DisposeAsync()
+    {
+        _responds.Set();
+        await base.DisposeAsync();
+        _sink.Dispose();
+        _host.Dispose();
+    }
+
+    [Fact]
+    public async Task Findings_are_shown_without_configuration_are_no_problems_and_are_sent_only_on_request()
+    {
+        _usedPercent = 95;
+        await StartAsync("");
+        await ExpectAsync("firing DiskSpaceLow");
+        Assert.Equal(0, await CheckAsync());
+        Assert.Contains("mount=/data", await AlertsAsync(0), StringComparison.Ordinal);
+
+        await ReloadAsync($"alerting {{\n{Receiver}\n}}");
+        _inodePercent = 95;
+        await ExpectAsync("firing DiskInodesLow", "firing DiskSpaceLow");
+        await AlertsAsync(0, "silence", "DiskInodesLow");
+        await StayHealthyAsync(TimeSpan.FromSeconds(5));
+        Assert.Empty(_sink.Calls);
+
+        await ReloadAsync($"alerting {{\nhost_checks {{ }}\n{Receiver}\n}}");
+        await ExpectSentAsync("firing DiskSpaceLow");
+        await ExpectAsync("firing DiskSpaceLow", "silenced DiskInodesLow");
+    }
+
+    [Fact]
+    public async Task A_disk_that_fills_and_empties_is_one_message_each_way_across_a_restart()
+    {
+        var configuration = $"alerting {{\nhost_checks {{\n disk_percent = 70\n inode_percent = 99\n}}\n{Receiver}\n}}";
+        _usedPercent = 70;
+        _inodePercent = 98;
+        await StartAsync(configuration);
+        await ExpectSentAsync("firing DiskSpaceLow");
+        await UntilAsync("the answer", () => Running.Alerts!.State.List().Active[0].Notified.Count > 0);
+        await StopAsync();
+
+        _usedPercent = 60;
+        await StartAsync(configuration);
+        await UntilAsync("60 %", async () => $"{await ReadAsync()}".Contains("60 %", StringComparison.Ordinal));
+        await ExpectAsync("firing DiskSpaceLow");
+        _usedPercent = 59;
+
+        await ExpectSentAsync("firing DiskSpaceLow", "resolved DiskSpaceLow");
+    }
+
+    [Fact]
+    public async Task A_finding_is_sent_although_its_state_cannot_be_saved()
+    {
+        Directory.CreateDirectory(Path.Combine(SpoolPath, "alerts", "in the way"));
+        _usedPercent = 100;
+        await StartAsync("");
+        await ExpectAsync("firing DiskSpaceLow");
+        Assert.Equal(0, await CheckAsync());
+
+        await ReloadAsync($"alerting {{\nproblems = \"none\"\nhost_checks {{ }}\n{Receiver}\n}}");
+
+        await ExpectSentAsync("firing DiskSpaceLow");
+        Assert.Equal("critical", $"{_sink.Calls[0].Json["commonLabels"]!["severity"]}");
+    }
+
+    [Fact]
+    public async Task A_file_system_that_hangs_is_a_finding_and_the_other_checks_go_on()
+    {
+        _responds.Reset();
+        _usedPercent = 95;
+        await StartAsync("");
+        await ExpectAsync("firing DiskSpaceLow", "firing FileSystemHangs");
+        Assert.Contains((await ReadAsync())["unchecked"]!.AsArray(), part => $"{part!["subject"]}" == "/");
+
+        SetKills(9);
+        _responds.Set();
+
+        await ExpectAsync("firing DiskSpaceLow", "firing OutOfMemoryKill");
+        Assert.Contains("2 processes", $"{await ReadAsync()}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Containers_are_checked_without_events_and_from_before_the_start()
+    {
+        await using var engine = await FakeEngine.StartAsync();
+        engine.Put("db")["Status"] = "Up 2 hours (unhealthy)";
+        for (var crash = 0; crash < 2; crash++) await engine.EventAsync("die", "mailer", exitCode: "1");
+        Step = TimeSpan.FromSeconds(0.2);
+        await StartAsync($$"""
+            alerting {
+              host_checks { container_crashes = 2 }
+            }
+            discovery.docker "d" { host = "{{engine.Host}}" }
+            """);
+        await ExpectAsync("firing ContainerCrashing", "firing ContainerUnhealthy");
+
+        await engine.ListenedAsync(2);
+        await engine.EventAsync("oom", "db");
+        await ExpectAsync("firing ContainerCrashing", "firing ContainerUnhealthy", "firing OutOfMemoryKill");
+        await engine.EventAsync("health_status: healthy", "db");
+        Step = TimeSpan.FromSeconds(10);
+
+        await ExpectAsync("firing OutOfMemoryKill");
+        await StopAsync();
+    }
+
+    [Fact]
+    public async Task Configured_probes_report_their_failures_and_certificates_without_secrets()
+    {
+        using var key = ECDsa.Create();
+        using var certificate = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, Time.GetUtcNow().AddDays(20));
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        _ = ServeAsync(server, certificate);
+        var closed = $"127.0.0.1:{LoopbackPort.Pick()}";
+        await StartAsync($$"""
+            alerting {
+              host_checks {
+                probe_for        = "0s"
+                certificate_days = 30
+              }
+            }
+            prometheus.exporter.blackbox "b" {
+              config = `{modules: {web: {prober: http},
+                tls: {prober: tcp, tcp: {tls: true, tls_config: {insecure_skip_verify: true} } } } }`
+              targets = [
+                {name = "up", address = "{{server.LocalEndpoint}}", module = "tls"},
+                {name = "down", address = "http://me:hunter2@{{closed}}/?k=hunter2", module = "web"},
+              ]
+            }
+            prometheus.scrape "b" {
+              targets         = prometheus.exporter.blackbox.b.targets
+              scrape_interval = "30s"
+              scrape_timeout  = "30s"
+              forward_to      = []
+            }
+            """);
+
+        await ExpectAsync("firing CertificateExpiring", "firing ProbeFailing");
+        Assert.DoesNotContain("hunter2", $"{await ReadAsync()}", StringComparison.Ordinal);
+    }
+
+    private static async Task ServeAsync(TcpListener server, X509Certificate2 certificate)
+    {
+        while (true)
+        {
+            using var client = await server.AcceptTcpClientAsync();
+            await using var stream = new SslStream(client.GetStream());
+            try
+            {
+                await stream.AuthenticateAsServerAsync(certificate);
+            }
+            catch (Exception left) when (left is IOException or AuthenticationException)
+            {
+                // The probe has timed out by the skipping clock.
+            }
+        }
+    }
+
+    private int Measure(string path, out LinuxHost.FileSystemState state)
+    {
+        if (path == "/") _responds.Wait();
+        var free = (ulong)(path == "/" ? 90 : 100 - _usedPercent);
+        state = new()
+        {
+            BlockSize = 4096, Blocks = 100, FreeBlocks = free, AvailableBlocks = free,
+            Files = path == "/" ? 0UL : 100UL, FreeFiles = (ulong)(100 - _inodePercent),
+        };
+        return 0;
+    }
+
+    private void SetKills(int total) => _host.With("proc/vmstat", $"pgfault 5\noom_kill {total}\n");
+
+    private async Task<JsonNode> ReadAsync() => JsonNode.Parse(await AlertsAsync(0, "--json"))!;
+
+    private Task ExpectAsync(params string[] findings) => UntilAsync(string.Join(", ", findings), async () =>
+        (await ReadAsync())["alerts"]!.AsArray().Where(alert => alert!["check"] is not null)
+            .Select(alert => $"{alert!["state"]} {alert["name"]}").SequenceEqual(findings));
+
+    private async Task ExpectSentAsync(params string[] events)
+    {
+        Step = TimeSpan.FromSeconds(0.5); // well below the timeout of a receiver
+        await UntilAsync($"{events.Length} messages", () => _sink.Calls.Count >= events.Length);
+        Assert.Equal(events, _sink.Events);
+    }
+}
