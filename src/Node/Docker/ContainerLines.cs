@@ -35,7 +35,6 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     /// <summary>Longest line delivered whole: what Loki takes by default (max_line_size).</summary>
     public const int LineBytesMax = 256 * 1024;
 
-    private const int WriteOverhead = 700;
     private const int BatchLinesMax = 4096;
 
     private long _resume = place.Resume;
@@ -54,10 +53,6 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
 
     /// <summary>Lines that were not known before came over this connection.</summary>
     public bool HasNew { get; private set; }
-
-    /// <summary>What all that has come took in the socket: its bytes, and what the kernel adds to each write. The
-    /// engine writes every line on its own.</summary>
-    public long SocketBytes { get; private set; }
 
     /// <summary>Where the next connection has to go on.</summary>
     public ContainerPlace Place
@@ -124,7 +119,6 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     {
         _reader!.Advance(bytes);
         _reader.Origin = _reader.Origin with { Now = now };
-        SocketBytes += bytes;
     }
 
     /// <summary>Gives back memory while nothing comes.</summary>
@@ -189,7 +183,6 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
 
     private void Take(in DockerLine line, LogBatch batch, TailLabels labels)
     {
-        SocketBytes += WriteOverhead;
         var isOutput = line.Stream is DockerStream.Stdout or DockerStream.Stderr;
         if (!isOutput || (line.Flags & DockerLineFlags.Untimed) != 0)
         {

@@ -16,8 +16,6 @@ namespace Weir.Node.Docker;
 /// <param name="OwnId">The container that Weir runs in; "" for none.</param>
 public abstract record LogContext(IComponentHost Host, ISourcePositions Positions, string OwnId = "")
 {
-    internal ReadRounds Rounds { get; } = new(Host.Time);
-
     internal abstract OpenLogs Logs { get; }
 
     /// <summary>As <c>since</c>, asks only for the last line from that time on. The result is negative.</summary>

@@ -6,6 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Docker;
 
@@ -30,6 +31,9 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
 
     private readonly EngineTransport _transport = new(http);
 
+    /// <summary>Owned. Follows logs on paced connections, which events and other requests never share.</summary>
+    private HttpClient? Following { get; init; }
+
     /// <summary>Opens an engine.</summary>
     /// <param name="options">Count for a network address; a unix socket knows no users and no certificates.</param>
     /// <exception cref="Routing.Components.ComponentException">No such kind of address, or a certificate that cannot be
@@ -37,18 +41,10 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     public static DockerEngine Connect(string host, HttpClientOptions options, TimeProvider time)
     {
         var at = DockerHost.Parse(host, secure: options.Tls is not null);
-        // No timeout: streams have no end; the other requests are timed here.
-        var http = at.SocketPath is null ? HttpClients.Create(options, time) : new HttpClient(new SocketsHttpHandler
+        return new DockerEngine(CreateClient(at, options, time, tick: null), time)
         {
-            UseProxy = false,
-            ConnectCallback = (_, cancel) => at.OpenSocketAsync(cancel),
-        })
-        {
-            Timeout = Timeout.InfiniteTimeSpan,
+            Following = CreateClient(at, options, time, ReadTick.For(time)),
         };
-        http.BaseAddress = at.Address;
-        http.MaxResponseContentBufferSize = AnswerBytesMax;
-        return new DockerEngine(http, time);
     }
 
     /// <param name="all">Also those that do not run.</param>
@@ -108,13 +104,36 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         var from = since < 0 ? $"since={FormatTime(~since)}&tail=1" : $"since={FormatTime(since)}";
         var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow={(follow ? 1 : 0)}"
             + $"&stdout=1&stderr=1&timestamps=1&{from}";
-        return FindContainerAsync(_transport.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel));
+        var transport = follow && Following is not null ? new EngineTransport(Following) : _transport;
+        return FindContainerAsync(transport.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel));
     }
 
     /// <summary>Checks that the engine responds, with a request that every socket proxy for logs allows.</summary>
     internal Task PingAsync(CancellationToken cancel) => ListAsync("limit=1", cancel);
 
-    public void Dispose() => http.Dispose();
+    public void Dispose()
+    {
+        http.Dispose();
+        Following?.Dispose();
+    }
+
+    private static HttpClient CreateClient(DockerHost at, HttpClientOptions options, TimeProvider time, ReadTick? tick)
+    {
+        // No timeout: streams have no end; the other requests are timed here.
+        var client = at.SocketPath is null
+            ? HttpClients.Create(options, time, pings: false, tick)
+            : new HttpClient(new SocketsHttpHandler
+            {
+                UseProxy = false,
+                ConnectCallback = (_, cancel) => at.OpenSocketAsync(tick, cancel),
+            })
+            {
+                Timeout = Timeout.InfiniteTimeSpan,
+            };
+        client.BaseAddress = at.Address;
+        client.MaxResponseContentBufferSize = AnswerBytesMax;
+        return client;
+    }
 
     // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
     private static string FormatTime(long time) =>

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
-using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Sockets;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -29,7 +30,8 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
 
     /// <summary>Opens the unix socket, whatever host and port the request names.</summary>
     /// <exception cref="IOException">It cannot be opened; the message says what to do.</exception>
-    public async ValueTask<Stream> OpenSocketAsync(CancellationToken cancel)
+    /// <param name="tick">Paces the connection; null if it is not paced.</param>
+    internal async ValueTask<Stream> OpenSocketAsync(ReadTick? tick, CancellationToken cancel)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         var connected = false;
@@ -37,8 +39,7 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         {
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath!), cancel);
             connected = true;
-            socket.Blocking = false;
-            return new QuietSocketStream(socket);
+            return tick is null ? new NetworkStream(socket, ownsSocket: true) : new PacedSocketStream(socket, tick);
         }
         catch (SocketException fault)
         {

@@ -211,7 +211,6 @@ internal sealed class LogPump(
         try
         {
             Task<int>? ready = null;
-            var (counted, countedAt) = (lines.SocketBytes, context.Host.Time.GetTimestamp());
             for (var read = 1; read > 0;)
             {
                 // A read of no bytes waits for data without holding memory: most containers are quiet most of the time.
@@ -232,13 +231,12 @@ internal sealed class LogPump(
                         (var full, batch) = (batch, null);
                         await SendAsync(full, cancel);
                         if (!await TryPassGapAsync(cancel)) return;
-                        await Task.Yield(); // it has much to say: others of its round go first
+                        await Task.Yield(); // it has much to say: other containers go first
                         batch = new LogBatch();
                     }
 
                     if (lines.Fault.Length > 0) _fault = new IOException($"the log of {progress.Id}: {lines.Fault}");
-                    // After a short read there is hardly more, and to ask would wake this loop for the next line.
-                    else if (read >= ShortReadBytes) ready = stream.ReadAsync(Memory<byte>.Empty, clock.Token).AsTask();
+                    else ready = stream.ReadAsync(Memory<byte>.Empty, clock.Token).AsTask();
                 }
                 while (isReserved && ready is { IsCompleted: true });
 
@@ -248,12 +246,6 @@ internal sealed class LogPump(
                 _memory.Release();
                 ThrowIfBroken();
                 if (clock.IsSetBack) throw new OperationCanceledException(clock.Token);
-                if (read <= 0 || !isReserved) continue;
-                var now = context.Host.Time.GetTimestamp();
-                var round = context.Rounds.EndAsync(
-                    lines.SocketBytes - counted, context.Host.Time.GetElapsedTime(countedAt, now));
-                (counted, countedAt) = (lines.SocketBytes, now);
-                await round;
             }
         }
         finally

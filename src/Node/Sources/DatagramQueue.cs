@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Sockets;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
 
@@ -6,17 +7,23 @@ namespace Weir.Node.Sources;
 /// <summary>Datagrams between the socket and the pipeline: two buffers, one being filled while the other is
 /// worked off.</summary>
 /// <remarks>The socket's loop adds, the pipeline's takes. What does not fit is refused, for a socket that nobody reads
-/// loses datagrams without saying how many.</remarks>
-internal sealed class DatagramQueue
+/// loses datagrams without saying how many. The pipeline's loop is paced like a connection.</remarks>
+internal sealed class DatagramQueue(TimeProvider time)
 {
     /// <summary>Of datagrams that wait.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
+    /// <summary>This much ends a pause, so a burst finds the queue nearly empty.</summary>
+    private const int BusyBytes = 128 * 1024;
+
+    private readonly ReadTick _tick = ReadTick.For(time);
+    private readonly ReadPace _pace = new(ReadTick.For(time), BusyBytes);
     private readonly Lock _gate = new();
     private readonly Signal _came = new();
     private Datagrams _filling = new();
     private Datagrams _emptying = new();
     private long _added;
+    private int _wakeBytes = int.MaxValue; // the fill at which the waiting loop is woken
 
     public UnreadData? Measure(string address)
     {
@@ -27,26 +34,40 @@ internal sealed class DatagramQueue
         }
     }
 
+    /// <param name="arrival">Unix nanoseconds.</param>
     /// <returns>False: it is full.</returns>
-    public bool TryAdd(ReadOnlySpan<byte> datagram, SenderAddress sender)
+    public bool TryAdd(ReadOnlySpan<byte> datagram, SenderAddress sender, long arrival)
     {
         lock (_gate)
         {
             if (_filling.Used + datagram.Length > BytesMax) return false;
-            _filling.Add(datagram, sender);
+            _filling.Add(datagram, sender, arrival);
             _added++;
+            if (_filling.Used < _wakeBytes) return true;
+            _wakeBytes = int.MaxValue;
         }
 
         _came.Set();
         return true;
     }
 
-    /// <summary>All datagrams that came, valid until the next call; waits until there is one.</summary>
-    /// <param name="longest">After it, none may be returned.</param>
-    public async ValueTask<Datagrams> TakeAsync(TimeSpan longest, TimeProvider time, CancellationToken cancel)
+    /// <summary>Waits for a datagram or for the end of a pause, and returns all datagrams that came.</summary>
+    /// <param name="longest">Limits the wait; may be infinite.</param>
+    /// <returns>Valid until the next call. May be empty.</returns>
+    public async ValueTask<Datagrams> TakeAsync(TimeSpan longest, CancellationToken cancel)
     {
+        var pause = _pace.ChoosePause();
+        if (pause > TimeSpan.Zero) _tick.Schedule(_came, pause);
+        lock (_gate)
+        {
+            _wakeBytes = pause > TimeSpan.Zero ? BusyBytes : 0;
+            if (_filling.Count > 0 && _filling.Used >= _wakeBytes) _came.Set();
+        }
+
         await _came.WaitAsync(longest, time, cancel);
-        return Swap();
+        var datagrams = Swap();
+        _pace.NoteRead(datagrams.Used);
+        return datagrams;
     }
 
     /// <summary>All datagrams that came, valid until the next call.</summary>
@@ -54,6 +75,7 @@ internal sealed class DatagramQueue
     {
         lock (_gate)
         {
+            _wakeBytes = int.MaxValue;
             _emptying.Clear();
             (_filling, _emptying) = (_emptying, _filling);
             return _emptying;
@@ -66,7 +88,7 @@ internal sealed class Datagrams
 {
     private const int BytesMin = 64 * 1024;
 
-    private readonly List<(int End, SenderAddress Sender)> _ends = [];
+    private readonly List<(int End, SenderAddress Sender, long Arrival)> _ends = [];
     private byte[] _bytes = [];
 
     public int Used { get; private set; }
@@ -87,13 +109,16 @@ internal sealed class Datagrams
 
     public SenderAddress SenderOf(int index) => _ends[index].Sender;
 
-    public void Add(ReadOnlySpan<byte> datagram, SenderAddress sender)
+    /// <returns>Unix nanoseconds.</returns>
+    public long GetArrival(int index) => _ends[index].Arrival;
+
+    public void Add(ReadOnlySpan<byte> datagram, SenderAddress sender, long arrival)
     {
         if (_bytes.Length - Used < datagram.Length)
             Array.Resize(ref _bytes, Math.Max(Math.Max(_bytes.Length * 2, BytesMin), Used + datagram.Length));
         datagram.CopyTo(_bytes.AsSpan(Used));
         Used += datagram.Length;
-        _ends.Add((Used, sender));
+        _ends.Add((Used, sender, arrival));
     }
 
     public void Clear()

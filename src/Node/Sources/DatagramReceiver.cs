@@ -1,12 +1,18 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform.Linux;
+using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources;
 
 /// <summary>Empties a UDP socket into a queue, so that the kernel keeps little: what it cannot keep is lost.</summary>
+/// <remarks>It never pauses. A thread of its own waits for the socket, so a datagram costs one wakeup, and does not
+/// wait for a busy thread pool.</remarks>
 /// <param name="refuse">Called for each datagram that the queue has no room for.</param>
-internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress, Action refuse)
+internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress, TimeProvider time, Action refuse)
 {
     /// <summary>Largest datagram of UDP.</summary>
     private const int DatagramBytesMax = 65_535;
@@ -15,39 +21,88 @@ internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress,
     /// <c>net.core.rmem_max</c> allows.</summary>
     private const int ReceiveBufferBytes = 4 * 1024 * 1024;
 
-    public DatagramQueue Queue { get; } = new();
+    /// <summary>Read between two checks for a stop. The kernel's buffer holds fewer.</summary>
+    private const int DatagramsAtOnceMax = 16 * 1024;
+
+    public DatagramQueue Queue { get; } = new(time);
 
     /// <summary>Receives until cancelled, while another loop takes from the queue.</summary>
+    /// <param name="feed">That loop. It is cancelled when the last datagram is in the queue.</param>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
-    public async Task RunAsync(Func<Task, CancellationToken, Task> feed, CancellationToken cancel)
+    public async Task RunAsync(Func<CancellationToken, Task> feed, CancellationToken cancel)
     {
         socket.ReceiveBufferSize = ReceiveBufferBytes;
         var address = $"{socket.LocalEndPoint}";
         using var tracked = progress.Track(() => Queue.Measure(address));
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var receiving = ReceiveAsync(both.Token);
-        var feeding = feed(receiving, both.Token);
+        using var stopReceiving = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        using var stopFeeding = new CancellationTokenSource();
+        var receiving = Task.Factory.StartNew(
+            () => Receive(stopReceiving.Token), CancellationToken.None,
+            TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+            TaskScheduler.Default);
+        var feeding = feed(stopFeeding.Token);
         await Task.WhenAny(receiving, feeding);
-        await both.CancelAsync();
+        await stopReceiving.CancelAsync();
+        await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await stopFeeding.CancelAsync();
         await Task.WhenAll(receiving, feeding);
     }
 
-    private async Task ReceiveAsync(CancellationToken cancel)
+    private static unsafe void Notify(SafeFileHandle stop)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(DatagramBytesMax);
+        var one = 1L;
+        _ = LibC.Write((int)stop.DangerousGetHandle(), (byte*)&one, sizeof(long));
+    }
+
+    private static SocketException Failure(int error) =>
+        new((int)SocketError.SocketError, Marshal.GetPInvokeErrorMessage(error));
+
+    private unsafe void Receive(CancellationToken cancel)
+    {
+        var opened = LibC.EventOpen(0, LibC.OpenCloseOnExec);
+        if (opened < 0) throw Failure(Marshal.GetLastPInvokeError());
+        using var stop = new SafeFileHandle(opened, ownsHandle: true);
+        using var stopping = cancel.Register(() => Notify(stop));
+        var descriptor = (int)socket.SafeHandle.DangerousGetHandle(); // its owner waits for this loop
+        var entries = stackalloc PollEntry[2];
+        entries[0] = new PollEntry { Descriptor = opened, Wanted = LibC.PollIn };
+        entries[1] = new PollEntry { Descriptor = descriptor, Wanted = LibC.PollIn };
         var sender = new SocketAddress(socket.AddressFamily);
+        var buffer = ArrayPool<byte>.Shared.Rent(DatagramBytesMax);
         try
         {
-            while (true)
+            do
             {
-                var length = await socket.ReceiveFromAsync(
-                    buffer.AsMemory(0, DatagramBytesMax), SocketFlags.None, sender, cancel);
-                if (!Queue.TryAdd(buffer.AsSpan(0, length), SenderAddress.Of(sender))) refuse();
+                _ = LibC.Poll(entries, 2, -1);
+                Drain(descriptor, buffer, sender);
             }
+            while (entries[0].Got == 0);
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private unsafe void Drain(int descriptor, byte[] buffer, SocketAddress sender)
+    {
+        fixed (byte* data = buffer, address = sender.Buffer.Span)
+        {
+            for (var i = 0; i < DatagramsAtOnceMax; i++)
+            {
+                var addressBytes = sender.Size;
+                var length = (int)LibC.ReceiveFrom(
+                    descriptor, data, DatagramBytesMax, LibC.ReceiveDontWait, address, &addressBytes);
+                if (length < 0)
+                {
+                    var error = Marshal.GetLastPInvokeError();
+                    if (error is LibC.ErrorWouldBlock or LibC.ErrorInterrupted) return;
+                    throw Failure(error);
+                }
+
+                var now = UnixNanoseconds.Of(time.GetUtcNow());
+                if (!Queue.TryAdd(buffer.AsSpan(0, length), SenderAddress.Of(sender), now)) refuse();
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 using Weir.Node.Docker;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Logs;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -325,7 +326,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     private async Task<PodLogSource> StartAsync(Dictionary<string, string> target)
     {
         var source = new PodLogSource(_host, _positions, client => new KubernetesApi(
-            KubernetesServer.Of(client, _ => null), _deadlines), () => null);
+            KubernetesServer.Of(client, _ => null), _deadlines, ReadTick.For(TimeProvider.System)), () => null);
         await source.ApplyAsync(
             (object)new PodLogOptions { Targets = [target], ForwardTo = [_receiver], Client = _cluster.Client },
             default);

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Api;
@@ -35,7 +36,8 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
 }
 
 /// <summary>Asks the API server of a cluster for objects, their changes and the logs of containers.</summary>
-internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) : IDisposable
+/// <param name="tick">Paces followed logs. The default is the tick of <paramref name="time"/>.</param>
+internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time, ReadTick? tick = null) : IDisposable
 {
     /// <summary>Objects of one answer: a large cluster is read in pieces.</summary>
     private const int PageObjects = 500;
@@ -50,6 +52,10 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     private static readonly Version FollowsRotation = new(1, 32);
 
     private readonly HttpClient _http = HttpClients.Create(server.Http, time, pings: true);
+
+    // Followed logs have their own connections: with HTTP/2, a pause would also delay watches and other requests.
+    private readonly HttpClient _following =
+        HttpClients.Create(server.Http, time, pings: true, tick ?? ReadTick.For(time));
 
     // With a slash at its end: otherwise a path that is added takes the place of its last part.
     private readonly Uri _root = new(server.Address.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/");
@@ -67,7 +73,11 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     public static KubernetesApi Open(KubernetesClientOptions options, TimeProvider time) =>
         new(KubernetesServer.Of(options, Environment.GetEnvironmentVariable), time);
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _following.Dispose();
+    }
 
     /// <summary>All objects of a resource.</summary>
     /// <param name="path">For example <c>api/v1/pods</c>.</param>
@@ -104,7 +114,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         var silenceMax = AnswerTimeout; // for the headers
         using var silent = new CancellationTokenSource(silenceMax, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
-        using var answer = await InTimeAsync(OpenAsync(asked, either.Token));
+        using var answer = await InTimeAsync(OpenAsync(_http, asked, either.Token));
         using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(cancel));
         silent.CancelAfter(silenceMax = longest + AnswerTimeout);
         opened();
@@ -150,7 +160,8 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         {
             var follow = silence is null ? "" : "follow=true&";
             var run = isPrevious ? "&previous=true" : "";
-            var log = await OpenAsync($"{path}/log?{follow}timestamps=true&container={container}{run}{from}", cancel);
+            var asked = $"{path}/log?{follow}timestamps=true&container={container}{run}{from}";
+            var log = await OpenAsync(silence is null ? _http : _following, asked, cancel);
             if (isOld && silence is not null)
                 log.Content = new StreamContent(silence.Guard(await log.Content.ReadAsStreamAsync(cancel)));
             return log;
@@ -212,7 +223,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         try
         {
-            using var answer = await OpenAsync(path, either.Token, method, sent);
+            using var answer = await OpenAsync(_http, path, either.Token, method, sent);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
             return await JsonSerializer.DeserializeAsync(body, JsonText.TypeOf<T>(JsonText.Foreign), either.Token)
                 ?? throw new JsonException("the response is null");
@@ -228,16 +239,16 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     }
 
     private async Task<HttpResponseMessage> OpenAsync(
-        string path, CancellationToken cancel, HttpMethod? method = null, JsonObject? sent = null)
+        HttpClient http, string path, CancellationToken cancel, HttpMethod? method = null, JsonObject? sent = null)
     {
         using var request = new HttpRequestMessage(method ?? HttpMethod.Get, new Uri(_root, path))
         {
-            Version = _http.DefaultRequestVersion, VersionPolicy = _http.DefaultVersionPolicy,
+            Version = http.DefaultRequestVersion, VersionPolicy = http.DefaultVersionPolicy,
             Content = sent is null ? null : new StringContent(sent.ToJsonString(), null, "application/json"),
         };
         try
         {
-            var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+            var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
             if (answer.IsSuccessStatusCode) return answer;
             using (answer)
             {

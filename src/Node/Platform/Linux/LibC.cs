@@ -23,6 +23,7 @@ internal static unsafe partial class LibC
     public const int ErrorNotFound = 2;
     public const int ErrorInterrupted = 4;
     public const int ErrorNoSuchDevice = 6;
+    public const int ErrorWouldBlock = 11;
     public const int ErrorAccess = 13;
     public const int ErrorNotDirectory = 20;
     public const int ErrorIsDirectory = 21;
@@ -41,7 +42,11 @@ internal static unsafe partial class LibC
 
     public const short PollIn = 1;
 
+    public const int ReceiveDontWait = 0x40;
+
     public const uint EpollIn = 1;
+    public const uint EpollOut = 4;
+    public const uint EpollPeerClosed = 0x2000;
     public const uint EpollOnce = 1 << 30;
     public const int EpollAdd = 1;
     public const int EpollModify = 3;
@@ -91,6 +96,10 @@ internal static unsafe partial class LibC
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     public static partial nint Read(int descriptor, byte* buffer, nuint length);
+
+    [LibraryImport("libc", EntryPoint = "recvfrom", SetLastError = true)]
+    public static partial nint ReceiveFrom(
+        int descriptor, byte* buffer, nuint length, int flags, byte* sender, int* senderLength);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     public static partial nint Write(int descriptor, byte* buffer, nuint length);

@@ -26,6 +26,9 @@ internal sealed class GelfChunks(TimeProvider time)
     private long _bytes;
     private int _lost;
 
+    /// <summary>A message still lacks chunks.</summary>
+    public bool HasIncomplete => _messages.Count > 0;
+
     /// <summary>Messages that never were whole, since the last call.</summary>
     public int TakeLost()
     {

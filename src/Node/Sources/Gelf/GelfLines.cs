@@ -1,5 +1,4 @@
 using Weir.Protocol.Batches;
-using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -15,10 +14,14 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
     private readonly Dictionary<(string, string, string, int), LabelSet?> _labels = [];
     private long _last;
 
+    /// <inheritdoc cref="GelfChunks.HasIncomplete"/>
+    public bool HasIncomplete => _chunks.HasIncomplete;
+
     /// <inheritdoc cref="GelfChunks.TakeLost"/>
     public int TakeIncomplete() => _chunks.TakeLost();
 
-    public void Take(ReadOnlySpan<byte> datagram, LogBatch batch)
+    /// <param name="arrival">Unix nanoseconds.</param>
+    public void Take(ReadOnlySpan<byte> datagram, long arrival, LogBatch batch)
     {
         if (GelfChunks.IsChunk(datagram))
         {
@@ -36,7 +39,7 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
         var json = (TextRepair.RepairJson(unpacked) ?? unpacked).AsSpan().Trim("\0\r\n "u8);
         if (GelfMessage.Read(json) is not { } message) Refuse("it is not a JSON object");
         else if (LabelsOf(message) is not { } labels) metrics.Unwanted(1);
-        else batch.Add(TimeOf(message), labels, json, resume: 0);
+        else batch.Add(TimeOf(message, arrival), labels, json, resume: 0);
     }
 
     private void Refuse(string reason)
@@ -48,9 +51,9 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
 
     /// <summary>Loki keeps one of two equal lines with equal timestamps, so each line gets a nanosecond of its
     /// own.</summary>
-    private long TimeOf(in GelfMessage message) =>
+    private long TimeOf(in GelfMessage message, long arrival) =>
         options.UseIncomingTimestamp && message.Timestamp > 0 ? message.Timestamp
-            : _last = ArrivalTime.GetNext(_last, UnixNanoseconds.Of(host.Time.GetUtcNow()));
+            : _last = ArrivalTime.GetNext(_last, arrival);
 
     /// <returns>Null: a rule drops it.</returns>
     private LabelSet? LabelsOf(in GelfMessage message)

@@ -50,12 +50,11 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
             await address!.ResolveAsync(cancel), SocketType.Dgram, ProtocolType.Udp);
         _address = socket.LocalEndPoint!.ToString();
         Host.Report(HealthState.Healthy, $"listens on {_address}");
-        var receiver = new DatagramReceiver(socket, _progress, () => _metrics.Miss("udp_queue_full", 1));
+        var receiver = new DatagramReceiver(socket, _progress, Time, () => _metrics.Miss("udp_queue_full", 1));
         var drops = new SocketDrops(socket);
         try
         {
-            await receiver.RunAsync(
-                (receiving, both) => FeedAsync(options, receiver.Queue, drops, receiving, both), cancel);
+            await receiver.RunAsync(stop => FeedAsync(options, receiver.Queue, drops, stop), cancel);
         }
         finally
         {
@@ -64,16 +63,17 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
     }
 
     private async Task FeedAsync(
-        GelfSourceOptions options, DatagramQueue queue, SocketDrops drops, Task receiving, CancellationToken cancel)
+        GelfSourceOptions options, DatagramQueue queue, SocketDrops drops, CancellationToken cancel)
     {
         var lines = new GelfLines(Host, options, _metrics);
         using var inlet = new FanOut(() => options.ForwardTo) { Source = Host };
         using var handOver = new HandOverTime(cancel);
         try
         {
-            while (!receiving.IsFaulted)
+            while (true)
             {
-                var datagrams = await queue.TakeAsync(ReleaseInterval, Time, cancel);
+                var longest = inlet.HoldsLines || lines.HasIncomplete ? ReleaseInterval : Timeout.InfiniteTimeSpan;
+                var datagrams = await queue.TakeAsync(longest, cancel);
                 await SendAsync(datagrams, lines, inlet, handOver.Token);
                 if (datagrams.Count == 0 && inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);
                 _metrics.Miss("incomplete", lines.TakeIncomplete());
@@ -88,6 +88,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
         finally
         {
+            _metrics.Miss("udp_socket_full", drops.Take());
             _metrics.GiveUp(queue.Swap().Count); // none, unless what follows failed
         }
     }
@@ -101,7 +102,8 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
             {
                 var batch = new LogBatch { Losses = _metrics };
                 for (; next < datagrams.Count && batch.Count < BatchLinesMax
-                    && batch.BytesUsed < LogBatch.ArenaDefault; next++) lines.Take(datagrams[next].Span, batch);
+                    && batch.BytesUsed < LogBatch.ArenaDefault; next++)
+                    lines.Take(datagrams[next].Span, datagrams.GetArrival(next), batch);
                 _metrics.Lines.Add((long)batch.Count);
                 if (batch.Count > 0) _progress.Accept();
                 if (batch.Count > 0) await inlet.SendAsync(batch, cancel);

@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Net.Sockets;
+using Weir.Node.Platform.Sockets;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Syslog;
 using Weir.Routing.Foundation.Memory;
@@ -8,8 +8,10 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Syslog;
 
 /// <summary>Reads one sender's connection: no more is read until what came before is handed over.</summary>
+/// <param name="stream">The <paramref name="socket"/>, or TLS on top of it.</param>
 internal sealed class SyslogConnection(
-    SyslogContext context, ConnectionBacklog backlog, Stream stream, SyslogPeer peer, Func<SyslogForm> form)
+    SyslogContext context, ConnectionBacklog backlog, PacedSocketStream socket, Stream stream, SyslogPeer peer,
+    Func<SyslogForm> form)
 {
     /// <summary>Bytes read at once from a busy connection, if the memory budget has room.</summary>
     private const int ReadBytes = 64 * 1024;
@@ -48,7 +50,8 @@ internal sealed class SyslogConnection(
                 _filled += await reading;
                 reading = Nothing;
                 await SendAsync(frames, atEnd: false, inlet, handOver.Token);
-                reading = stream.ReadAsync(PrepareRead(), cancel).AsTask();
+                // A stop does not cancel it: ReadLastAsync needs its data, and TLS cannot go on after a cancellation.
+                reading = stream.ReadAsync(PrepareRead(), CancellationToken.None).AsTask();
             }
             while (await WaitAsync(reading, inlet, cancel) && await reading > 0);
         }
@@ -90,14 +93,20 @@ internal sealed class SyslogConnection(
     /// <returns>False: nothing came for too long.</returns>
     private async ValueTask<bool> WaitAsync(Task reading, FanOut inlet, CancellationToken cancel)
     {
+        cancel.ThrowIfCancellationRequested();
         var since = context.Host.Time.GetTimestamp();
         while (!reading.IsCompleted)
         {
             var left = form().Options.Idle - context.Host.Time.GetElapsedTime(since);
             if (left <= TimeSpan.Zero)
             {
-                context.Metrics.ClosedForIdleness.Increment();
-                return false;
+                if (!socket.HasData && !reading.IsCompleted)
+                {
+                    context.Metrics.ClosedForIdleness.Increment();
+                    return false;
+                }
+
+                left = ReleaseInterval; // the sender has written during a pause
             }
 
             var isHolding = inlet.HoldsLines;
@@ -114,22 +123,22 @@ internal sealed class SyslogConnection(
     /// <summary>Weir stops. What the sender wrote until now is here already, and nobody sends it again.</summary>
     private async Task ReadLastAsync(SyslogFrames frames, Task<int> reading, FanOut inlet, CancellationToken cancel)
     {
+        socket.StopWaiting();
         try
         {
-            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // cancelled, or just done
-            var read = reading.IsCompletedSuccessfully ? reading.Result : 0;
-            for (var all = 0; all < LastBytesMax; all += read)
+            var read = await reading;
+            for (var all = 0; ; all += read)
             {
                 _filled += read;
                 await SendAsync(frames, atEnd: false, inlet, cancel);
-                if (stream is not NetworkStream { DataAvailable: true }) return;
+                if (all >= LastBytesMax) return;
                 read = await stream.ReadAsync(PrepareRead(), cancel);
                 if (read == 0) return;
             }
         }
         catch (IOException)
         {
-            // The sender is gone, too.
+            // The sender is gone, too, or a TLS record is incomplete.
         }
     }
 
@@ -149,6 +158,7 @@ internal sealed class SyslogConnection(
         try
         {
             _lines.Begin();
+            _lines.Now = context.ReserveTimestamps(_filled);
             var consumed = SyslogStream.Take(frames, _lines, batch, peer, _buffer.AsSpan(0, _filled), atEnd);
             _buffer.AsSpan(consumed, _filled - consumed).CopyTo(_buffer);
             _filled -= consumed;

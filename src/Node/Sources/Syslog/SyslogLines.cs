@@ -3,7 +3,6 @@ using System.Text.Unicode;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Syslog;
-using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Relabeling;
@@ -35,7 +34,6 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     private SyslogLabels? _labels;
     private LabelSet? _pieceLabels;
     private MessageCounts _counts;
-    private long _now;
     private long _lastRaw = long.MinValue;
     private long _lastGiven = long.MinValue;
 
@@ -45,13 +43,15 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     /// <summary>The form that the batch begun last is made by.</summary>
     public SyslogForm Form => _form ?? current();
 
-    /// <summary>A batch begins: arguments and clock are read once for it.</summary>
+    /// <summary>When the next messages arrived, in Unix nanoseconds.</summary>
+    public long Now { get; set; }
+
+    /// <summary>A batch begins: the arguments are read once for it.</summary>
     public void Begin()
     {
         var form = current();
         if (!ReferenceEquals(form, _form))
             (_form, _labels) = (form, new SyslogLabels(form.Options, form.Rules, host.Id, host.Labels));
-        _now = UnixNanoseconds.Of(host.Time.GetUtcNow());
     }
 
     /// <param name="peer">Who sent it.</param>
@@ -74,7 +74,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
             var isOwnTime = options.UseIncomingTimestamp && message.HasTimestamp;
             var isWhole = options.UseWholeMessage && options.Format == SyslogFormat.Rfc5424;
             if (fault.Length > 0) CountMalformed(peer, fault); // its priority is known, the rest of its head is not
-            AddLine(batch, Unique(isOwnTime ? message.Timestamp : _now), set, isWhole ? bytes : message.Text,
+            AddLine(batch, Unique(isOwnTime ? message.Timestamp : Now), set, isWhole ? bytes : message.Text,
                 fault.Length > 0 ? fault : null);
         }
     }
@@ -103,7 +103,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
             }
         }
 
-        if (_pieceLabels is { } set) AddLine(batch, Unique(_now), set, piece, TooLong);
+        if (_pieceLabels is { } set) AddLine(batch, Unique(Now), set, piece, TooLong);
     }
 
     public MessageCounts TakeCounts()
@@ -123,7 +123,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         }
 
         CountMalformed(peer, fault);
-        AddLine(batch, Unique(_now), set, bytes, fault);
+        AddLine(batch, Unique(Now), set, bytes, fault);
     }
 
     private void CountMalformed(SyslogPeer peer, string fault)
@@ -142,7 +142,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
             case SyslogFormat.Rfc5424:
                 return Rfc5424.TryParse(bytes, out message, out fault);
             case SyslogFormat.Rfc3164:
-                return Rfc3164.TryParse(bytes, _now, options.Cisco.Parts, out message, out fault);
+                return Rfc3164.TryParse(bytes, Now, options.Cisco.Parts, out message, out fault);
             default:
                 fault = "";
                 message = SyslogMessage.OfText(bytes);

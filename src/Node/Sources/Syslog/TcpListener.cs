@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Platform.Sockets;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -72,11 +73,11 @@ internal sealed class TcpListener(
         {
             var address = ((IPEndPoint)accepted.RemoteEndPoint!).Address;
             sender = address.ToString();
-            await using var plain = new NetworkStream(accepted, ownsSocket: true);
+            await using var plain = new PacedSocketStream(accepted, ReadTick.For(context.Host.Time));
             var peer = await context.Peers.FindAsync(address, form().NamesPeers, cancel);
             Stream stream = tls is null ? plain : await HandshakeAsync(plain, tls, cancel);
             using var backlog = new ConnectionBacklog(accepted, progress);
-            await new SyslogConnection(context, backlog, stream, peer, form).RunAsync(cancel);
+            await new SyslogConnection(context, backlog, plain, stream, peer, form).RunAsync(cancel);
         }
         catch (Exception refused) when (refused is AuthenticationException or TimeoutException)
         {

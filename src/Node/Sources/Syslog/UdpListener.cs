@@ -23,8 +23,8 @@ internal sealed class UdpListener(
     /// <exception cref="SocketException">The socket cannot be read.</exception>
     public Task RunAsync(CancellationToken cancel)
     {
-        var receiver = new DatagramReceiver(socket, progress, Refuse);
-        return receiver.RunAsync((receiving, both) => FeedAsync(receiver.Queue, receiving, both), cancel);
+        var receiver = new DatagramReceiver(socket, progress, context.Host.Time, Refuse);
+        return receiver.RunAsync(stop => FeedAsync(receiver.Queue, stop), cancel);
     }
 
     private void Refuse()
@@ -35,15 +35,16 @@ internal sealed class UdpListener(
             new LogField("listener", form().Options.Address));
     }
 
-    private async Task FeedAsync(DatagramQueue queue, Task receiving, CancellationToken cancel)
+    private async Task FeedAsync(DatagramQueue queue, CancellationToken cancel)
     {
         using var inlet = new FanOut(context.ForwardTo) { Source = context.Host };
         using var handOver = new HandOverTime(cancel);
         try
         {
-            while (!receiving.IsFaulted)
+            while (true)
             {
-                var datagrams = await queue.TakeAsync(ReleaseInterval, context.Host.Time, cancel);
+                var longest = inlet.HoldsLines ? ReleaseInterval : Timeout.InfiniteTimeSpan;
+                var datagrams = await queue.TakeAsync(longest, cancel);
                 await SendAsync(datagrams, inlet, handOver.Token);
                 if (datagrams.Count == 0 && inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);
                 context.Metrics.RefuseBySystem(_drops.Take());
@@ -57,6 +58,7 @@ internal sealed class UdpListener(
         }
         finally
         {
+            context.Metrics.RefuseBySystem(_drops.Take());
             context.Metrics.GiveUp(queue.Swap().Count); // none, unless what follows failed
         }
     }
@@ -77,6 +79,7 @@ internal sealed class UdpListener(
                         var datagram = datagrams[next];
                         if (batch.BytesUsed > 0 && batch.BytesUsed + datagram.Length > LogBatch.ArenaDefault) break;
                         var peer = await PeerOfAsync(datagrams.SenderOf(next), cancel);
+                        _lines.Now = datagrams.GetArrival(next);
                         TakeDatagram(batch, peer, datagram.Span);
                     }
 

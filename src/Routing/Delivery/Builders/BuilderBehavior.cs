@@ -33,6 +33,9 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private const double LargeWaitPart = 0.1;
     private const double AfterLargeWaitPart = 0.4;
 
+    // Alignment with the tick shortens a wait of this many ticks by a quarter at most.
+    private const int AlignedTicksMin = 4;
+
     private readonly FragmentKey _key;
     private readonly string _source;
     private readonly string _endpoint;
@@ -42,6 +45,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private readonly StreamGroups _groups = new();
     private readonly HashSet<LabelSet> _streams = []; // of the open fragment; only when their number is limited
     private readonly ITimer _timer;
+    private readonly ReadTick _tick;
     private long _openedAt;
     private long? _sealedAt;
     private bool _isAfterLarge; // the fragment sealed last was large
@@ -53,6 +57,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         (_key, _source, _endpoint) = key;
         _destination = destination;
         _context = context;
+        _tick = ReadTick.For(context.Time);
         _timer = context.Time.CreateTimer(
             _ => lookAtClock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -112,8 +117,17 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         var gather = GatherWait < wait ? GatherWait : wait;
         var left = gather - time.GetElapsedTime(_awaitedAt ?? _openedAt);
         if (_awaitedAt is not null || _sealedAt is not { } sealedAt) return left;
-        var leftOfGap = wait - time.GetElapsedTime(sealedAt);
+        var leftOfGap = AlignGap(wait, sealedAt) - time.GetElapsedTime(sealedAt);
         return leftOfGap > left ? leftOfGap : left;
+    }
+
+    /// <summary>While connections are read at the tick, a gap ends just after one. Waiting on until shortly before the
+    /// next tick would add latency, but no lines.</summary>
+    private TimeSpan AlignGap(TimeSpan gap, long sealedAt)
+    {
+        if (gap < AlignedTicksMin * ReadTick.Interval || _tick.IsQuiet) return gap;
+        var start = _context.Time.GetElapsedTime(0, sealedAt);
+        return ReadTick.RoundDown(start + gap - GatherWait) + GatherWait - start;
     }
 
     private async ValueTask AppendAsync(IBatch batch, ByteGate? readAhead, CancellationToken cancel)

@@ -8,11 +8,11 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Syslog;
 
 /// <summary>Runs the source with real sockets.</summary>
-public abstract class SyslogSourceRig : IAsyncLifetime
+public abstract class SyslogSourceRig(TimeProvider? time = null) : IAsyncLifetime
 {
     private protected CollectingReceiver Receiver { get; } = new();
 
-    private protected RecordingHost Host { get; } = new("loki.source.syslog.t");
+    private protected RecordingHost Host { get; } = new("loki.source.syslog.t", time);
 
     private protected CancellationTokenSource Stop { get; } = new();
 

@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Tests.Delivery.Lanes;
 
@@ -69,6 +70,24 @@ public sealed class AwaitedAndIdleTests
 
         Assert.InRange(_fixture.Metrics.Sum("weir_spool_committed_fragments_total"), least, most);
     });
+
+    [Theory]
+    [InlineData(true, 0, 30)]
+    [InlineData(false, 200, 250)]
+    public void Lines_that_are_read_at_ticks_are_sealed_just_after_one(bool isPaced, int least, int most) =>
+        _fixture.Run(Settings(), async () =>
+        {
+            var tick = ReadTick.For(_fixture.Time);
+            var start = ReadTick.RoundDown(tick.Now) + ReadTick.Interval;
+            await Task.Delay(start + TimeSpan.FromMilliseconds(200) - tick.Now, _fixture.Time);
+            await StoreAsync("between two ticks", isAwaited: false);
+            await Task.Delay(start + TimeSpan.FromSeconds(1) - tick.Now, _fixture.Time);
+            if (isPaced) tick.NoteRead(tick.Now);
+
+            var took = await StoreAsync("at the fourth tick", isAwaited: false);
+
+            Assert.InRange(took.TotalMilliseconds, least, most);
+        });
 
     [Fact]
     public void Awaited_lines_of_many_batches_share_a_fragment() =>

@@ -57,6 +57,13 @@ internal static class AddressRace
         }
     }
 
+    /// <summary>Creates the socket of one attempt.</summary>
+    public static Socket CreateSocket(IPAddress address, int port, out IPEndPoint target)
+    {
+        target = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
+        return new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    }
+
     /// <summary>Keeps the resolver's order within each family, and begins with its first address.</summary>
     private static IEnumerable<IPAddress> AlternateFamilies(IPAddress[] addresses) => addresses
         .GroupBy(address => address.AddressFamily).SelectMany(family => family.Index())
@@ -64,12 +71,11 @@ internal static class AddressRace
 
     private static async Task<Socket> OpenAsync(IPAddress address, int port, CancellationToken cancel)
     {
-        if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
-        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = CreateSocket(address, port, out var target);
         var isOpen = false;
         try
         {
-            await socket.ConnectAsync(address, port, cancel);
+            await socket.ConnectAsync(target, cancel);
             isOpen = true;
             return socket;
         }

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -46,6 +47,9 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         _files = TlsMaterial.Watch(_tls);
         _material = new TlsMaterial(_tls);
     }
+
+    /// <summary>Paces all connections; null if they are not paced.</summary>
+    public ReadTick? Tick { get; init; }
 
     private bool DialsItself => _options.Proxy.ConnectHeaders.Count > 0 || _tls.ServerName.Length > 0
         || (_options.Proxy.IsForGrpc && _proxy is not null);
@@ -168,7 +172,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         KeepAlivePingTimeout = PingTimeout,
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         SslOptions = tls,
-        ConnectCallback = DialsItself ? new Dialer(_proxy, _options, tls).ConnectAsync : ConnectAsync,
+        ConnectCallback = DialsItself ? new Dialer(_proxy, _options, tls, Tick).ConnectAsync : ConnectAsync,
         UseProxy = _proxy is not null && !DialsItself,
         Proxy = DialsItself ? null : _proxy,
     };
@@ -178,7 +182,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
         var proxy = _proxy?.FindAt(context.DnsEndPoint);
         return await (proxy is null
-            ? Dialer.DialAsync(context.DnsEndPoint, cancel) : Dialer.DialProxyAsync(proxy, cancel));
+            ? Dialer.DialAsync(context.DnsEndPoint, Tick, cancel) : Dialer.DialProxyAsync(proxy, Tick, cancel));
     }
 
     /// <summary>Connections that are closed when their last user has left. Answers that have begun go on.</summary>

@@ -4,7 +4,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using Weir.Node.Platform.Sockets;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Platform.Http.Clients;
 
@@ -13,7 +15,9 @@ namespace Weir.Node.Platform.Http.Clients;
 /// and to
 /// servers that are asked for by another name than the URL's.
 /// </summary>
-internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, SslClientAuthenticationOptions tls)
+/// <param name="tick">Paces the connections; null if they are not paced.</param>
+internal sealed class Dialer(
+    ConfiguredProxy? proxy, HttpClientOptions options, SslClientAuthenticationOptions tls, ReadTick? tick)
 {
     private const int AnswerBytesMax = 16 * 1024;
 
@@ -30,7 +34,8 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         var request = context.InitialRequestMessage;
         var server = request.RequestUri!;
         var through = proxy is null || proxy.IsBypassed(server) ? null : proxy.GetProxy(server);
-        var stream = await (through is null ? DialAsync(context.DnsEndPoint, cancel) : DialProxyAsync(through, cancel));
+        var stream = await (through is null
+            ? DialAsync(context.DnsEndPoint, tick, cancel) : DialProxyAsync(through, tick, cancel));
         var isOpen = false;
         var isTunnelOpen = false;
         try
@@ -67,12 +72,12 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
     }
 
     /// <exception cref="ProxyException">The proxy cannot be reached.</exception>
-    public static async Task<Stream> DialProxyAsync(Uri proxy, CancellationToken cancel)
+    public static async Task<Stream> DialProxyAsync(Uri proxy, ReadTick? tick, CancellationToken cancel)
     {
         try
         {
             var port = proxy.Port < 0 ? SocksTunnel.Port : proxy.Port;
-            return await DialAsync(new DnsEndPoint(proxy.IdnHost, port), cancel);
+            return await DialAsync(new DnsEndPoint(proxy.IdnHost, port), tick, cancel);
         }
         catch (SocketException failure)
         {
@@ -122,21 +127,42 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
 
     /// <summary>The <see cref="SocketsHttpHandler.ConnectCallback"/> of clients without HTTP options.</summary>
     public static ValueTask<Stream> DialAsync(SocketsHttpConnectionContext context, CancellationToken cancel) =>
-        new(DialAsync(context.DnsEndPoint, cancel));
+        new(DialAsync(context.DnsEndPoint, tick: null, cancel));
 
     /// <summary>The runtime's default handler, except that it races the addresses of a host.</summary>
     public static SocketsHttpHandler CreateHandler() => new() { ConnectCallback = DialAsync };
 
     /// <summary>Opens a TCP connection with keep-alive.</summary>
-    public static async Task<Stream> DialAsync(DnsEndPoint target, CancellationToken cancel)
+    /// <param name="tick">Paces the connection; null if it is not paced.</param>
+    public static async Task<Stream> DialAsync(DnsEndPoint target, ReadTick? tick, CancellationToken cancel)
     {
         var addresses = await AddressRace.ResolveAsync(target.Host, cancel);
+        if (tick is not null)
+        {
+            return await AddressRace.RunAsync(
+                addresses, (address, lost) => OpenPacedAsync(address, target.Port, tick, lost), TimeProvider.System,
+                cancel);
+        }
+
         var socket = await AddressRace.ConnectAsync(addresses, target.Port, cancel);
+        KeepAlive(socket);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
+    private static async Task<PacedSocketStream> OpenPacedAsync(
+        IPAddress address, int port, ReadTick tick, CancellationToken cancel)
+    {
+        var socket = AddressRace.CreateSocket(address, port, out var target);
+        KeepAlive(socket);
+        return await PacedSocketStream.ConnectAsync(socket, target, tick, cancel);
+    }
+
+    private static void KeepAlive(Socket socket)
+    {
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, QuietSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeIntervalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, ProbesMax);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        return new NetworkStream(socket, ownsSocket: true);
     }
 
     private static async Task ReadAnswerAsync(Stream stream, CancellationToken cancel)

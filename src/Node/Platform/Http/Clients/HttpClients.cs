@@ -1,6 +1,7 @@
 using System.Net;
 using System.Reflection;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -19,8 +20,10 @@ public static class HttpClients
 
     /// <inheritdoc cref="Create(HttpClientOptions, TimeProvider)"/>
     /// <param name="pings">For answers that are followed for long: connections of HTTP/2 are pinged.</param>
-    internal static HttpClient Create(HttpClientOptions options, TimeProvider time, bool pings) =>
-        new(CreateHandler(options, time, pings))
+    /// <param name="tick">For a client that only follows logs: its connections are read at this tick.</param>
+    internal static HttpClient Create(
+        HttpClientOptions options, TimeProvider time, bool pings, ReadTick? tick = null) =>
+        new(CreateHandler(options, time, pings, tick))
         {
             Timeout = Timeout.InfiniteTimeSpan,
             DefaultRequestVersion = VersionOf(options),
@@ -31,9 +34,10 @@ public static class HttpClients
     internal static Version VersionOf(HttpClientOptions options) =>
         options.EnableHttp2 ? HttpVersion.Version20 : HttpVersion.Version11;
 
-    internal static HttpMessageHandler CreateHandler(HttpClientOptions options, TimeProvider time, bool pings = false)
+    internal static HttpMessageHandler CreateHandler(
+        HttpClientOptions options, TimeProvider time, bool pings = false, ReadTick? tick = null)
     {
-        var connections = new ConnectionsHandler(options, pings);
+        var connections = new ConnectionsHandler(options, pings) { Tick = tick };
         HttpMessageHandler handler = new CredentialsHandler(Credentials.From(options, time), options, connections);
         return options.FollowRedirects ? new RedirectHandler(handler) : handler;
     }

@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Actors;
 
-namespace Weir.Node.Platform.Linux;
+namespace Weir.Node.Platform.Sockets;
 
-/// <summary>Tells when a socket has something to read: once for each time that somebody waits.</summary>
-/// <remarks>.NET has the kernel tell of all that comes, and wakes a thread each time, also while nobody reads. Of a
-/// container that writes some lines a second that costs more than to deliver them.</remarks>
+/// <summary>Reports one event of a socket for each time that its reader asks.</summary>
+/// <remarks>After a socket's first asynchronous call, .NET wakes two threads for each packet, even if no read is
+/// pending.</remarks>
 internal sealed class SocketWatches
 {
     private const int EventsMax = 256;
@@ -16,7 +18,7 @@ internal sealed class SocketWatches
     private static readonly int EventBytes = NumberAt + sizeof(long);
     private static readonly Lazy<SocketWatches> Process = new(() => new SocketWatches());
 
-    private readonly ConcurrentDictionary<long, TaskCompletionSource> _waiting = [];
+    private readonly ConcurrentDictionary<long, Signal> _readers = [];
     private readonly int _epoll;
     private long _number;
 
@@ -30,30 +32,24 @@ internal sealed class SocketWatches
     /// <summary>The process's, with one thread.</summary>
     public static SocketWatches Shared => Process.Value;
 
-    /// <summary>Completes when there is something to read, or nothing will come any more.</summary>
-    /// <param name="socket">Nobody else waits for it.</param>
-    /// <exception cref="OperationCanceledException">What waits has to end.</exception>
-    public async Task WaitAsync(Socket socket, CancellationToken cancel)
+    /// <returns>The reader's number, which is valid until <see cref="Remove"/>.</returns>
+    public long Add(Signal reader)
     {
         var number = Interlocked.Increment(ref _number);
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting[number] = told;
-        try
-        {
-            Watch(socket.SafeHandle, number);
-            await told.Task.WaitAsync(cancel);
-        }
-        finally
-        {
-            _waiting.TryRemove(number, out _);
-        }
+        _readers[number] = reader;
+        return number;
     }
 
-    private unsafe void Watch(SafeSocketHandle socket, long number)
+    public void Remove(long reader) => _readers.TryRemove(reader, out _);
+
+    /// <summary>Sets the reader's signal once, at one of these events, an error or the end of the connection. Replaces
+    /// the previous request for this socket.</summary>
+    /// <param name="events">Of <c>epoll_ctl</c>.</param>
+    public unsafe void Watch(SafeSocketHandle socket, uint events, long reader)
     {
         var change = stackalloc byte[EventBytes];
-        *(uint*)change = LibC.EpollIn | LibC.EpollOnce;
-        *(long*)(change + NumberAt) = number;
+        *(uint*)change = events | LibC.EpollPeerClosed | LibC.EpollOnce;
+        *(long*)(change + NumberAt) = reader;
         var isHeld = false;
         try
         {
@@ -76,9 +72,8 @@ internal sealed class SocketWatches
             var count = LibC.EpollWait(_epoll, events, EventsMax, -1);
             for (var i = 0; i < count; i++)
             {
-                // Who waited may have gone.
-                if (_waiting.TryGetValue(*(long*)(events + i * EventBytes + NumberAt), out var told))
-                    told.TrySetResult();
+                // The reader may have gone.
+                if (_readers.TryGetValue(*(long*)(events + i * EventBytes + NumberAt), out var reader)) reader.Set();
             }
         }
     }

@@ -1,0 +1,225 @@
+using System.Net;
+using System.Net.Sockets;
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Platform.Sockets;
+
+/// <summary>A connection that carries log lines. A read that finds no data waits for the node's next tick, while the
+/// kernel collects the lines. <see cref="ReadPace"/> decides whether it pauses, and for how long.</summary>
+/// <remarks>TLS and HTTP run on top of it, so their buffers are always emptied before a pause. A pause ends early when
+/// the peer closes the connection, or when <see cref="TcpFullBytes"/> have arrived over TCP.</remarks>
+/// <seealso href="docs/decisions/0058-quiet-sockets.md"/>
+internal sealed class PacedSocketStream : Stream
+{
+    /// <summary>Half of Linux's initial receive window, and half of the initial window of an HTTP/2 stream.</summary>
+    public const int TcpFullBytes = 32 * 1024;
+
+    /// <summary>A Unix socket holds 208 KiB, including the kernel's overhead.</summary>
+    private const int UnixFullBytes = 128 * 1024;
+
+    /// <summary>An engine writes each line separately, which costs about 768 bytes more in a Unix socket. With chunked
+    /// encoding, such a write has three newlines.</summary>
+    private const int UnixBytesPerNewline = 256;
+
+    /// <summary>Shorter writes are the pings and window updates of HTTP/2, for which nobody waits.</summary>
+    private const int RequestBytesMin = 64;
+
+    /// <summary>Requests are shorter than what a socket holds, so this is rare.</summary>
+    private static readonly TimeSpan WritePause = TimeSpan.FromMilliseconds(10);
+
+    private readonly Socket _socket;
+    private readonly ReadTick _tick;
+    private readonly ReadPace _pace;
+    private readonly Signal _wake = new();
+    private readonly long _reader;
+    private readonly bool _isUnix;
+    private int _lowWaterBytes = 1;
+    private volatile bool _isDraining;
+
+    /// <param name="socket">Owned. No asynchronous call may have waited on it: see <see cref="SocketWatches"/>.</param>
+    public PacedSocketStream(Socket socket, ReadTick tick)
+    {
+        socket.Blocking = false;
+        _socket = socket;
+        _tick = tick;
+        _isUnix = socket.AddressFamily == AddressFamily.Unix;
+        _pace = new ReadPace(tick, _isUnix ? UnixFullBytes : TcpFullBytes);
+        _reader = SocketWatches.Shared.Add(_wake);
+    }
+
+    /// <summary>Data has arrived that a paused read has not returned yet.</summary>
+    public bool HasData => _socket.Available > 0;
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    /// <summary>Connects over TCP, without an asynchronous call of .NET.</summary>
+    /// <param name="socket">Not connected. The result owns it.</param>
+    /// <exception cref="SocketException">The connection failed.</exception>
+    public static async Task<PacedSocketStream> ConnectAsync(
+        Socket socket, IPEndPoint target, ReadTick tick, CancellationToken cancel)
+    {
+        var stream = new PacedSocketStream(socket, tick);
+        var isOpen = false;
+        try
+        {
+            stream.BeginConnect(target);
+            await stream._wake.WaitAsync(cancel);
+            var error = (int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+            isOpen = error == 0;
+            return isOpen ? stream : throw new SocketException(error);
+        }
+        finally
+        {
+            if (!isOpen) await stream.DisposeAsync();
+        }
+    }
+
+    /// <summary>From now on, reads return the data that has arrived and then the end of the stream.</summary>
+    public void StopWaiting()
+    {
+        _isDraining = true;
+        _wake.Set();
+    }
+
+    /// <summary>Waits for data. With an empty buffer it only waits.</summary>
+    /// <exception cref="IOException">The connection broke, or was closed here.</exception>
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            while (true)
+            {
+                var isDraining = _isDraining;
+                if (TryRead(buffer.Span, out var read) || isDraining) return read;
+                ScheduleWake();
+                await _wake.WaitAsync(cancellationToken);
+            }
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new IOException("the connection was closed locally");
+        }
+    }
+
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (buffer.Length >= RequestBytesMin)
+        {
+            _pace.ExpectAnswer();
+            _wake.Set();
+        }
+
+        while (buffer.Length > 0)
+        {
+            var written = _socket.Send(buffer.Span, SocketFlags.None, out var error);
+            if (error == SocketError.WouldBlock) await Task.Delay(WritePause, cancellationToken);
+            else if (error != SocketError.Success) throw Broken(error);
+            else buffer = buffer[written..];
+        }
+    }
+
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Flush()
+    {
+        // Nothing is held back.
+    }
+
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            SocketWatches.Shared.Remove(_reader);
+            _socket.Dispose();
+            _wake.Set();
+        }
+
+        base.Dispose(disposing);
+    }
+
+    private void BeginConnect(IPEndPoint target)
+    {
+        try
+        {
+            _socket.Connect(target);
+        }
+        catch (SocketException pending) when (pending.SocketErrorCode is SocketError.WouldBlock)
+        {
+            // The socket becomes writable when the attempt has ended.
+        }
+
+        SocketWatches.Shared.Watch(_socket.SafeHandle, LibC.EpollOut, _reader);
+    }
+
+    /// <returns>False: there is nothing yet.</returns>
+    private bool TryRead(Span<byte> buffer, out int read)
+    {
+        read = 0;
+        Span<byte> next = stackalloc byte[1];
+        SocketError error;
+        if (buffer.IsEmpty) _socket.Receive(next, SocketFlags.Peek, out error);
+        else read = _socket.Receive(buffer, SocketFlags.None, out error);
+        if (error == SocketError.WouldBlock) return false;
+        if (error != SocketError.Success) throw Broken(error);
+        _pace.NoteRead(_isUnix ? read + UnixBytesPerNewline * (long)buffer[..read].Count((byte)'\n') : read);
+        return true;
+    }
+
+    private void ScheduleWake()
+    {
+        var pause = _pace.ChoosePause();
+        var isPaused = pause > TimeSpan.Zero;
+        if (isPaused) _tick.Schedule(_wake, pause);
+        // Linux ignores the low-water mark when it polls a Unix socket.
+        if (!_isUnix) SetLowWater(isPaused ? TcpFullBytes : 1);
+        SocketWatches.Shared.Watch(_socket.SafeHandle, isPaused && _isUnix ? 0 : LibC.EpollIn, _reader);
+    }
+
+    private void SetLowWater(int bytes)
+    {
+        if (bytes == _lowWaterBytes) return;
+        _lowWaterBytes = bytes;
+        try
+        {
+            _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReceiveLowWater, bytes);
+        }
+        catch (SocketException)
+        {
+            // A sandbox without this option wakes the reader for each packet, which only costs CPU.
+        }
+    }
+
+    private static IOException Broken(SocketError error)
+    {
+        var cause = new SocketException((int)error);
+        return new IOException(cause.Message, cause);
+    }
+}

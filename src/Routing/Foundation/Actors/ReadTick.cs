@@ -1,0 +1,74 @@
+using System.Runtime.CompilerServices;
+
+namespace Weir.Routing.Foundation.Actors;
+
+/// <summary>Wakes the paused readers of a node together, so that one wakeup serves many lines. Thread-safe.</summary>
+/// <remarks>A timer runs only while a reader waits for it.</remarks>
+/// <seealso href="docs/decisions/0058-quiet-sockets.md"/>
+internal sealed class ReadTick
+{
+    /// <summary>The longest pause.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The shortest pause: two steps of the kernel's coarse clock, which timers use.</summary>
+    public static readonly TimeSpan IntervalMin = Interval / 32;
+
+    /// <summary>Longer than the time between the reads of two ticks.</summary>
+    private static readonly TimeSpan QuietTime = Interval * 1.5;
+
+    private static readonly ConditionalWeakTable<TimeProvider, ReadTick> Ticks = [];
+
+    private readonly TimeProvider _time;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TimeSpan, Round> _rounds = [];
+    private long _quietAt = long.MinValue;
+
+    private ReadTick(TimeProvider time) => _time = time;
+
+    /// <summary>The monotonic time. Ticks are at its multiples of <see cref="Interval"/>.</summary>
+    public TimeSpan Now => _time.GetElapsedTime(0);
+
+    /// <summary>No reader has had data since before the last tick.</summary>
+    public bool IsQuiet => Now.Ticks >= Volatile.Read(ref _quietAt);
+
+    /// <summary>A node has one clock, and so one tick.</summary>
+    public static ReadTick For(TimeProvider time) => Ticks.GetValue(time, static clock => new ReadTick(clock));
+
+    /// <summary>The last tick at or before a time.</summary>
+    public static TimeSpan RoundDown(TimeSpan time) => new(time.Ticks - time.Ticks % Interval.Ticks);
+
+    public void NoteRead(TimeSpan now) => Volatile.Write(ref _quietAt, (now + QuietTime).Ticks);
+
+    /// <summary>Sets a signal once, at the next multiple of a pause.</summary>
+    /// <param name="pause"><see cref="Interval"/> divided by a power of two.</param>
+    public void Schedule(Signal reader, TimeSpan pause)
+    {
+        lock (_gate)
+        {
+            if (!_rounds.TryGetValue(pause, out var round)) _rounds[pause] = round = CreateRound();
+            if (round.Readers.Count == 0) round.Timer.Change(CommonPeriod.Rest(pause, _time), Timeout.InfiniteTimeSpan);
+            round.Readers.Add(reader);
+        }
+    }
+
+    private Round CreateRound()
+    {
+        HashSet<Signal> readers = [];
+        var never = Timeout.InfiniteTimeSpan;
+        return new Round(readers, _time.CreateTimer(_ => Wake(readers), null, never, never));
+    }
+
+    private void Wake(HashSet<Signal> readers)
+    {
+        Signal[] due;
+        lock (_gate)
+        {
+            due = [.. readers];
+            readers.Clear();
+        }
+
+        foreach (var reader in due) reader.Set();
+    }
+
+    private sealed record Round(HashSet<Signal> Readers, ITimer Timer);
+}
