@@ -54,6 +54,8 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     /// <summary>Set for a scrape that ended while a target of the node awaited its first scrape.</summary>
     internal ScrapePart? StartupPart { get; set; }
 
+    internal ScrapeMark Scrape { get; set; }
+
     public int Count => _count;
 
     /// <inheritdoc/>
@@ -114,6 +116,7 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
         Checkpoint?.Retain();
         copy.Checkpoint = Checkpoint;
         copy.Losses = Losses;
+        copy.Scrape = Scrape;
         copy.StartupPart = StartupPart;
         copy.Arrival = Arrival == LedgerOutcome.Read ? LedgerOutcome.Again : Arrival;
         Samples.CopyTo(copy._samples);

@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
@@ -107,6 +108,8 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     /// <summary>Readers that follow the lines of this node.</summary>
     public LineTaps Taps => _context.Taps;
+
+    internal SeriesTaps SeriesTaps => _context.SeriesTaps;
 
     /// <inheritdoc cref="CommitterLoop.Stored"/>
     internal Action<Fragment>? Stored { get => _committer.Stored; set => _committer.Stored = value; }

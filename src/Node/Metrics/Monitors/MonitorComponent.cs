@@ -21,7 +21,7 @@ internal sealed record MonitorStatus(
 
 /// <summary>The four <c>prometheus.operator.…</c>: they watch the resources of one kind, make jobs of them, and
 /// scrape these. While the API does not answer, the last jobs go on.</summary>
-internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSource
+internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSource, IScraping
 {
     private readonly Func<KubernetesClientOptions, KubernetesApi> _open;
     private readonly RunningArguments<MonitorOptions> _arguments = new();
@@ -54,6 +54,9 @@ internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSou
             return new MonitorStatus([.. resources], targets, unusable);
         }
     }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<TargetScraper> Scrapers => _loop.Scrapers;
 
     public SourceProgress ReadProgress() => _loop.ReadProgress();
 

@@ -9,7 +9,7 @@ namespace Weir.Node.Metrics.Scraping;
 public sealed record ScrapeStatus(IReadOnlyList<TargetStatus> Targets, IReadOnlyList<string> Unusable);
 
 /// <summary><c>prometheus.scrape</c>: asks targets for their metrics at their intervals and sends them on.</summary>
-internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSource
+internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSource, IScraping
 {
     private readonly ExporterPages _exporters;
     private readonly ScrapeLoop _loop;
@@ -25,8 +25,8 @@ internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSourc
     /// <inheritdoc/>
     public override object? Status => _loop.Status;
 
-    /// <inheritdoc cref="ScrapeLoop.Scrapers"/>
-    internal IReadOnlyList<TargetScraper> Scrapers => _loop.Scrapers;
+    /// <inheritdoc/>
+    public IReadOnlyList<TargetScraper> Scrapers => _loop.Scrapers;
 
     public SourceProgress ReadProgress() => _loop.ReadProgress();
 

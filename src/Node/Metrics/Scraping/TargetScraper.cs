@@ -39,6 +39,7 @@ internal sealed class TargetScraper(
     private volatile int _lateSends;
     private volatile bool _isFetching;
     private long _fetchStarted;
+    private long _lastSentAt = long.MinValue;
     private volatile Outcome? _lastSuccess;
     private int _pageBytes;
     private List<LabelSet> _offered = [];
@@ -69,6 +70,9 @@ internal sealed class TargetScraper(
     public Fault? Fault => _last.Fault;
 
     public DateTimeOffset? LastSuccess => _lastSuccess?.At;
+
+    /// <summary>The <see cref="ScrapeMark.SentAt"/> of the last scrape that was sent completely.</summary>
+    public long LastSentAt => Interlocked.Read(ref _lastSentAt);
 
     public TargetStatus Status
     {
@@ -169,7 +173,9 @@ internal sealed class TargetScraper(
         if (answer.Failure != ScrapeFailure.None)
             FailureLog.Write(job.Options.ScrapeFailureLogFile, at, target, answer.Problem, host);
         Note(answer.Failure, counts, outcome);
-        await SendAsync(samples, cancel);
+        var scrape = new ScrapeMark(this, host.Time.GetTimestamp(), target.Interval);
+        await SendAsync(samples, scrape, cancel);
+        Interlocked.Exchange(ref _lastSentAt, scrape.SentAt);
         _unscraped.Dispose();
     }
 
@@ -188,7 +194,7 @@ internal sealed class TargetScraper(
         else if (turn > SeriesHandover.IntervalsMax)
         {
             _samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds());
-            await SendAsync(_samples, cancel);
+            await SendAsync(_samples, default, cancel);
         }
     }
 
@@ -205,7 +211,7 @@ internal sealed class TargetScraper(
     {
         if (_samples is null) return;
         _samples.EndTarget(at.ToUnixTimeMilliseconds());
-        await SendAsync(_samples, cancel);
+        await SendAsync(_samples, default, cancel);
     }
 
     private PageAnswer Read(
@@ -294,7 +300,7 @@ internal sealed class TargetScraper(
         }
     }
 
-    private async ValueTask SendAsync(TargetSamples samples, CancellationToken cancel)
+    private async ValueTask SendAsync(TargetSamples samples, ScrapeMark scrape, CancellationToken cancel)
     {
         var skipped = Interlocked.Read(ref _skipped);
         _isSending = true;
@@ -306,6 +312,7 @@ internal sealed class TargetScraper(
             {
                 var (count, started) = (batch.Count, host.Time.GetTimestamp());
                 batch.Losses = metrics;
+                batch.Scrape = scrape;
                 await _inlet.SendAsync(batch, cancel);
                 metrics.Latency.Observe(host.Time.GetElapsedTime(started).TotalSeconds);
                 metrics.Forwarded.Add(count);

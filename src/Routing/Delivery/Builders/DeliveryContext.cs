@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
@@ -21,4 +22,6 @@ internal sealed record DeliveryContext(Committer Committer, NodeEvents Events, T
 
     /// <summary>Readers that follow the lines of this node.</summary>
     public LineTaps Taps { get; } = new(Time);
+
+    public SeriesTaps SeriesTaps { get; } = new();
 }

@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
@@ -89,6 +90,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     public SealBarrier Barrier => context.Barrier;
 
     public LineTaps Taps => context.Taps;
+
+    public SeriesTaps SeriesTaps => context.SeriesTaps;
 
     /// <summary>Limits the batches on their way to all builders.</summary>
     public ByteGate Gate { get; } = new(new DestinationSettings().CapacityBytes, BatchesMax);

@@ -76,6 +76,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
     private async ValueTask SendAsync(SampleBatch batch, ViewRoutes view, CancellationToken cancel)
     {
         view.Assign(batch);
+        if (destination.SeriesTaps.IsObserving) destination.SeriesTaps.Offer(view.Describe(batch));
         foreach (var builder in view.Builders) await destination.AwaitRoomAsync(batch, builder.Key.Fragments, cancel);
         for (var target = 0; target < view.Builders.Count; target++)
         {

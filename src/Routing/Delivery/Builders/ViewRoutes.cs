@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Series;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Builders;
@@ -73,6 +74,10 @@ internal sealed class ViewRoutes(
         destination.Drop(batch, "", DropReason.NativeHistogram, histograms, 0, hadCome: false, view.Endpoint);
         destination.Drop(batch, "", DropReason.TooOld, old, 0, hadCome: false, view.Endpoint);
     }
+
+    /// <summary>The result of the last <see cref="Assign"/>, for observers of series.</summary>
+    public SentSamples Describe(SampleBatch batch) => new(
+        destination.Id, view.Endpoint, settings, batch, _series, _targets, Builders.ConvertAll(one => one.Tenant));
 
     /// <summary>Forgets all results.</summary>
     public void Forget()
