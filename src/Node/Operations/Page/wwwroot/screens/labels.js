@@ -4,6 +4,7 @@ import { count, duration, many, share } from '../format.js';
 import { useTail } from '../lines.js';
 import { Bar, Empty, Failure, State, Table, Title, href, say } from '../parts.js';
 import { html, useRef, useState } from '../preact.js';
+import { SeriesSection } from './series.js';
 
 const linesMax = 5000; // enough to see which label it is, and quickly counted
 const linesPerSecond = 1000;
@@ -92,7 +93,8 @@ function Guarded() {
     </section>`;
 }
 
-export function LabelCounts() {
+/** @param {{ token?: { role: string, tenants: string[] } | null }} props */
+export function LabelCounts({ token }) {
   const sample = useRef(new Sample());
   const [, setSeen] = useState(0);
   const { lines, streams, rows, began, destination } = sample.current;
@@ -123,5 +125,6 @@ export function LabelCounts() {
         ${' '}${many(streams.size, 'stream')}.${isDone && ' Sampling is complete. Reload to sample again.'}</p>
       <${Table} label="Labels" columns=${columns} rows=${rows} keyOf=${row => row.name} />
       <${Guard} destination=${destination} />`}
-    <${Guarded} />`;
+    ${token?.role !== 'reader' && html`<${Guarded} />`}
+    <${SeriesSection} copy=${copy} hasRules=${!token?.tenants?.length} />`;
 }
