@@ -27,6 +27,7 @@ using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
+using Weir.Node.Operations.Series;
 using Weir.Node.Operations.Tenants;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
@@ -97,6 +98,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(List<ShardView>))]
 [JsonSerializable(typeof(List<WriterRebalanced>))]
 [JsonSerializable(typeof(RolloutView))]
+[JsonSerializable(typeof(SeriesAnswer))]
+[JsonSerializable(typeof(SeriesProgress))]
 [JsonSerializable(typeof(ServicesAnswer))]
 [JsonSerializable(typeof(ValidationAnswer))]
 [JsonSerializable(typeof(XRayAnswer))]

@@ -1,6 +1,7 @@
 using Weir.Node.Features;
 using Weir.Node.Operations;
 using Weir.Node.Operations.Search;
+using Weir.Node.Operations.Series;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Cluster;
@@ -50,6 +51,8 @@ internal sealed class ClusterPart
         Service = new NodeService(
             self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, ListWriters, Drain,
             searches) { ListLanes = description.ListLanes };
+        Service.Extensions[Protocol.Cluster.Request.WhatOneofCase.ObserveSeries] = new SeriesService(
+            self, running, delivery.SeriesTaps, isStandalone: !ties.IsLinked && ties.Broker is null, time);
         Participation = new Participation(
             new ParticipationParts(
                 self, ties.Messages, Describe, Service, delivery.Pauses, delivery.Taps)

@@ -42,6 +42,8 @@ internal static class CommandGuide
             "weir top",
             "weir doctor",
             "weir ledger --since 24h --by tenant",
+            "weir series --by job",
+            "weir series --drop 'container_tasks.*'",
             "weir audit app=shop --since 6h",
             "weir support --output bundle.tar.gz",
         ]),

@@ -15,6 +15,7 @@ using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Search;
+using Weir.Node.Operations.Series;
 using Weir.Node.Operations.Status;
 using Weir.Node.Operations.Tenants;
 using Weir.Node.RabbitMq;
@@ -71,6 +72,7 @@ internal static class FeatureList
         new DeadLettersFeature(),
         new SearchFeature(),
         new PatternsFeature(),
+        new SeriesFeature(),
         new PlanningFeature(),
         new LiveTailFeature(),
         new MonitoringFeature(),

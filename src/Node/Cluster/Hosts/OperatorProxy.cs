@@ -22,7 +22,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     private static readonly string[] FleetPaths =
     [
         "cluster", "nodes", "shards", "tenants", "destinations", "overview", "ledger", "audit", "tail", "deadletters",
-        "services", "hosts", "logs", "tokens", "history", "config", "alerts",
+        "services", "hosts", "logs", "tokens", "history", "config", "alerts", "series",
     ];
 
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>

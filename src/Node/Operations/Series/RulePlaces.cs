@@ -1,0 +1,50 @@
+using Weir.Node.Operations.Monitoring;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Relabeling;
+
+namespace Weir.Node.Operations.Series;
+
+/// <summary>Finds where in a node's configuration a rule sees all series of a destination under their final names,
+/// and no other series.</summary>
+internal static class RulePlaces
+{
+    private const string Label = "drop_metrics";
+
+    public static IEnumerable<RulePlace> Find(IReadOnlyList<ComponentState> components, bool isStandalone)
+    {
+        var edges = ComponentEdges.List(components);
+        foreach (var destination in components)
+        {
+            if (destination.Options is not RemoteWriteOptions options) continue;
+            var senders = components
+                .Where(one => edges.Exists(edge => edge.From == one.Id && edge.To == destination.Id)).ToList();
+            var place = new RulePlace
+            {
+                Destination = destination.Id,
+                Senders = { senders.Select(one => one.Id) },
+                FreeLabel = FindFreeLabel(components),
+            };
+            // In a fleet, hosts need no endpoint block, and writers warn about write_relabel_config. But where such
+            // rules exist they may rename metrics, so the new rule must follow them.
+            var hasRules = options.Endpoints.Any(endpoint => endpoint.WriteRelabelRules.Count > 0);
+            if (hasRules || (isStandalone && options.Endpoints.Count > 0)) place.Kind = RulePlace.Types.Kind.Endpoints;
+            else if (senders.Count > 0 && senders.TrueForAll(IsOwnRelabel)) place.Kind = RulePlace.Types.Kind.Senders;
+            yield return place;
+        }
+    }
+
+    private static bool IsOwnRelabel(ComponentState sender) =>
+        sender.Options is PrometheusRelabelOptions { ForwardTo.Count: 1 };
+
+    private static string FindFreeLabel(IReadOnlyList<ComponentState> components)
+    {
+        var label = Label;
+        for (var number = 2; IsUsed(label); number++) label = $"{Label}_{number}";
+        return label;
+
+        bool IsUsed(string wanted) =>
+            components.Any(one => one.Id.EndsWith($"prometheus.relabel.{wanted}", StringComparison.Ordinal));
+    }
+}

@@ -1,0 +1,54 @@
+namespace Weir.Node.Operations.Series;
+
+/// <param name="Examples">Only in the report on one metric.</param>
+internal sealed record SeriesLabelAnswer(string Name, long Values, bool IsEstimate, IReadOnlyList<string> Examples);
+
+/// <param name="IsEstimate">Of <paramref name="Series"/>.</param>
+/// <param name="IsRateEstimate">Some samples were pushed, so their rate was measured during the observation.</param>
+internal record SeriesAmount(long Series, double SamplesPerMinute, bool IsEstimate, bool IsRateEstimate);
+
+/// <param name="Name">The metric, tenant, node or label value.</param>
+/// <param name="Share">Of the group's series, from 0 to 1.</param>
+/// <param name="TopLabel">The label with the most values.</param>
+internal sealed record SeriesRowAnswer(
+    string Name, long Series, double SamplesPerMinute, bool IsEstimate, bool IsRateEstimate, double Share,
+    SeriesLabelAnswer? TopLabel) : SeriesAmount(Series, SamplesPerMinute, IsEstimate, IsRateEstimate);
+
+/// <summary>Targets of a component that are scraped more often than once a minute.</summary>
+/// <param name="SamplesPerScrape">Which is what they would send per minute with an interval of a minute.</param>
+internal sealed record IntervalAnswer(string Component, double Seconds, double SamplesPerMinute, long SamplesPerScrape);
+
+/// <param name="Endpoint">"" if all endpoints get the same samples.</param>
+/// <param name="Tenant">"" for none; null if the rows are tenants.</param>
+/// <param name="Rows">With <c>drop</c>, only what the rule matches.</param>
+/// <param name="Other">The rows beyond the limit; null if there are none.</param>
+/// <param name="Labels">Only in the report on one metric.</param>
+/// <param name="Saved">Only with <c>drop</c>.</param>
+internal sealed record SeriesGroupAnswer(
+    string Destination, string Endpoint, string? Tenant, long Series, double SamplesPerMinute, bool IsEstimate,
+    bool IsRateEstimate, IReadOnlyList<SeriesRowAnswer> Rows, SeriesRowAnswer? Other,
+    IReadOnlyList<SeriesLabelAnswer> Labels, IReadOnlyList<IntervalAnswer> Intervals, SeriesRowAnswer? Saved)
+    : SeriesAmount(Series, SamplesPerMinute, IsEstimate, IsRateEstimate);
+
+/// <param name="Component">The id of the component that gets the rule, or that the new component goes before.</param>
+/// <param name="Nodes">The first of the nodes whose configuration needs it.</param>
+/// <param name="Instruction">Where to put the rule, and how to apply it.</param>
+/// <param name="Text">In Alloy syntax.</param>
+internal sealed record DropRuleAnswer(string Component, IReadOnlyList<string> Nodes, string Instruction, string Text);
+
+internal sealed record DropAnswer(string Regex, IReadOnlyList<DropRuleAnswer> Rules, IReadOnlyList<string> Warnings);
+
+/// <param name="Nodes">Those that answered.</param>
+/// <param name="Targets">0 for a reader that is limited to tenants, as is <paramref name="TargetsSeen"/>.</param>
+/// <param name="Missing">Which nodes, targets or series are not counted, and why.</param>
+internal sealed record SeriesBasis(
+    double Seconds, int Nodes, int Targets, int TargetsSeen, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes)
+{
+    public bool IsPartial => Missing.Count > 0;
+}
+
+internal sealed record SeriesAnswer(
+    string By, string Metric, IReadOnlyList<SeriesGroupAnswer> Groups, DropAnswer? Drop, SeriesBasis Basis);
+
+/// <param name="RemainingSeconds">At most.</param>
+internal sealed record SeriesProgress(double Seconds, double RemainingSeconds, int Targets, int TargetsSeen);

@@ -1,0 +1,37 @@
+namespace Weir.Node.Operations.Series;
+
+/// <summary>Times and sizes of the series report.</summary>
+internal static class SeriesLimits
+{
+    /// <summary>The longest observation.</summary>
+    public const int SecondsMax = 120;
+
+    /// <summary>How long pushed samples are observed: the usual interval of a minute, and the 5 s for which Prometheus
+    /// holds a batch back.</summary>
+    public const int PushSeconds = 65;
+
+    /// <summary>Observations that a node has at once.</summary>
+    public const int OpenMax = 4;
+
+    public const int RowsDefault = 20;
+
+    public const int RowsMax = 100_000;
+
+    /// <summary>Characters of a metric, label or expression in a request.</summary>
+    public const int TextLengthMax = 4096;
+
+    /// <summary>Targets or nodes that one list names.</summary>
+    public const int NamedMax = 20;
+
+    /// <summary>The merged counts of all nodes may be this many times as large as those of one.</summary>
+    public const int FleetScale = 16;
+
+    /// <summary>Requests in a row that a node may fail before it counts as missing.</summary>
+    public const int AttemptsMax = 3;
+
+    public static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>An observation that nobody has asked for so long ends. It is also how long the asking node waits
+    /// beyond the observation.</summary>
+    public static readonly TimeSpan UnaskedMax = TimeSpan.FromSeconds(30);
+}

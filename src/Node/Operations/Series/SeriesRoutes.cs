@@ -1,0 +1,75 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Weir.Node.Features;
+using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Series;
+
+/// <summary><c>/api/v1/series</c>: the series that all nodes send by remote write.</summary>
+internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
+{
+    public const string Path = "/api/v1/series";
+
+    /// <summary>Names of the server-sent events.</summary>
+    public const string ProgressEvent = "progress", ReportEvent = "report", FailureEvent = "failure";
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        try
+        {
+            var asked = new SearchParameters(context.Request.Query, fleet.Time.GetUtcNow());
+            var query = SeriesQuery.Read(asked, context.Features.Get<TenantScope>()?.Tenants);
+            if (query is { IsConfined: true, Drop: not null })
+            {
+                await AdminServer.TextAsync(context, StatusCodes.Status403Forbidden,
+                    "a rule describes the configuration of hosts; use a token that is not limited to tenants");
+                return;
+            }
+
+            await ReportAsync(context, query, asked.ReadNodes(fleet.Cluster.Members), asked.ReadFlag("progress"));
+        }
+        catch (InvalidDataException mistake)
+        {
+            if (context.Response.HasStarted) await SendEventAsync(context, FailureEvent, mistake.Message);
+            else await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // The client has disconnected, and the nodes have been told to stop.
+        }
+    }
+
+    private async Task ReportAsync(HttpContext context, SeriesQuery query, IReadOnlyList<Member> nodes, bool streams)
+    {
+        var report = new SeriesReport(query, fleet);
+        var basis = await new FleetObservation(fleet.Cluster, nodes, query, fleet.Time).RunAsync(
+            report.Add, progress => streams ? SendEventAsync(context, ProgressEvent, progress) : Task.CompletedTask,
+            context.RequestAborted);
+        var answer = report.Complete(basis);
+        await (streams ? SendEventAsync(context, ReportEvent, answer) : AdminServer.JsonAsync(context, answer));
+    }
+
+    private static async Task SendEventAsync<T>(HttpContext context, string name, T data)
+    {
+        if (!context.Response.HasStarted)
+        {
+            context.Response.ContentType = "text/event-stream; charset=utf-8";
+            context.Response.Headers.CacheControl = "no-cache";
+            context.Response.Headers["X-Accel-Buffering"] = "no";
+        }
+
+        var buffer = new ArrayBufferWriter<byte>();
+        buffer.Write(Encoding.UTF8.GetBytes($"event: {name}\ndata: "));
+        await using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = JsonText.Encoder }))
+            JsonText.Write(json, data);
+        buffer.Write("\n\n"u8);
+        await context.Response.Body.WriteAsync(buffer.WrittenMemory, context.RequestAborted);
+        await context.Response.Body.FlushAsync(context.RequestAborted);
+    }
+}
