@@ -10,6 +10,7 @@ extra:
   # The search does not know plurals or synonyms, and ranks any heading above a page. These words put a page first.
   keywords:
     alerts.md: [alert, notification]
+    errors.md: [error, exception]
     levels.md: [level, multiline]
     patterns.md: [pattern, noisy]
     tenants.md: [tenant, X-Scope-OrgID]
@@ -51,6 +52,7 @@ nav:
   - Logs and alerts:
       - search.md
       - levels.md
+      - errors.md
       - patterns.md
       - web-ui.md
       - alerts.md

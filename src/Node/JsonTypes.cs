@@ -21,6 +21,7 @@ using Weir.Node.Metrics.Scraping;
 using Weir.Node.Migration.Promtail;
 using Weir.Node.OpenTelemetry.Receiving;
 using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Errors;
 using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
@@ -71,6 +72,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(CountsAnswer))]
 [JsonSerializable(typeof(LinesAnswer))]
 [JsonSerializable(typeof(PatternsAnswer))]
+[JsonSerializable(typeof(ErrorsAnswer))]
 [JsonSerializable(typeof(StageAnswer))]
 [JsonSerializable(typeof(HostRevoked))]
 [JsonSerializable(typeof(NodeForgotten))]

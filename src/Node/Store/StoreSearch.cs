@@ -10,8 +10,18 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 {
     public long Oldest => store.Oldest;
 
+    public long FindOldest(string? tenant) => tenant is null ? store.Oldest
+        : store.List(tenant, store.Streams(tenant), 0, long.MaxValue)
+            .Select(push => push.Oldest).DefaultIfEmpty(long.MaxValue).Min();
+
     public void Find(LineQuery query, NearestLines lines, CancellationToken cancel)
     {
+        if (query.FindsErrorKind)
+        {
+            new StoredErrors(store, labelSets, query, cancel).Read(error => lines.Add(error.ToFoundLine()), lines);
+            return;
+        }
+
         var (wanted, required) = query.Neighbours is { } neighbours
             ? (ListNear(neighbours, lines), RequiredTexts.Of(null)) : ListMatching(query, lines, cancel);
         var scan = new PushScan(query, labelSets, cancel);
@@ -24,6 +34,12 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 
     public void Count(LineQuery query, LineCounts counts, CancellationToken cancel)
     {
+        if (query.FindsErrorKind)
+        {
+            VisitErrors(query, error => error.AddTo(counts), cancel);
+            return;
+        }
+
         var (streams, pushes) = List(query);
         var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
         var isByLevel = streams.Values.All(stream => query.Filter.IsDecidedByLevel(stream.Labels));
@@ -57,6 +73,9 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
             .Where(push => !IsRuledOut(push, query, required, cancel));
         foreach (var (_, request) in store.Decode(wanted, required)) scan.Walk(request.Bytes, default, null, null);
     }
+
+    public void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel) =>
+        new StoredErrors(store, labelSets, query, cancel).Read(visit, null);
 
     private (IEnumerable<StoredPush> Pushes, RequiredTexts Required) ListMatching(
         LineQuery query, NearestLines lines, CancellationToken cancel)

@@ -26,6 +26,8 @@ internal static class CommandGuide
             "weir logs timeout service=api --since 15m",
             "weir logs '\"connection refused\"' --context 3",
             "weir tail service=api -health",
+            "weir errors",
+            "weir errors service=api --since 7d",
             "weir patterns --since 6h",
             "weir patterns --file /var/log/syslog",
         ]),

@@ -32,6 +32,9 @@ internal sealed class FilterArgument : Argument<string[]>
         Arity = ArgumentArity.ZeroOrMore;
     }
 
+    /// <summary>The command searches stored lines, so the filter may name a kind of error.</summary>
+    public bool AcceptsErrorKind { get; init; }
+
     /// <summary>Hides exclusions such as <c>-n=5</c> and <c>-timezone</c> from the parser of options. The filter
     /// ignores the leading space.</summary>
     public static string KeepAsTerm(string argument) =>
@@ -65,7 +68,7 @@ internal sealed class FilterArgument : Argument<string[]>
         if (inverts && terms.Count == 0) throw new LogQlException("", 0, "-v needs a term to exclude");
         if (inverts) terms[^1] = Invert(terms[^1]);
         var text = terms.Count > 0 ? string.Join(' ', terms) : "{}";
-        if (parsed.GetValue(_ignoreCase) && LogFilter.Parse(text).Query is { Stages.Count: > 0 })
+        if (parsed.GetValue(_ignoreCase) && LogFilter.ParseSearch(text).Query is { Stages.Count: > 0 })
             throw new LogQlException(text, 0, "-i does not apply to LogQL: use |~ \"(?i)text\"");
         return parsed.GetValue(_contains) ? LogFilter.ToContains(text) : text;
     }
@@ -87,7 +90,7 @@ internal sealed class FilterArgument : Argument<string[]>
     {
         try
         {
-            _ = LogFilter.Parse(TextOf(parsed));
+            _ = new LogFilterParser(TextOf(parsed)) { AcceptsErrorKind = AcceptsErrorKind }.Parse();
             return null;
         }
         catch (LogQlException malformed)

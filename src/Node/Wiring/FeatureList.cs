@@ -9,6 +9,7 @@ using Weir.Node.Metrics;
 using Weir.Node.OpenTelemetry;
 using Weir.Node.Operations;
 using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Errors;
 using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.LiveTail;
 using Weir.Node.Operations.Monitoring;
@@ -71,6 +72,7 @@ internal static class FeatureList
         new LedgerFeature(),
         new DeadLettersFeature(),
         new SearchFeature(),
+        new ErrorsFeature(),
         new PatternsFeature(),
         new SeriesFeature(),
         new PlanningFeature(),

@@ -26,7 +26,7 @@ internal static class AccessTable
         .. Rows(Public, "GET", "/", "-/ready -/healthy ready"),
         .. Rows(Public, "GET HEAD", "", "/ /page/{**file}"),
         .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context tail tokens/self"),
-        .. Rows(Logs, "GET", "/api/v1/", "logs/patterns logs/patterns/stage"),
+        .. Rows(Logs, "GET", "/api/v1/", "logs/patterns logs/patterns/stage logs/errors"),
         .. Rows(Logs, "GET", "/api/v1/", "alerts series"),
         .. Rows(View, "GET", "/api/v1/", "alerts/rules"),
         .. Rows(Control, "POST", "/api/v1/alerts/", "test silence unsilence"),

@@ -18,7 +18,7 @@ internal static class ReaderRights
     private static readonly string[] SearchPaths =
     [
         "/api/v1/logs", "/api/v1/logs/counts", "/api/v1/logs/context", "/api/v1/logs/patterns",
-        "/api/v1/logs/patterns/stage",
+        "/api/v1/logs/patterns/stage", "/api/v1/logs/errors",
     ];
 
     /// <summary>Restricts the request to the reader's tenants.</summary>
@@ -43,7 +43,7 @@ internal static class ReaderRights
         request.HttpContext.Features.Set(new TenantScope(tenants));
         if (path.Value is TailPath or AlertsPath) return null;
         if (!SearchPaths.Contains(path.Value ?? ""))
-            return $"{limit}; it works with `weir logs`, `weir tail`, `weir patterns` and `weir alerts`";
+            return $"{limit}; it works with `weir logs`, `weir tail`, `weir errors`, `weir patterns` and `weir alerts`";
         if (tenants.Count > 1) return $"{limit}; choose one with --tenant, or the parameter tenant";
         request.Query = new QueryCollection(
             new Dictionary<string, StringValues>(request.Query, StringComparer.OrdinalIgnoreCase)

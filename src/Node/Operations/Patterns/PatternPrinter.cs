@@ -94,7 +94,10 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
         errors.WriteLine("Nothing was changed. After you edit the configuration, run `weir reload`.");
     }
 
-    private int PrintNotes(PatternBasis basis, int exitCode)
+    private int PrintNotes(PatternBasis basis, int exitCode) => PrintNotes(errors, basis, exitCode);
+
+    /// <returns>The given exit code, unless the result is partial.</returns>
+    public static int PrintNotes(TextWriter errors, PatternBasis basis, int exitCode)
     {
         foreach (var note in basis.Notes) errors.WriteLine(Readable.Line(note));
         foreach (var missing in basis.Searched?.Missing ?? [])
@@ -105,7 +108,7 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
     private static string DescribePeriod(PatternBasis basis) => basis.Seconds == 0 ? ""
         : $" in {Amount.Time(TimeSpan.FromSeconds(basis.Seconds))}{(basis.IsEstimate ? " (estimate)" : "")}";
 
-    private static string DrawTrend(long[] trend)
+    public static string DrawTrend(long[] trend)
     {
         double[] pairs = [.. trend.Chunk(2).Select(pair => pair.Sum(count => Math.Max(0d, count)))];
         return string.Concat(

@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Grouping;
 
 namespace Weir.Node.Operations.Patterns;
@@ -15,30 +16,12 @@ internal sealed class PatternRoutes(Participation cluster, TimeProvider time) : 
     public const string StagePath = $"{Path}/stage";
 
     private const long PeriodDefault = 3600 * UnixNanoseconds.PerSecond;
-    private const int SampleSecondsDefault = 5;
     private const int IdLengthMax = 16;
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Path, context => AnswerAsync(context, ListAsync));
-        routes.MapGet(StagePath, context => AnswerAsync(context, MeasureAsync));
-    }
-
-    private async Task AnswerAsync<T>(HttpContext context, Func<SearchParameters, CancellationToken, Task<T>> answer)
-    {
-        try
-        {
-            var asked = new SearchParameters(context.Request.Query, time.GetUtcNow());
-            await AdminServer.JsonAsync(context, await answer(asked, context.RequestAborted));
-        }
-        catch (InvalidDataException mistake)
-        {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
-        }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
-        {
-            // The client has disconnected, and the nodes have been told to stop.
-        }
+        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(context, time, ListAsync));
+        routes.MapGet(StagePath, context => GroupingRequest.AnswerAsync(context, time, MeasureAsync));
     }
 
     private async Task<PatternsAnswer> ListAsync(SearchParameters asked, CancellationToken cancel)
@@ -63,31 +46,12 @@ internal sealed class PatternRoutes(Participation cluster, TimeProvider time) : 
     }
 
     private async Task<(PatternReport Report, StageEffect Effect)> GroupAsync(
-        SearchParameters asked, GroupLines request, CancellationToken cancel)
+        SearchParameters asked, GroupLines lines, CancellationToken cancel)
     {
-        var order = asked.ReadOrder();
-        var source = asked["source"] switch
-        {
-            // A live sample says nothing about a period that is over.
-            "" or "auto" => order.To < asked.Now ? PatternSource.Store : PatternSource.Auto,
-            "store" => PatternSource.Store,
-            "live" => PatternSource.Live,
-            var text => throw new InvalidDataException($"source={text}: expected auto, store or live"),
-        };
-        order.Group = request;
-        if (order.To == long.MaxValue) order.To = Math.Max(asked.Now, order.From);
-        if (asked["since"].Length == 0) order.From = Math.Max(0, order.To - PeriodDefault);
-        var seconds = asked.ReadNumber("seconds", SampleSecondsDefault, PatternScan.SampleSecondsMax);
-        var nodes = asked.ReadNodes(cluster.Members);
-        if (order.From == 0)
-        {
-            // For all that is kept, the trend begins at the oldest line.
-            var first = new SearchLines { To = order.To, Tenant = order.Tenant, Limit = 1, IsForward = true };
-            if ((await new FleetSearch(cluster, nodes, time).FindAsync(first, cancel)).Lines is [var oldest])
-                order.From = Math.Min(oldest.ReadTime(), order.To);
-        }
-
-        var fleet = new FleetPatterns(cluster, nodes, order, time);
-        return (await fleet.GroupAsync(source, seconds, cancel), fleet.Effect);
+        var request = await GroupingRequest.ReadAsync(asked, PeriodDefault, cluster, time, cancel);
+        _ = LogFilter.Parse(request.Order.Filter); // rejects a kind of error
+        request.Order.Group = lines;
+        var fleet = new FleetPatterns(cluster, request, time);
+        return (await fleet.GroupAsync(cancel), fleet.Effect);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class EntrySearch(FleetSearch fleet, SearchLines search, TimePro
 {
     private const int RoundsMax = 8;
 
-    private readonly LogFilter _filter = LogFilter.Parse(search.Filter);
+    private readonly LogFilter _filter = LogFilter.ParseSearch(search.Filter);
     private readonly LabelSets _labelSets = new();
     private readonly HashSet<(string Node, string Tenant, ulong Id)> _seen = [];
     private readonly List<JoinedEntry> _entries = [];

@@ -111,7 +111,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
     {
         var (gate, missing, answered, stores) = (new Lock(), new List<string>(), 0, 0);
         var (silentWriters, ownStores) = (new List<string>(), 0);
-        var hasOperators = LogFilter.Parse(order.Filter).HasOperators;
+        var filter = LogFilter.ParseSearch(order.Filter);
         using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
         var atOnce = new ParallelOptions
@@ -123,7 +123,8 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
             var (part, error) = await AskAsync(node, order, late.Token);
             var isSelected = _attribution.IsSelected(node);
             if (!isSelected && part is { HasStore: false, HasOperators: false }) return;
-            if (part is { HasOperators: false } && (hasOperators || !isSelected))
+            if ((part is { HasOperators: false } && (filter.HasOperators || !isSelected))
+                || (part is { HasErrorKinds: false } && filter.ErrorKind is not null))
                 (part, error) = (null, $"node {_names.Of(node.Id)} is too old for this filter: upgrade it");
             lock (gate)
             {

@@ -1,8 +1,6 @@
-using System.Text;
 using System.Threading.Channels;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
-using Weir.Protocol.Checksums;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Ports;
 
@@ -19,6 +17,8 @@ internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimePro
     private static readonly Lock Listeners = new();
 
     private readonly Channel<Copy> _queue = Channel.CreateUnbounded<Copy>(new() { SingleReader = true });
+    private readonly LineQuery _query = query with { From = long.MinValue, To = long.MaxValue };
+    private readonly LabelSets _labelSets = new();
     private int _queuedBytes;
     private long _skipped;
     private long _read;
@@ -26,16 +26,34 @@ internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimePro
     /// <summary>Lines that were sent for each line that was read.</summary>
     public double Scale => _read == 0 ? 1 : 1 + (double)Interlocked.Read(ref _skipped) / _read;
 
-    public async Task ReadAsync(TimeSpan duration, LineVisitor visit, CancellationToken cancel)
+    public Task ReadAsync(TimeSpan duration, LineVisitor visit, CancellationToken cancel)
     {
-        var (labelSets, seen, tenant) = (new LabelSets(), new SeenLines(), 0UL);
-        var scan = new PushScan(query with { From = long.MinValue, To = long.MaxValue }, labelSets, cancel)
+        var isCounted = SeenLines.CreateFilter(delivery);
+        var tenant = "";
+        var scan = new PushScan(_query, _labelSets, cancel)
         {
             Visit = visit,
-            // A line that goes to two destinations counts once, as in the local copy.
-            IsCounted = delivery.Destinations.Count(one => LogFragments.HasLines(one.Id)) > 1
-                ? (stream, timestamp, line) => seen.TryAdd(stream.Hash ^ tenant, timestamp, line) : null,
+            IsCounted = isCounted is null
+                ? null : (stream, timestamp, line) => isCounted(tenant, stream, timestamp, line),
         };
+        return SampleAsync(duration, (body, ofBody) =>
+        {
+            tenant = ofBody;
+            scan.Read(body.Span);
+        }, cancel);
+    }
+
+    public async Task ReadErrorsAsync(TimeSpan duration, Action<ErrorEntry> visit, CancellationToken cancel)
+    {
+        var scan = new ErrorScan(_query, _labelSets, visit, cancel) { IsCounted = SeenLines.CreateFilter(delivery) };
+        await SampleAsync(duration, (body, tenant) => scan.Read(body.Span, new LineOrigin(tenant, 0)), cancel);
+        scan.Complete();
+    }
+
+    /// <param name="read">Gets a Snappy block of a push, and its tenant.</param>
+    private async Task SampleAsync(
+        TimeSpan duration, Action<ReadOnlyMemory<byte>, string> read, CancellationToken cancel)
+    {
         await using var end = time.CreateTimer(
             _ => _queue.Writer.TryComplete(), null, duration, Timeout.InfiniteTimeSpan);
         lock (Listeners) delivery.Stored += Enqueue;
@@ -43,8 +61,8 @@ internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimePro
         {
             await foreach (var copy in _queue.Reader.ReadAllAsync(cancel))
             {
-                tenant = TableHash.Of(Encoding.UTF8.GetBytes(copy.Tenant), 0);
-                scan.Read(LogFragments.ToPush(copy.Destination, copy.Body, copy.Facts.TimestampMax, labelSets).Span);
+                var body = LogFragments.ToPush(copy.Destination, copy.Body, copy.Facts.TimestampMax, _labelSets);
+                read(body, copy.Tenant);
                 _read += copy.Facts.Entries;
                 Interlocked.Add(ref _queuedBytes, -copy.Body.Length);
             }
@@ -61,7 +79,7 @@ internal sealed class LiveSample(NodeDelivery delivery, LineQuery query, TimePro
         var destination = fragment.Key.Destination;
         if (!LogFragments.HasLines(destination)) return;
         var tenant = LogFragments.TenantOf(delivery, destination, fragment.Key.Tenant);
-        if ((query.Tenant ?? tenant) != tenant) return;
+        if ((_query.Tenant ?? tenant) != tenant) return;
         if (Volatile.Read(ref _queuedBytes) >= QueuedBytesMax) Interlocked.Add(ref _skipped, fragment.Facts.Entries);
         else if (_queue.Writer.TryWrite(new Copy(destination, tenant, fragment.Facts, fragment.Body.ToArray())))
             Interlocked.Add(ref _queuedBytes, fragment.Body.Length);

@@ -16,7 +16,7 @@ internal sealed class LogsCommand
 
     private readonly AdminClient.Options _asking = new();
 
-    private readonly FilterArgument _filter = new("Lines to find");
+    private readonly FilterArgument _filter = new("Lines to find") { AcceptsErrorKind = true };
 
     private readonly Option<string?> _since = new("--since")
     {

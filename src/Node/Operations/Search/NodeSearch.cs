@@ -33,6 +33,8 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
             cancel =>
             {
                 if (order.SkipsSpool) return Task.CompletedTask;
+                if (query.FindsErrorKind)
+                    return ReadWaitingErrorsAsync(query, error => lines.Add(error.ToFoundLine()), cancel);
                 var scan = new PushScan(query, labelSets, cancel);
                 return new SpoolSearch(
                     spool, delivery, labelSets, query.Tenant,
@@ -55,6 +57,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
             {
                 if (order.SkipsSpool) return Task.CompletedTask;
                 var waiting = isCopy ? query with { To = Math.Min(query.To, store!.Oldest) } : query;
+                if (query.FindsErrorKind) return ReadWaitingErrorsAsync(waiting, error => error.AddTo(counts), cancel);
                 var seen = new SeenLines();
                 var scan = new PushScan(waiting, labelSets, cancel)
                 {
@@ -88,6 +91,37 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
             Paths = request.Expression.Length > 0
                 ? LinePaths.Find(ListComponents(), delivery.Taps.Sources.List()) : null,
         });
+    }
+
+    /// <summary>Groups the stored errors, or those of a live sample, by kind.</summary>
+    /// <inheritdoc cref="FindAsync"/>
+    public async Task<SearchPart> GroupErrorsAsync(LineQuery query, GroupErrors request, CancellationToken late)
+    {
+        var grouping = new ErrorGrouping(query, request);
+        var sample = request.SampleSeconds > 0 ? new LiveSample(delivery, query, time) : null;
+        var oldest = long.MaxValue;
+        var problem = await (sample is null
+            ? ReadAsync(_ => Task.CompletedTask, ReadStore, late)
+            : TryAsync(() => sample.ReadErrorsAsync(TimeSpan.FromSeconds(request.SampleSeconds), grouping.Add, late)));
+        if (problem.Length == 0 && sample?.Scale > 1) problem = "sends more lines than its live sample could read";
+        return new SearchPart(true, store is not null, problem, Errors: grouping.Complete(oldest, isCopy));
+
+        void ReadStore()
+        {
+            oldest = Math.Max(0, store!.FindOldest(query.Tenant));
+            store.VisitErrors(grouping.Query, grouping.Add, late);
+        }
+    }
+
+    /// <summary>Oldest first, so that entries can be joined across fragments.</summary>
+    private async Task ReadWaitingErrorsAsync(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel)
+    {
+        var labelSets = new LabelSets();
+        var scan = new ErrorScan(query, labelSets, visit, cancel) { IsCounted = SeenLines.CreateFilter(delivery) };
+        await new SpoolSearch(
+            spool, delivery, labelSets, query.Tenant, scan.Overlaps,
+            (body, origin) => scan.Read(body.Span, origin)).ReadAsync(isForward: true, cancel);
+        scan.Complete();
     }
 
     /// <returns>Why not all was read; "" when it was.</returns>

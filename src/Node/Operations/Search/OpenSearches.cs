@@ -44,8 +44,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         if (!open.Result.IsCompleted) return new NodeAnswer("", JsonText.ToBytes(new SearchPart(IsDone: false)));
         lock (_gate) _open.Remove(order.Search);
         open.Unasked.Cancel();
-        var part = await open.Result;
-        return new NodeAnswer("", JsonText.ToBytes(part with { HasOperators = true, HasEntries = true }));
+        var part = (await open.Result) with { HasOperators = true, HasEntries = true, HasErrorKinds = true };
+        return new NodeAnswer("", JsonText.ToBytes(part));
     }
 
     /// <summary>Ends them all: they read the spool and the store, which close next.</summary>
@@ -62,6 +62,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
     private string? FindRefusal(SearchLines order)
     {
         var isKnown = order.Group is not null ? PatternScan.IsValid(order.Group)
+            : order.Errors is not null ? ErrorGrouping.IsValid(order.Errors)
             : order.Buckets > 0
             ? order is { Buckets: <= SearchLimits.BucketsMax + 1, Step: > 0, BucketsFrom: >= 0 }
             : order.Limit is > 0 and <= SearchLimits.LinesMax
@@ -72,7 +73,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
 
     private Open Start(SearchLines order)
     {
-        var filter = LogFilter.Parse(order.Filter) with
+        var filter = LogFilter.ParseSearch(order.Filter) with
         {
             AcceptsHost = order.Hosts.Count == 0 ? null
                 : host => order.Hosts.Any(name => StreamOrigin.IsSameHost(name, host)) != order.ExcludesHosts,
@@ -80,7 +81,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         var query = new LineQuery(filter, order.From, order.To, order.Tenant.Length > 0 ? order.Tenant : null)
         {
             ReadsEntries = order.ReadsEntries,
-            Neighbours = order is { NeighboursOf.Count: > 0, Buckets: <= 0, Group: null }
+            Neighbours = order is { NeighboursOf.Count: > 0, Buckets: <= 0, Group: null, Errors: null }
                 ? new Neighbours(order.NeighboursOf) : null,
         };
         var unasked = new CancellationTokenSource(SearchLimits.UnaskedMax, time);
@@ -93,7 +94,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
     {
         using var timeUp = new CancellationTokenSource(SearchLimits.TimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, unasked);
-        var turns = order.Buckets > 0 || order.Group is not null ? _counting : _finding;
+        var turns = order.Buckets > 0 || order.Group is not null || order.Errors is not null ? _counting : _finding;
         var (turn, part) = (turns.WaitAsync(late.Token), search.Unstarted);
         await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
@@ -101,6 +102,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
             if (!turn.IsCanceled)
             {
                 part = await (order.Group is not null ? search.GroupAsync(query, order.Group, late.Token)
+                    : order.Errors is not null ? search.GroupErrorsAsync(query, order.Errors, late.Token)
                     : order.Buckets > 0 ? search.CountAsync(query, order, late.Token)
                     : search.FindAsync(query, order, late.Token));
             }

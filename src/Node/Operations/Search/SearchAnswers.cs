@@ -85,11 +85,12 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 /// <param name="HasOperators">False from an older node, which knows neither <see cref="LogFilter.HasOperators"/> nor
 /// the hosts of a request.</param>
 /// <param name="HasEntries">False from an older node, which cannot find the neighbours of lines.</param>
+/// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
     IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null,
-    bool HasEntries = false);
+    bool HasEntries = false, ErrorPart? Errors = null, bool HasErrorKinds = false);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>

@@ -26,7 +26,7 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
         try
         {
             if (ReadFlag("contains")) order.Filter = LogFilter.ToContains(order.Filter);
-            _ = LogFilter.Parse(order.Filter);
+            _ = LogFilter.ParseSearch(order.Filter);
         }
         catch (LogQlException malformed)
         {

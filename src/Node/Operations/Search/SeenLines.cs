@@ -1,4 +1,7 @@
+using System.Runtime.InteropServices;
+using Weir.Node.Store.Search;
 using Weir.Protocol.Checksums;
+using Weir.Routing.Delivery;
 
 namespace Weir.Node.Operations.Search;
 
@@ -10,6 +13,16 @@ internal sealed class SeenLines
 
     private HashSet<ulong> _newer = [];
     private HashSet<ulong> _older = [];
+
+    /// <summary>Lets a line that goes to two destinations count once, as in the local copy.</summary>
+    /// <returns>Null if the node has only one destination for lines.</returns>
+    public static LinePredicate? CreateFilter(NodeDelivery delivery)
+    {
+        if (delivery.Destinations.Count(one => LogFragments.HasLines(one.Id)) <= 1) return null;
+        var seen = new SeenLines();
+        return (tenant, stream, timestamp, line) =>
+            seen.TryAdd(TableHash.Of(MemoryMarshal.AsBytes(tenant.AsSpan()), stream.Hash), timestamp, line);
+    }
 
     /// <param name="stream">A hash of its labels.</param>
     /// <returns>False when it was seen.</returns>

@@ -21,12 +21,18 @@ internal sealed record LineQuery(LogFilter Filter, long From, long To, string? T
     public bool UsesEntryLevels =>
         ReadsEntries && Filter.Levels != LogFilter.AllLevels && Filter.Texts.Any(text => text.AnyOf.Count > 0);
 
+    /// <summary>It finds the first line of each entry of one kind of error.</summary>
+    public bool FindsErrorKind => Filter.ErrorKind is not null && Neighbours is null;
+
     public bool Overlaps(long oldest, long newest) => newest >= From && oldest < To;
 }
 
 /// <summary>Gets a line as it was sent. The spans are valid only during the call.</summary>
 internal delegate void LineVisitor(
     LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line);
+
+/// <summary>The line is valid only during the call.</summary>
+internal delegate bool LinePredicate(string tenant, LabelSet stream, long timestamp, ReadOnlySpan<byte> line);
 
 /// <summary>The store as a search reads it. Any thread; calls block.</summary>
 /// <remarks>A search that is cancelled shows what it has by then, so results go to the caller as they are found. The
@@ -35,6 +41,10 @@ internal interface ILineStore
 {
     /// <summary>The time of its oldest line; <see cref="long.MaxValue"/> when it has none.</summary>
     long Oldest { get; }
+
+    /// <summary>As <see cref="Oldest"/>, for one tenant.</summary>
+    /// <param name="tenant">Null: all.</param>
+    long FindOldest(string? tenant);
 
     /// <summary>Adds the lines that match, the nearest blocks first, and skips those that are not wanted.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
@@ -47,4 +57,8 @@ internal interface ILineStore
     /// <summary>Passes on each line that matches, the newest blocks first.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel);
+
+    /// <summary>Passes on each error that matches, as a whole entry. The newest hour comes first.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel);
 }

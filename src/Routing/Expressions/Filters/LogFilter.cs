@@ -33,6 +33,10 @@ internal sealed record LogFilter
     /// text.</summary>
     public bool HasOperators { get; init; }
 
+    /// <summary>The id of the one kind of error that is wanted. Only <see cref="ParseSearch"/> sets it, and the caller
+    /// applies it, because it takes whole entries.</summary>
+    public ulong? ErrorKind { get; init; }
+
     /// <summary>Selects streams by <see cref="StreamOrigin.GetHost"/>; null selects all.</summary>
     public Func<string, bool>? AcceptsHost { get; init; }
 
@@ -42,10 +46,15 @@ internal sealed record LogFilter
     /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
     public static LogFilter Parse(string text) => new LogFilterParser(text).Parse();
 
+    /// <summary>Also accepts <c>error_kind=ID</c>.</summary>
+    /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
+    public static LogFilter ParseSearch(string text) => new LogFilterParser(text) { AcceptsErrorKind = true }.Parse();
+
     /// <summary>Rewrites a filter so that its words also match inside longer words. Plain words become phrases, which
     /// nodes of every version understand.</summary>
     /// <exception cref="LogQlException">The filter is invalid.</exception>
-    public static string ToContains(string text) => new LogFilterParser(text).RewriteToContains();
+    public static string ToContains(string text) =>
+        new LogFilterParser(text) { AcceptsErrorKind = true }.RewriteToContains();
 
     /// <summary>Writes a text as a phrase.</summary>
     public static string Quote(string text) =>

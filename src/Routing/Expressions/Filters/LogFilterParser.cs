@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Expressions.Patterns;
 
@@ -25,6 +26,10 @@ internal sealed class LogFilterParser(string text)
     private int _levels = LogFilter.AllLevels;
     private int _at;
     private bool _hasOperators;
+    private ulong? _errorKind;
+
+    /// <summary>Otherwise the term <c>error_kind=ID</c> is a mistake.</summary>
+    public bool AcceptsErrorKind { get; init; }
 
     /// <summary>After <see cref="Parse"/>: the terms that test a level field against a word that is not a level. They
     /// are valid, because logs can have levels of their own.</summary>
@@ -45,7 +50,10 @@ internal sealed class LogFilterParser(string text)
             ParseTerm();
         }
 
-        return new LogFilter { Texts = _texts, Fields = _fields, Levels = _levels, HasOperators = _hasOperators };
+        return new LogFilter
+        {
+            Texts = _texts, Fields = _fields, Levels = _levels, HasOperators = _hasOperators, ErrorKind = _errorKind,
+        };
     }
 
     /// <inheritdoc cref="LogFilter.ToContains"/>
@@ -133,6 +141,13 @@ internal sealed class LogFilterParser(string text)
             $"expected a value after {name}{sign}; write \"\" for an empty value");
         var isQuoted = !IsAtGap && !isComparison && text[_at] is '"' or '`';
         var value = isQuoted ? TakeQuoted() : TakeBare();
+        // Any other value, or a quoted one, is that of the user's own field.
+        if (name == ErrorKindId.Field && sign is "=" or "!=" && !isQuoted && ErrorKindId.TryParse(value, out var kind))
+        {
+            SelectErrorKind(kind, isNegated || sign == "!=", start);
+            return true;
+        }
+
         var isWildcard = !isQuoted && sign[^1] != '~' && HasOperator(value);
         var condition = isComparison ? FieldCondition.CreateComparison(sign, value)
             : sign[^1] == '~' ? Compile(value, valueStart)
@@ -156,6 +171,16 @@ internal sealed class LogFilterParser(string text)
 
         _hasOperators |= mayBeWord || isWildcard;
         return true;
+    }
+
+    private void SelectErrorKind(ulong kind, bool isNegated, int at)
+    {
+        const string ownField = "for a field of that name, quote the value";
+        if (!AcceptsErrorKind)
+            throw Fault(at, $"{ErrorKindId.Field}=ID works only in searches of stored lines; {ownField}");
+        if (isNegated || (_errorKind ?? kind) != kind)
+            throw Fault(at, $"{ErrorKindId.Field}=ID selects one kind of error, and cannot exclude one; {ownField}");
+        _errorKind = kind;
     }
 
     private void NoteUnknownLevels(string name, string sign, string value, bool isUnderstood)

@@ -118,6 +118,11 @@ public sealed class FleetSearchTests : SearchTrial
 
         public long Oldest => 0;
 
+        public long FindOldest(string? tenant) => 0;
+
+        public void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel) =>
+            Find(query, null!, cancel);
+
         public void Find(LineQuery query, NearestLines lines, CancellationToken cancel)
         {
             Began.TrySetResult();

@@ -86,18 +86,18 @@ public sealed class ErrorFingerprintTests
         Assert.NotEqual(Of(Choose(entries, 0)), Of(Choose(entries, 1)));
 
     [Theory]
-    [InlineData(Traces.Java, 0UL,
+    [InlineData(Traces.Java, 14666959455960393934,
         "org.shop.StoreException: Link failure at org.shop.Store.open, caused by org.postgresql.util.PSQLException")]
-    [InlineData(Traces.Python, 1UL,
+    [InlineData(Traces.Python, 14786404506961972255,
         "shop.Unavailable: no order at load in orders.py, caused by psycopg.OperationalError")]
-    [InlineData(Traces.Go, 2UL,
+    [InlineData(Traces.Go, 990626866646804997UL,
         "panic: runtime error: invalid memory address at main.(*Stock).Reserve in stock.go")]
-    [InlineData("2026-01-31T08:00:00Z ERROR 1 --- [exec-1] c.s.Billing : 3 jobs\afailed", 3UL,
+    [InlineData("2026-01-31T08:00:00Z ERROR 1 --- [exec-1] c.s.Billing : 3 jobs\afailed", 2032911077132140396UL,
         "3 jobs failed")]
-    [InlineData("""{"level":"error","msg":"no cart","err":"dial tcp: refused"}""", 4UL,
+    [InlineData("""{"level":"error","msg":"no cart","err":"dial tcp: refused"}""", 10137713996472448105,
         "no cart: dial tcp: refused")]
-    [InlineData("::1 - - [31/Jan/2026:08:00:00 +0000] \"POST /api/orders/7/pay?a=b HTTP/1.1\" 502 1", 5UL,
-        "POST /api/orders/*/pay 502")]
+    [InlineData("::1 - - [31/Jan/2026:08:00:00 +0000] \"POST /api/orders/7/pay?a=b HTTP/1.1\" 502 1",
+        5754300397841369386UL, "POST /api/orders/*/pay 502")]
     public void Version_1_has_these_values_and_titles(string entry, ulong fingerprint, string title)
     {
         Assert.Equal(title, GetTitle(entry));
@@ -109,7 +109,7 @@ public sealed class ErrorFingerprintTests
     {
         var id = ErrorKindId.Format(ErrorKindId.Of("api", 7));
 
-        Assert.Equal("000000000000", id);
+        Assert.Equal("bf29288ed85b", id);
         Assert.True(ErrorKindId.TryParse(id, out var parsed));
         Assert.NotEqual(parsed, ErrorKindId.Of("web", 7));
         Assert.False(ErrorKindId.TryParse("TimeoutError", out _));

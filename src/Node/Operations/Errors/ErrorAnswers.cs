@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization;
+using Weir.Node.Operations.Patterns;
+using Weir.Node.Operations.Search;
+
+namespace Weir.Node.Operations.Errors;
+
+/// <summary>A kind of error as the API shows it.</summary>
+/// <param name="Count">Entries in the period.</param>
+/// <param name="PreviousCount">Entries before the period, as far as they were read.</param>
+/// <param name="Trend">Stored entries in equal parts of the period.</param>
+/// <param name="FirstMs">Since the Unix epoch. It can be before the period.</param>
+/// <param name="Change">"new", "growing" or "".</param>
+/// <param name="Hosts">Only if one kind was requested, as is the entry.</param>
+/// <param name="Entry">The latest, with all its lines as one.</param>
+internal sealed record ErrorAnswer(
+    string Id, string Service, string Tenant, string Title, string Level, long Count, long PreviousCount, long[] Trend,
+    long FirstMs, long LastMs, string Change,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<ErrorHost>? Hosts = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LineAnswer? Entry = null);
+
+internal sealed record ErrorHost(string Name, long Count);
+
+/// <param name="Count">All entries of the period, listed or not, as are the kinds.</param>
+/// <param name="FromMs">Where the period and the trend begin, since the Unix epoch.</param>
+/// <param name="StoredFromMs">The time of the oldest stored line; null if there is none.</param>
+internal sealed record ErrorsAnswer(
+    IReadOnlyList<ErrorAnswer> Errors, long Count, int Kinds, long FromMs, long StepMs, long? StoredFromMs,
+    PatternBasis Basis);

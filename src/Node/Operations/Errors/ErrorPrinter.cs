@@ -1,0 +1,135 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Weir.Node.Operations.Patterns;
+using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Fingerprints;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operations.Errors;
+
+/// <summary>Prints kinds of errors. Notes go to stderr, so stdout can be piped.</summary>
+internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson)
+{
+    /// <param name="id">Null for the list.</param>
+    /// <returns>The exit code.</returns>
+    public int Print(ErrorsAnswer answer, string? id)
+    {
+        if (answer.Errors.Count == 0)
+        {
+            errors.WriteLine(id is null
+                ? "No errors were found." : $"weir: no stored error has the id {id}: `weir errors` lists the ids");
+        }
+        else if (isJson) PrintJson(answer);
+        else if (id is null) PrintList(answer);
+        else PrintDetails(answer);
+
+        if (answer.Kinds > answer.Errors.Count)
+            errors.WriteLine($"These are {answer.Errors.Count} of {answer.Kinds} kinds: --limit shows more.");
+        var exitCode = answer.Errors.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
+        return PatternPrinter.PrintNotes(errors, answer.Basis, exitCode);
+    }
+
+    private void PrintJson(ErrorsAnswer answer)
+    {
+        foreach (var kind in answer.Errors)
+        {
+            var buffer = new ArrayBufferWriter<byte>();
+            using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = JsonText.Encoder }))
+                JsonText.Write(json, kind);
+            screen.Output.WriteLine(Encoding.UTF8.GetString(buffer.WrittenSpan));
+        }
+    }
+
+    /// <summary>A terminal gets the title below its row. In a pipe it ends the row, so that grep keeps the
+    /// id.</summary>
+    private void PrintList(ErrorsAnswer answer)
+    {
+        var isTerminal = screen.Width is not null;
+        var width = answer.Errors.Max(kind => Math.Max("SERVICE".Length, NameService(kind).Length));
+        string Row(string id, string service, string count, string trend, string first, string last, string title) =>
+            $"{id,-12}  {service.PadRight(width)}  {count,7}  {trend,-20}  {first,-11}  {last,-11}"
+            + (isTerminal ? "" : $"  {title}");
+        screen.WriteLine(
+            $"{Amount.Of(answer.Count, "error")} of {Amount.Of(answer.Kinds, "kind")} {DescribePeriod(answer)}");
+        screen.WriteLine();
+        var heading = Row("ID", "SERVICE", "COUNT", "TREND", "FIRST (UTC)", "LAST", "TITLE");
+        screen.Output.WriteLine(screen.Paint(heading.TrimEnd(), Tone.Heading));
+        foreach (var kind in answer.Errors)
+        {
+            var title = Readable.Line(kind.Title);
+            var row = Row(
+                Readable.Line(kind.Id), NameService(kind), Readable.Count(kind.Count), DescribeTrend(kind),
+                Format(kind.FirstMs, "MM-dd HH:mm"), Format(kind.LastMs, "MM-dd HH:mm"), title);
+            screen.Output.WriteLine(screen.Paint(row, kind.Change.Length > 0 ? Tone.Warning : Tone.Plain));
+            if (isTerminal) screen.Output.WriteLine(screen.Paint($"  {title}", Tone.Heading));
+        }
+
+        if (isTerminal) errors.WriteLine("To see the latest entry of a kind, run `weir errors ID`.");
+    }
+
+    private void PrintDetails(ErrorsAnswer answer)
+    {
+        const string time = "yyyy-MM-dd'T'HH:mm:ss'Z'";
+        void Field(string name, string value) => screen.Output.WriteLine(Readable.Line($"{name,-8} {value}".TrimEnd()));
+        foreach (var (i, kind) in answer.Errors.Index())
+        {
+            if (i > 0) screen.WriteLine();
+            screen.Output.WriteLine(screen.Paint(Readable.Line(kind.Title), Tone.Heading));
+            screen.WriteLine();
+            Field("Service", kind.Service);
+            if (kind.Tenant.Length > 0) Field("Tenant", kind.Tenant);
+            var earlier = kind.PreviousCount > 0 ? $", and {Readable.Count(kind.PreviousCount)} earlier" : "";
+            Field("Count", $"{Readable.Count(kind.Count)} {DescribePeriod(answer)}{earlier}");
+            Field("Trend", DescribeTrend(kind));
+            Field("First", Format(kind.FirstMs, time));
+            Field("Last", Format(kind.LastMs, time));
+            Field("Hosts", DescribeHosts(kind));
+            Field("Entries", $"weir logs {ErrorKindId.Field}={kind.Id} --entries");
+            if (kind.Entry is not null) PrintEntry(kind.Entry);
+        }
+    }
+
+    private void PrintEntry(LineAnswer entry)
+    {
+        screen.WriteLine();
+        using var plain = PlainText.StripColours(Encoding.UTF8.GetBytes(entry.Line));
+        // A trace in a field of a record is unreadable with its escapes.
+        using var unescaped = PlainText.Unescape(plain.Bytes);
+        var hasTrace = LineShape.Read(plain.Bytes).IsRecord && unescaped.Bytes.Contains((byte)'\n');
+        var text = Encoding.UTF8.GetString(hasTrace ? unescaped.Bytes : plain.Bytes);
+        PrintLines(entry.CutBytes > 0 ? $"{text} [{entry.CutBytes} more bytes]" : text);
+        foreach (var (name, value) in entry.Fields ?? new Dictionary<string, string>()) PrintLines($"{name}: {value}");
+    }
+
+    private void PrintLines(string text)
+    {
+        foreach (var line in text.Replace("\t", "    ", StringComparison.Ordinal).TrimEnd('\n').Split('\n'))
+            screen.Output.WriteLine(Readable.Line(line.TrimEnd('\r')));
+    }
+
+    private static string DescribeHosts(ErrorAnswer kind)
+    {
+        var hosts = kind.Hosts ?? [];
+        var others = kind.Count + kind.PreviousCount - hosts.Sum(host => host.Count);
+        return string.Join(", ", hosts.Select(host => $"{host.Name} ({Readable.Count(host.Count)})"))
+            + (others > 0 ? $", others ({Readable.Count(others)})" : "");
+    }
+
+    private static string DescribePeriod(ErrorsAnswer answer) =>
+        $"in {(answer.Basis.Source == "live" ? "a live sample of " : "")}"
+        + Amount.Time(TimeSpan.FromSeconds(answer.Basis.Seconds));
+
+    private static string DescribeTrend(ErrorAnswer kind) =>
+        Readable.Line($"{PatternPrinter.DrawTrend(kind.Trend)} {kind.Change}");
+
+    private static string NameService(ErrorAnswer kind) =>
+        Readable.Line(kind.Tenant.Length > 0 ? $"{kind.Tenant}/{kind.Service}" : kind.Service);
+
+    private static string Format(long milliseconds, string layout) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToString(layout, CultureInfo.InvariantCulture);
+}

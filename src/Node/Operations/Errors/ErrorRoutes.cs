@@ -1,0 +1,49 @@
+using Weir.Node.Operations.Patterns;
+using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Fingerprints;
+
+namespace Weir.Node.Operations.Errors;
+
+/// <summary><c>/api/v1/logs/errors</c>: the kinds of errors of all nodes.</summary>
+internal sealed class ErrorRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
+{
+    public const string Path = $"{SearchRoutes.Path}/errors";
+    public const int LimitDefault = 50;
+    public const int LimitMax = 1000;
+
+    private const long Day = 24 * 3600 * UnixNanoseconds.PerSecond;
+
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(context, time, ListAsync));
+
+    private async Task<ErrorsAnswer> ListAsync(SearchParameters asked, CancellationToken cancel)
+    {
+        var limit = asked.ReadNumber("limit", LimitDefault, LimitMax);
+        var request = await GroupingRequest.ReadAsync(asked, Day, cluster, time, cancel);
+        var order = request.Order;
+        var id = asked["id"];
+        if (id.Length > 0) order.Filter = AddKind(order.Filter, id);
+
+        // With a shorter history, an error that occurs every night would be new each time.
+        var history = Math.Max(Day, order.To - order.From);
+        order.Errors = new GroupErrors { HistoryFrom = id.Length > 0 ? 0 : Math.Max(0, order.From - history) };
+        var attribution = new NodeAttribution(cluster.Members.All, request.Nodes);
+        return await new FleetErrors(cluster, request, time, attribution, cluster.Members.Names)
+            .GroupAsync(limit, showsDetails: id.Length > 0, cancel);
+    }
+
+    private static string AddKind(string filter, string id)
+    {
+        if (!ErrorKindId.TryParse(id, out _))
+            throw new InvalidDataException($"id={id}: expected 12 hexadecimal digits, as {Path} returns them");
+        if (filter.Trim() == "{}") filter = "";
+        if (LogFilter.ParseSearch(filter).Query is not null)
+            throw new InvalidDataException("id cannot be combined with LogQL: use terms such as service=api");
+        return $"{filter} {ErrorKindId.Field}={id}";
+    }
+}

@@ -1,0 +1,14 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.Errors;
+
+/// <summary>Groups errors by their cause, to show what broke.</summary>
+internal sealed class ErrorsFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [ErrorsCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        [new ErrorRoutes(fleet.Cluster, fleet.Time)];
+}

@@ -1,0 +1,152 @@
+using System.Globalization;
+using Weir.Node.Operations.Patterns;
+using Weir.Node.Operations.Search;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operations.Errors;
+
+/// <summary>Merges the kinds of errors of all nodes for one request. The counts of a live sample stay as they are,
+/// because one error in five seconds says nothing about a day.</summary>
+internal sealed class FleetErrors(
+    Participation cluster, GroupingRequest request, TimeProvider time, NodeAttribution attribution, NodeNames names)
+    : FleetGrouping(cluster, request, time)
+{
+    /// <summary>Kinds of all nodes together, about 30 MB.</summary>
+    private const int KindsMax = 50_000;
+
+    private readonly Dictionary<(string Tenant, string Id), Merged> _kinds = [];
+    private readonly LabelSets _labelSets = new();
+    private long _unlisted;
+    private long _latestStart; // of the store that has the shortest history
+
+    protected override string Command => "errors";
+
+    protected override bool Extrapolates => false;
+
+    /// <param name="showsDetails">The request is for one kind, which is listed even if it is before the period.</param>
+    public async Task<ErrorsAnswer> GroupAsync(int limit, bool showsDetails, CancellationToken cancel)
+    {
+        var basis = await CollectAsync(cancel);
+        AddNotes(basis);
+        var ranked = _kinds.Values.Where(one => showsDetails || one.Kind.Count > 0)
+            .Select(one => (one.Kind, Change: ErrorChanges.Of(one.Kind, one.ReadFrom, Order.From, Order.To)))
+            .OrderBy(one => one.Change).ThenByDescending(one => one.Kind.Count).ThenByDescending(one => one.Kind.Last)
+            .ThenBy(one => one.Kind.Id, StringComparer.Ordinal).ToList();
+        return new ErrorsAnswer(
+            [.. ranked.Take(limit).Select(one => Describe(one.Kind, one.Change, showsDetails))],
+            ranked.Aggregate(_unlisted, (sum, one) => sum + one.Kind.Count), ranked.Count, ToMilliseconds(Order.From),
+            ToMilliseconds(ErrorGrouping.GetStep(Order.From, Order.To)),
+            HasStored ? ToMilliseconds(Oldest) : null, basis);
+    }
+
+    /// <summary>A store without errors has lines all the same, and needs no sample.</summary>
+    protected override GroupCoverage? FindCoverage(SearchPart answer, bool isSample)
+    {
+        if (answer.Errors is not { Kinds.Count: <= ErrorGrouping.KindsMax, Unlisted: >= 0, Oldest: >= 0 } part
+            || !part.Kinds.All(kind => kind?.IsValid() == true)) return null;
+        return new GroupCoverage(isSample || part.Oldest < Order.To, part.Oldest, part.IsCopy);
+    }
+
+    protected override void Add(Member node, SearchPart answer, double scale)
+    {
+        var part = answer.Errors!;
+        _unlisted += part.Unlisted;
+        if (part.Oldest < Order.To) _latestStart = Math.Max(_latestStart, part.Oldest);
+        // A node that ran out of time has not read its oldest lines.
+        var readFrom = answer.Problem is { Length: > 0 }
+            ? long.MaxValue : Math.Max(part.Oldest, Order.Errors.HistoryFrom);
+        foreach (var kind in part.Kinds)
+        {
+            if (!_kinds.TryGetValue((kind.Tenant, kind.Id), out var merged))
+            {
+                if (_kinds.Count >= KindsMax)
+                {
+                    _unlisted += kind.Count;
+                    continue;
+                }
+
+                merged = _kinds[(kind.Tenant, kind.Id)] = new Merged();
+            }
+
+            merged.ReadFrom = Math.Min(merged.ReadFrom, readFrom);
+            Merge(merged.Kind, kind, node);
+        }
+    }
+
+    private void Merge(ErrorKind sum, ErrorKind kind, Member node)
+    {
+        if (kind.Last >= sum.Last)
+        {
+            sum.Id = kind.Id;
+            sum.Tenant = kind.Tenant;
+            sum.Service = kind.Service;
+            sum.Title = kind.Title;
+            sum.Last = kind.Last;
+            if (kind.Entry?.TryRead(new LineOrigin("", 0), 0, _labelSets) is { } found)
+            {
+                var line = attribution.Attribute(found, node);
+                sum.Entry = LineAnswer.Of(line, names.Of(line.Origin.Node));
+            }
+        }
+
+        if (kind.Level > sum.Level) sum.Level = kind.Level;
+        sum.Count += kind.Count;
+        sum.PreviousCount += kind.PreviousCount;
+        sum.First = Math.Min(sum.First, kind.First);
+        for (var i = 0; i < sum.Trend.Length; i++) sum.Trend[i] += kind.Trend[i];
+        foreach (var (host, count) in kind.Hosts) sum.AddHost(host.Length > 0 ? host : names.Of(node.Id), count);
+    }
+
+    private void AddNotes(PatternBasis basis)
+    {
+        if (HasStored)
+        {
+            Notes.Add(Oldest > Order.Errors.HistoryFrom
+                ? $"The oldest stored line is from {Format(Oldest)}, so an error can be older than its first time."
+                : $"Lines before {Format(Order.Errors.HistoryFrom)} were not read. "
+                    + "`weir errors ID` finds the first time in all stored lines.");
+            if (_latestStart - Math.Max(Oldest, Order.From) > ErrorGrouping.GetStep(Order.From, Order.To))
+                Notes.Add($"The stored lines of some nodes begin as late as {Format(_latestStart)}.");
+        }
+        else if (basis.Source == "store") Notes.Add("No lines are stored. To keep a copy, start with --store.copy 3d.");
+
+        if (_unlisted > 0)
+        {
+            Notes.Add($"There are too many kinds to list: {Amount.Of(_unlisted, "error")} in none of them, so counts "
+                + "and marks can be wrong. Narrow the filter or the period.");
+        }
+    }
+
+    private static ErrorAnswer Describe(ErrorKind kind, ErrorChange change, bool showsDetails)
+    {
+        var mark = change switch { ErrorChange.New => "new", ErrorChange.Growing => "growing", _ => "" };
+        var answer = new ErrorAnswer(
+            kind.Id, kind.Service, kind.Tenant, kind.Title, LineLevels.NameOf(kind.Level), kind.Count,
+            kind.PreviousCount, kind.Trend, ToMilliseconds(kind.First), ToMilliseconds(kind.Last), mark);
+        if (!showsDetails) return answer;
+        var hosts = kind.Hosts.OrderByDescending(host => host.Value).ThenBy(host => host.Key, StringComparer.Ordinal);
+        return answer with
+        {
+            Hosts = [.. hosts.Select(host => new ErrorHost(host.Key, host.Value))], Entry = kind.Entry,
+        };
+    }
+
+    private static long ToMilliseconds(long nanoseconds) => nanoseconds / UnixNanoseconds.PerMillisecond;
+
+    private static string Format(long nanoseconds) =>
+        UnixNanoseconds.ToTime(nanoseconds).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+
+    private sealed class Merged
+    {
+        public ErrorKind Kind { get; } = new();
+
+        /// <summary>The earliest time from which a store that has the kind was read in full, ns.</summary>
+        public long ReadFrom { get; set; } = long.MaxValue;
+    }
+}

@@ -1,0 +1,130 @@
+using Weir.Node.Operations.Search;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operations.Patterns;
+
+/// <summary>What the answer of one node is based on.</summary>
+/// <param name="Oldest">The time of its oldest stored line, ns.</param>
+/// <param name="IsCopy">Its store has everything that it sends.</param>
+internal readonly record struct GroupCoverage(bool HasLines, long Oldest, bool IsCopy);
+
+/// <summary>Collects the groups of all nodes for one request: first those of the stores, then live samples of the
+/// nodes whose lines are in no store. It explains what the result covers.</summary>
+internal abstract class FleetGrouping(Participation cluster, GroupingRequest request, TimeProvider time)
+{
+    private readonly List<Member> _unstored = [];
+    private bool _hasSampled, _hasCopies, _hasCentralStore;
+
+    protected SearchLines Order => request.Order;
+
+    /// <summary>How to read the result. The basis has this list.</summary>
+    protected List<string> Notes { get; } = [];
+
+    /// <summary>The time of the oldest line in any store, ns.</summary>
+    protected long Oldest { get; private set; } = long.MaxValue;
+
+    protected bool HasStored { get; private set; }
+
+    /// <summary>All stores were asked, and have answered in full.</summary>
+    protected bool HasAllStores { get; private set; }
+
+    /// <summary>The name of the command, for remedies.</summary>
+    protected abstract string Command { get; }
+
+    /// <summary>The counts of a sample are scaled to the stored period.</summary>
+    protected abstract bool Extrapolates { get; }
+
+    private double StoredSeconds => Math.Max(1, ToSeconds(Order.To - Math.Clamp(Oldest, Order.From, Order.To)));
+
+    protected static double ToSeconds(long nanoseconds) => (double)nanoseconds / UnixNanoseconds.PerSecond;
+
+    /// <returns>Null if the answer is malformed, or has no groups.</returns>
+    protected abstract GroupCoverage? FindCoverage(SearchPart answer, bool isSample);
+
+    /// <summary>Merges a valid answer. Called for one node at a time.</summary>
+    /// <param name="scale">Extrapolates a sample; 1 for stored lines.</param>
+    protected abstract void Add(Member node, SearchPart answer, double scale);
+
+    protected async Task<PatternBasis> CollectAsync(CancellationToken cancel)
+    {
+        SearchReach? reach = null;
+        if (request.Source == PatternSource.Live) _unstored.AddRange(request.Nodes);
+        else reach = await new FleetSearch(cluster, request.Nodes, time).AskAllAsync(Order, TryAddStored, cancel);
+        HasAllStores = reach is { IsPartial: false };
+
+        // A writer's store that is the endpoint of the hosts has their lines already.
+        var samples = request.Source == PatternSource.Live
+            || (request.Source == PatternSource.Auto && _unstored.Count > 0 && !_hasCentralStore);
+        if (samples)
+        {
+            var live = await SampleAsync(cancel);
+            reach = reach is null ? live : reach with { Missing = [.. reach.Missing.Union(live.Missing)] };
+        }
+
+        var basis = samples && !HasStored ? new PatternBasis("live", request.SampleSeconds, Notes, reach)
+            : new PatternBasis(_hasSampled ? "mixed" : "store", StoredSeconds, Notes, reach);
+        AddNotes(basis);
+        return basis;
+    }
+
+    private Task<SearchReach> SampleAsync(CancellationToken cancel)
+    {
+        var order = Order.Clone();
+        order.Group?.SampleSeconds = request.SampleSeconds;
+        order.Errors?.SampleSeconds = request.SampleSeconds;
+        var scale = HasStored && Extrapolates ? StoredSeconds / request.SampleSeconds : 1;
+        return new FleetSearch(cluster, _unstored, time).AskAllAsync(order, (node, part) =>
+        {
+            if (FindCoverage(part, isSample: true) is not { } coverage) return part.Problem is { Length: > 0 };
+            if (!_unstored.Exists(one => one.Id == node.Id)) return true;
+            Add(node, part, scale);
+            _hasSampled |= coverage.HasLines;
+            return true;
+        }, cancel);
+    }
+
+    private bool TryAddStored(Member node, SearchPart part)
+    {
+        if (FindCoverage(part, isSample: false) is not { } coverage) return part.Problem is { Length: > 0 };
+        Add(node, part, scale: 1);
+        if (coverage.HasLines)
+        {
+            HasStored = true;
+            Oldest = Math.Min(Oldest, coverage.Oldest);
+            _hasCentralStore |= node.IsWriter && !coverage.IsCopy;
+            _hasCopies |= coverage.IsCopy;
+        }
+        else if (!coverage.IsCopy && request.Nodes.Any(one => one.Id == node.Id)) _unstored.Add(node);
+
+        return true;
+    }
+
+    private void AddNotes(PatternBasis basis)
+    {
+        var unstored = Amount.Of(_unstored.Count, "node");
+        if (basis.Source == "live")
+        {
+            Notes.Add($"Estimate from a live sample of {request.SampleSeconds} s. Exact counts and trends need stored "
+                + "lines: choose a longer period, or start the nodes with --store.copy 3d.");
+        }
+        else if (basis.Source == "mixed")
+        {
+            Notes.Add($"Estimate: includes a live sample of {request.SampleSeconds} s from {unstored} without stored "
+                + $"lines{(Extrapolates ? ", extrapolated to the period" : "")}.");
+        }
+        else if (_unstored.Count > 0 && _hasCentralStore)
+        {
+            Notes.Add($"Lines of {unstored} are included only if a writer stores them. "
+                + $"`weir {Command} --live` samples everything that is sent.");
+        }
+        else if (_unstored.Count > 0) Notes.Add($"{unstored} had no matching stored lines in this period.");
+
+        if (_hasCentralStore && _hasCopies)
+            Notes.Add("Lines that are both in a host's copy and in a writer's store are counted twice.");
+        if (basis.Searched!.IsHostAlone) Notes.Add("Only this host is included. Ask a writer to see the fleet.");
+    }
+}

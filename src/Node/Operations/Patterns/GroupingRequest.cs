@@ -1,0 +1,66 @@
+using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Operations.Patterns;
+
+internal enum PatternSource { Auto, Store, Live }
+
+/// <summary>Which lines are grouped, into patterns or into kinds of errors.</summary>
+/// <param name="Order">Its period has both ends.</param>
+internal sealed record GroupingRequest(
+    SearchLines Order, IReadOnlyList<Member> Nodes, PatternSource Source, int SampleSeconds)
+{
+    private const int SampleSecondsDefault = 5;
+
+    /// <summary>Answers with JSON, or with 400 if a parameter is invalid.</summary>
+    public static async Task AnswerAsync<T>(
+        HttpContext context, TimeProvider time, Func<SearchParameters, CancellationToken, Task<T>> answer)
+    {
+        try
+        {
+            var asked = new SearchParameters(context.Request.Query, time.GetUtcNow());
+            await AdminServer.JsonAsync(context, await answer(asked, context.RequestAborted));
+        }
+        catch (Exception mistake) when (mistake is InvalidDataException or LogQlException)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // The client has disconnected, and the nodes have been told to stop.
+        }
+    }
+
+    /// <param name="periodDefault">Nanoseconds.</param>
+    /// <exception cref="InvalidDataException">A parameter is invalid.</exception>
+    public static async Task<GroupingRequest> ReadAsync(
+        SearchParameters asked, long periodDefault, Participation cluster, TimeProvider time, CancellationToken cancel)
+    {
+        var order = asked.ReadOrder();
+        var source = asked["source"] switch
+        {
+            // A live sample says nothing about a period that is over.
+            "" or "auto" => order.To < asked.Now ? PatternSource.Store : PatternSource.Auto,
+            "store" => PatternSource.Store,
+            "live" => PatternSource.Live,
+            var text => throw new InvalidDataException($"source={text}: expected auto, store or live"),
+        };
+        if (order.To == long.MaxValue) order.To = Math.Max(asked.Now, order.From);
+        if (asked["since"].Length == 0) order.From = Math.Max(0, order.To - periodDefault);
+        var seconds = asked.ReadNumber("seconds", SampleSecondsDefault, PatternScan.SampleSecondsMax);
+        var nodes = asked.ReadNodes(cluster.Members);
+        if (order.From == 0)
+        {
+            // For all that is kept, the trend begins at the oldest line.
+            var first = new SearchLines { To = order.To, Tenant = order.Tenant, Limit = 1, IsForward = true };
+            if ((await new FleetSearch(cluster, nodes, time).FindAsync(first, cancel)).Lines is [var oldest])
+                order.From = Math.Min(oldest.ReadTime(), order.To);
+        }
+
+        return new GroupingRequest(order, nodes, source, seconds);
+    }
+}

@@ -1,0 +1,154 @@
+using System.Runtime.InteropServices;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Fingerprints;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>The entries of one kind of error on one node. Nodes exchange it as JSON.</summary>
+internal sealed class ErrorKind
+{
+    public string Id { get; set; } = "";
+
+    public string Tenant { get; set; } = "";
+
+    public string Service { get; set; } = "";
+
+    public string Title { get; set; } = "";
+
+    /// <summary>The highest level of its entries.</summary>
+    public LineLevel Level { get; set; }
+
+    /// <summary>Entries in the period.</summary>
+    public long Count { get; set; }
+
+    /// <summary>Entries before the period.</summary>
+    public long PreviousCount { get; set; }
+
+    /// <summary>Stored entries in equal parts of the period.</summary>
+    public long[] Trend { get; set; } = new long[PatternScan.TrendBuckets];
+
+    /// <summary>Nanoseconds since the epoch, as is <see cref="Last"/>.</summary>
+    public long First { get; set; } = long.MaxValue;
+
+    public long Last { get; set; }
+
+    /// <summary>Only if the filter names the kind: entries by their host label, which may be empty.</summary>
+    public Dictionary<string, long> Hosts { get; set; } = [];
+
+    /// <summary>Only if the filter names the kind: the latest entry, as one line.</summary>
+    public LineAnswer? Entry { get; set; }
+
+    /// <summary>Checks a kind from another node.</summary>
+    public bool IsValid() => this is
+    {
+        Id: not null, Tenant: not null, Service: not null, Title.Length: <= ErrorFingerprint.TitleLengthMax,
+        Level: <= LineLevel.Fatal, Count: >= 0, PreviousCount: >= 0, Trend.Length: PatternScan.TrendBuckets,
+        First: >= 0, Last: >= 0, Hosts: not null,
+    };
+
+    public void AddHost(string host, long count)
+    {
+        if (Hosts.Count < ErrorGrouping.HostsMax || Hosts.ContainsKey(host))
+            CollectionsMarshal.GetValueRefOrAddDefault(Hosts, host, out _) += count;
+    }
+}
+
+/// <summary>The errors of one node.</summary>
+/// <param name="Unlisted">Entries of the period whose kinds were over a limit.</param>
+/// <param name="Oldest">The time of the oldest stored line of the tenant, ns.</param>
+/// <param name="IsCopy">The store has everything that the node sends.</param>
+internal sealed record ErrorPart(IReadOnlyList<ErrorKind> Kinds, long Unlisted, long Oldest, bool IsCopy);
+
+/// <summary>Counts the errors of one node by kind, for a <see cref="GroupErrors"/> request. Not thread-safe.</summary>
+internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
+{
+    /// <summary>Kinds that a node reports: at most about 5 MB, below the limit of a message.</summary>
+    public const int KindsMax = 2000;
+
+    public const int HostsMax = 100;
+
+    /// <summary>Tenants that report one kind with an entry of up to 64 KiB.</summary>
+    private const int DetailsMax = 10;
+
+    /// <summary>Kinds that are counted, about 15 MB. One service cannot use them up.</summary>
+    private const int CountedMax = 20_000;
+
+    private const int CountedPerServiceMax = 2000;
+
+    private readonly Dictionary<(string Tenant, ulong Id), ErrorKind> _kinds = [];
+    private readonly Dictionary<(string Tenant, string Service), int> _kindsOfService = [];
+    private readonly Dictionary<ErrorKind, ErrorEntry> _latest = [];
+    private long _unlisted;
+
+    /// <summary>The period with the history before it.</summary>
+    public LineQuery Query => query with { From = Math.Min(query.From, request.HistoryFrom) };
+
+    private bool HasDetails => query.Filter.ErrorKind is not null;
+
+    public static bool IsValid(GroupErrors request) =>
+        request is { SampleSeconds: >= 0 and <= PatternScan.SampleSecondsMax, HistoryFrom: >= 0 };
+
+    /// <returns>The length of a bucket of the trend, ns.</returns>
+    public static long GetStep(long from, long to) => (Math.Max(from, to) - from) / PatternScan.TrendBuckets + 1;
+
+    public void Add(ErrorEntry error)
+    {
+        var time = Math.Max(0, error.Timestamp);
+        var isSampled = request.SampleSeconds > 0;
+        var isInPeriod = isSampled || time >= query.From;
+        var kind = _kinds.GetValueOrDefault((error.Origin.Tenant, error.Kind)) ?? TryCreate(error);
+        if (kind is null)
+        {
+            if (isInPeriod) _unlisted++;
+            return;
+        }
+
+        if (isInPeriod) kind.Count++;
+        else kind.PreviousCount++;
+        if (isInPeriod && !isSampled) kind.Trend[(time - query.From) / GetStep(query.From, query.To)]++;
+        if (error.Level > kind.Level) kind.Level = error.Level;
+        kind.First = Math.Min(kind.First, time);
+        kind.Last = Math.Max(kind.Last, time);
+        if (!HasDetails) return;
+        kind.AddHost(StreamOrigin.GetHost(error.Stream), 1);
+        if (time == kind.Last) Keep(kind, error);
+    }
+
+    /// <summary>Over the limit, services take turns, each with its most frequent kinds first.</summary>
+    public ErrorPart Complete(long oldest, bool isCopy)
+    {
+        var listed = _kinds.Values.GroupBy(kind => (kind.Tenant, kind.Service))
+            .SelectMany(service => service.OrderByDescending(kind => kind.Count).Index())
+            .OrderBy(one => (one.Item.Count == 0, one.Index)).Select(one => one.Item)
+            .Take(HasDetails ? DetailsMax : KindsMax).ToList();
+        foreach (var kind in listed)
+            if (_latest.TryGetValue(kind, out var entry)) kind.Entry = LineAnswer.Of(entry.ToWholeLine());
+        var unlisted = _unlisted + _kinds.Values.Sum(kind => kind.Count) - listed.Sum(kind => kind.Count);
+        return new ErrorPart(listed, unlisted, oldest, isCopy);
+    }
+
+    private void Keep(ErrorKind kind, ErrorEntry error)
+    {
+        if (!_latest.TryGetValue(kind, out var latest)) latest = _latest[kind] = new ErrorEntry();
+        latest.Begin(error.Stream, error.Origin, 0, error.Timestamp, error.Metadata, error.Text);
+        latest.Level = error.Level;
+    }
+
+    private ErrorKind? TryCreate(ErrorEntry error)
+    {
+        if (_kinds.Count >= CountedMax) return null;
+        var tenant = error.Origin.Tenant;
+        var service = ServiceName.Of(error.Stream);
+        ref var ofService = ref CollectionsMarshal.GetValueRefOrAddDefault(_kindsOfService, (tenant, service), out _);
+        if (ofService >= CountedPerServiceMax) return null;
+        ofService++;
+        return _kinds[(tenant, error.Kind)] = new ErrorKind
+        {
+            Id = ErrorKindId.Format(error.Kind), Tenant = tenant, Service = service,
+            Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),
+        };
+    }
+}
