@@ -51,7 +51,7 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     /// <inheritdoc/>
     public string Arrival { get; set; } = LedgerOutcome.Read;
 
-    /// <summary>Set for a scrape that ended while a target of the node awaited its first scrape.</summary>
+    /// <summary>Set for a scrape while <c>series_guard</c> has not yet seen every target of the node.</summary>
     internal ScrapePart? StartupPart { get; set; }
 
     internal ScrapeMark Scrape { get; set; }

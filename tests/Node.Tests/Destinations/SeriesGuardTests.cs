@@ -275,7 +275,7 @@ public sealed class SeriesGuardTests : IDisposable
     private SampleBatch CreateBatch(string page)
     {
         _timestamp++;
-        var batch = new SampleBatch();
+        var batch = new SampleBatch { Losses = new Origin("prometheus.scrape.s") };
         foreach (var series in page.Split(' '))
             batch.Add(Parse(series.TrimEnd('!')), _timestamp, series.EndsWith('!') ? SampleNumber.Stale : 1);
         return batch;
@@ -341,4 +341,9 @@ public sealed class SeriesGuardTests : IDisposable
             await body();
             await StopAsync();
         }, Id);
+
+    private sealed record Origin(string Source) : ILossCounter
+    {
+        public void GiveUp(int lines) => Assert.Fail($"{lines} samples were given up");
+    }
 }

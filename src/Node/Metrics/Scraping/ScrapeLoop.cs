@@ -134,7 +134,12 @@ internal sealed class ScrapeLoop(
                 known.Remove((scraper.Job.Name, scraper.Target));
                 _due.Remove(scraper, out _, out _);
             }
-            else scraper = new TargetScraper(host, _metrics, _handover, receivers, ReportHealth);
+            else
+            {
+                scraper = new TargetScraper(host, _metrics, _handover, receivers, ReportHealth);
+                host.Events.UnscrapedTargets.Add(scraper);
+            }
+
             (scraper.Job, scraper.Target) = (job, target);
             _due.Enqueue(scraper, Now + FirstWait(job, target));
             kept.Add(scraper);

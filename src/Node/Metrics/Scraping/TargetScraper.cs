@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
 
@@ -29,7 +30,7 @@ internal sealed class TargetScraper(
 
     private readonly SamplesFanOut _inlet = new(receivers);
     private readonly PageReader _reader = new();
-    private readonly IDisposable _unscraped = host.Events.UnscrapedTargets.Add();
+    private readonly UnscrapedTargets _unscraped = host.Events.UnscrapedTargets;
     private TargetSamples? _samples;
     private (ScrapeRules Rules, LabelSet Labels) _madeFor;
     private volatile Outcome _last = new("", "", null, default, 0);
@@ -113,7 +114,7 @@ internal sealed class TargetScraper(
         IsElsewhere = true;
         _turnsGone = IsGone ? 1 : 0;
         _ = WithdrawOffer();
-        _unscraped.Dispose();
+        _unscraped.NoteScraped(this, _unscraped.Round);
         return wasHere;
     }
 
@@ -128,7 +129,7 @@ internal sealed class TargetScraper(
 
     public void Dispose()
     {
-        _unscraped.Dispose();
+        _unscraped.Remove(this);
         _inlet.Dispose();
     }
 
@@ -174,9 +175,10 @@ internal sealed class TargetScraper(
             FailureLog.Write(job.Options.ScrapeFailureLogFile, at, target, answer.Problem, host);
         Note(answer.Failure, counts, outcome);
         var scrape = new ScrapeMark(this, host.Time.GetTimestamp(), target.Interval);
+        var round = _unscraped.Round;
         await SendAsync(samples, scrape, cancel);
         Interlocked.Exchange(ref _lastSentAt, scrape.SentAt);
-        _unscraped.Dispose();
+        _unscraped.NoteScraped(this, round);
     }
 
     /// <summary>Ends the series of a removed target. Those that another address can continue wait for it first.
@@ -289,17 +291,6 @@ internal sealed class TargetScraper(
         return "samples were dropped: " + string.Join(", ", reasons);
     }
 
-    private static void MarkStartup(IReadOnlyList<SampleBatch> batches)
-    {
-        var total = Math.Max(batches.Sum(batch => batch.Count), 1.0);
-        var before = 0;
-        foreach (var batch in batches)
-        {
-            batch.StartupPart = new ScrapePart(before / total, (before + batch.Count) / total);
-            before += batch.Count;
-        }
-    }
-
     private async ValueTask SendAsync(TargetSamples samples, ScrapeMark scrape, CancellationToken cancel)
     {
         var skipped = Interlocked.Read(ref _skipped);
@@ -307,10 +298,13 @@ internal sealed class TargetScraper(
         try
         {
             var batches = samples.Take();
-            if (!host.Events.UnscrapedTargets.IsEmpty) MarkStartup(batches);
+            var total = Math.Max(batches.Sum(batch => batch.Count), 1.0);
+            var sent = 0;
             foreach (var batch in batches)
             {
                 var (count, started) = (batch.Count, host.Time.GetTimestamp());
+                if (!_unscraped.IsEmpty) batch.StartupPart = new ScrapePart(sent / total, (sent + count) / total);
+                sent += count;
                 batch.Losses = metrics;
                 batch.Scrape = scrape;
                 await _inlet.SendAsync(batch, cancel);

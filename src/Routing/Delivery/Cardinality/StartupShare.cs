@@ -2,7 +2,7 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Delivery.Cardinality;
 
-/// <summary>Limits the places that one target takes while other targets await their first scrape. Otherwise a flood
+/// <summary>Limits the places that one target takes until the guard has seen the other targets. Otherwise a flood
 /// that is scraped first would take all of them, and keep them.</summary>
 /// <remarks>It only holds back a scrape that, at its rate so far, cannot fit into the limit anyway.</remarks>
 internal sealed class StartupShare
@@ -11,7 +11,8 @@ internal sealed class StartupShare
     private const int MetricDivisor = 4;
     private const int TargetDivisor = 2;
 
-    private ScrapePart _part;
+    private ScrapePart _part = new(1, 1);
+    private double _start; // of the first part of this scrape that the guard saw
     private string _metric = "";
     private string? _heldMetric;
     private bool _isAllHeld;
@@ -22,6 +23,7 @@ internal sealed class StartupShare
     {
         if (part.From <= _part.From)
         {
+            _start = part.From;
             _taken = 0;
             _takenByMetric = 0;
         }
@@ -39,7 +41,7 @@ internal sealed class StartupShare
         if (!family.SequenceEqual(MetricFamilies.GetBase(_metric))) _takenByMetric = 0;
         _metric = name;
         var seen = _part.From + (_part.To - _part.From) * progress;
-        var overflows = _taken * (1 - seen) / seen > free;
+        var overflows = _taken * (1 - seen) > free * (seen - _start);
         if (overflows && _taken >= seriesMax / TargetDivisor)
         {
             _isAllHeld = true;

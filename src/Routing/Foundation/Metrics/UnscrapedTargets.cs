@@ -1,26 +1,56 @@
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Counts the targets of all components that await their first scrape. Any thread.</summary>
+/// <summary>Counts the targets of all components that have not been scraped in the current round. A round begins with
+/// the node, and whenever a <c>series_guard</c> is configured. Any thread.</summary>
 internal sealed class UnscrapedTargets
 {
-    private int _count;
+    private readonly Lock _gate = new();
+    private readonly HashSet<object> _all = [];
+    private readonly HashSet<object> _unscraped = [];
+    private volatile bool _isEmpty = true;
+    private volatile int _round;
 
-    public bool IsEmpty => Volatile.Read(ref _count) == 0;
+    public bool IsEmpty => _isEmpty;
 
-    /// <returns>Removes the target when it is first disposed.</returns>
-    public IDisposable Add()
+    public int Round => _round;
+
+    public void Add(object target)
     {
-        Interlocked.Increment(ref _count);
-        return new Target(this);
+        lock (_gate)
+        {
+            _all.Add(target);
+            _unscraped.Add(target);
+            _isEmpty = false;
+        }
     }
 
-    private sealed class Target(UnscrapedTargets all) : IDisposable
+    public void Remove(object target)
     {
-        private int _isRemoved;
-
-        public void Dispose()
+        lock (_gate)
         {
-            if (Interlocked.Exchange(ref _isRemoved, 1) == 0) Interlocked.Decrement(ref all._count);
+            _all.Remove(target);
+            NoteScraped(target, _round);
+        }
+    }
+
+    /// <param name="round">In which the scrape began to send.</param>
+    public void NoteScraped(object target, int round)
+    {
+        if (_isEmpty) return;
+        lock (_gate)
+        {
+            if (round == _round) _unscraped.Remove(target);
+            _isEmpty = _unscraped.Count == 0;
+        }
+    }
+
+    public void BeginRound()
+    {
+        lock (_gate)
+        {
+            _round++;
+            _unscraped.UnionWith(_all);
+            _isEmpty = _unscraped.Count == 0;
         }
     }
 }
