@@ -52,8 +52,7 @@ internal sealed class JsonFieldStep(LabelSlots slots)
             if (!IsAt(json, at, (byte)'"')) return Malformed;
             var end = ReadString(json, at + 1, out var isEscaped);
             if (end == Malformed) return Malformed;
-            var key = json[(at + 1)..(end - 1)];
-            var name = isEscaped ? FollowEscaped(prefix, key) : Follow(prefix, key);
+            var name = prefix.Excludes(json[at + 1]) ? null : Follow(prefix, json[(at + 1)..(end - 1)], isEscaped);
             at = SkipSpace(json, end);
             if (!IsAt(json, at, (byte)':')) return Malformed;
             at = SkipSpace(json, at + 1);
@@ -77,8 +76,9 @@ internal sealed class JsonFieldStep(LabelSlots slots)
         return end;
     }
 
-    private NameTree? Follow(NameTree prefix, ReadOnlySpan<byte> key)
+    private NameTree? Follow(NameTree prefix, ReadOnlySpan<byte> key, bool isEscaped)
     {
+        if (isEscaped) return FollowEscaped(prefix, key);
         if (NameTree.CanFollow(key)) return prefix == slots.Tree ? prefix.FollowFirst(key) : prefix.Follow(key);
         _hasUnreadKey = true;
         return null;
@@ -87,6 +87,6 @@ internal sealed class JsonFieldStep(LabelSlots slots)
     private NameTree? FollowEscaped(NameTree prefix, ReadOnlySpan<byte> key)
     {
         Span<byte> decoded = key.Length <= EscapedKeyBytesMax ? stackalloc byte[key.Length] : new byte[key.Length];
-        return Follow(prefix, decoded[..JsonLiteral.Unescape(key, decoded)]);
+        return Follow(prefix, decoded[..JsonLiteral.Unescape(key, decoded)], isEscaped: false);
     }
 }

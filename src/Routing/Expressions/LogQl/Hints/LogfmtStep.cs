@@ -47,6 +47,7 @@ internal sealed class LogfmtStep
 
     private bool TryTake(ReadOnlySpan<byte> line, LogfmtPair pair)
     {
+        if (_fields is null && _keys.Excludes(line[pair.KeyStart])) return true;
         var key = line.Slice(pair.KeyStart, pair.KeyLength);
         if (!NameTree.CanFollow(key)) return false;
         var index = _keys.FollowFirst(key)?.Index ?? -1;

@@ -7,6 +7,10 @@ namespace Weir.Routing.Expressions.LogQl.Hints;
 /// making the name, and rejects most other fields at their first letter.</summary>
 internal sealed class NameTree
 {
+    /// <summary>Bit n stands for the ASCII letter 64 + n.</summary>
+    private const ulong AllLetters = 0x07ff_fffe_07ff_fffe;
+
+    private ulong _deadEnds = AllLetters;
     private char[] _letters = [];
     private NameTree[] _children = [];
 
@@ -26,6 +30,10 @@ internal sealed class NameTree
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool CanFollow(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && (((sbyte)key[0] > ' ' && (sbyte)key[^1] > ' ') || !HasBlankEnd(key));
+
+    /// <summary>Whether a key that begins with this byte leads to no name, whatever its other bytes are.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool Excludes(byte first) => first >> 6 == 1 && ((_deadEnds >> (first - 64)) & 1) != 0;
 
     /// <summary>Follows the key that begins a name. A leading digit gets an underscore before it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -71,6 +79,7 @@ internal sealed class NameTree
 
     private NameTree AddChild(char letter)
     {
+        if (char.IsAsciiLetter(letter)) _deadEnds &= ~(1UL << (letter - 64));
         _letters = [.. _letters, letter];
         _children = [.. _children, new NameTree()];
         return _children[^1];
