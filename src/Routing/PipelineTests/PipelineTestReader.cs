@@ -25,7 +25,7 @@ public sealed class PipelineTestReader
     /// <returns>Null when there is a mistake; it has been reported.</returns>
     public static PipelineTestFile? Read(SourceFile file, DiagnosticBag diagnostics)
     {
-        var root = YamlDocument.Read(ExpandedText.Unchanged(file), diagnostics);
+        var root = PromtailYaml.Read(ExpandedText.Unchanged(file), diagnostics);
         if (root is null) return null;
         if (root is YamlMap map)
         {

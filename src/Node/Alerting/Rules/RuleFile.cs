@@ -43,7 +43,7 @@ internal sealed class RuleFile
     public IEnumerable<Diagnostic> Warnings =>
         _diagnostics.Items.Where(one => one.Severity == DiagnosticSeverity.Warning);
 
-    private List<YamlNode> ReadDocuments(SourceFile source) => YamlDocument
+    private List<YamlNode> ReadDocuments(SourceFile source) => PromtailYaml
         .ReadAll(ExpandedText.Unchanged(source), _diagnostics).FindAll(root => root is not YamlScalar { IsNull: true });
 
     /// <summary>Objects without rules are skipped, because a manifest can have any others.</summary>

@@ -24,7 +24,7 @@ public sealed class RecordReader
         problem = "";
         try
         {
-            return YamlValues.Parse(text);
+            return AlloyYaml.Parse(text);
         }
         catch (FunctionException wrong)
         {

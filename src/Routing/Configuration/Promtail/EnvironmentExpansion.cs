@@ -39,10 +39,10 @@ internal sealed class EnvironmentExpansion
     {
         while (_at < _source.Length)
         {
-            if (_text.Length > YamlDocument.LengthMax)
+            if (_text.Length > PromtailYaml.LengthMax)
             {
                 _diagnostics.Error(new SourcePlace(_file, _at, 0),
-                    $"the file is longer than {YamlDocument.LengthMax} characters with its variables expanded");
+                    $"the file is longer than {PromtailYaml.LengthMax} characters with its variables expanded");
                 return null;
             }
             if (_diagnostics.ErrorCount > PromtailConverter.DiagnosticsMax) return null;
@@ -155,7 +155,7 @@ internal sealed class EnvironmentExpansion
         while (Current != '}')
         {
             if (_at >= _source.Length || ReadParameter("}", depth, false) is not { } part) return null;
-            if (standIn.Append(part).Length > YamlDocument.LengthMax) return null;
+            if (standIn.Append(part).Length > PromtailYaml.LengthMax) return null;
         }
         var value = Value(name);
         return Close(() => value.Length > 0 ? value : standIn.ToString());
@@ -208,7 +208,7 @@ internal sealed class EnvironmentExpansion
             replacement = written;
         }
         // Each character of the value may be replaced by as much.
-        if ((long)Value(name).Length * replacement.Length > YamlDocument.LengthMax) return null;
+        if ((long)Value(name).Length * replacement.Length > PromtailYaml.LengthMax) return null;
         return Close(() => EnvironmentFunctions.Replace(Value(name), mode, pattern, replacement));
     }
 

@@ -38,7 +38,7 @@ public static class PromtailConverter
 
     private static bool IsMeantToBeExpanded(SourceFile file, DiagnosticBag found)
     {
-        if (YamlDocument.Read(ExpandedText.Unchanged(file), new DiagnosticBag()) is not YamlMap root
+        if (PromtailYaml.Read(ExpandedText.Unchanged(file), new DiagnosticBag()) is not YamlMap root
             || UnexpandedVariables.InAddress(root) is not { } place) return false;
         found.Warning(place, "an address contains variables, so all ${…} in the file are expanded",
             "to make this explicit, pass --config.expand-env (-config.expand-env=true in Promtail)");
@@ -49,8 +49,8 @@ public static class PromtailConverter
         SourceFile file, Func<string, string?> environment, bool expands, PromtailFlags flags, DiagnosticBag found)
     {
         var text = expands ? EnvironmentExpansion.Expand(file, environment, found) : ExpandedText.Unchanged(file);
-        if (text is null || YamlDocument.Read(text, found) is not { } root) return null;
-        var written = expands ? YamlDocument.Read(ExpandedText.Unchanged(file), new DiagnosticBag()) ?? root : root;
+        if (text is null || PromtailYaml.Read(text, found) is not { } root) return null;
+        var written = expands ? PromtailYaml.Read(ExpandedText.Unchanged(file), new DiagnosticBag()) ?? root : root;
         if (root is YamlScalar { IsNull: true }) root = new YamlMap(root.Place, []);
         if (root is not YamlMap map)
         {

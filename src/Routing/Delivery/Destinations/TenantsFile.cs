@@ -122,7 +122,7 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
         Value root;
         try
         {
-            root = YamlValues.ParseStrictly(text, out gaps);
+            root = AlloyYaml.ParseStrictly(text, out gaps);
         }
         catch (FunctionException malformed)
         {

@@ -41,7 +41,7 @@ public static class TargetGroups
         {
             text = text.TrimStart(ByteOrderMark);
             var document = isYaml
-                ? YamlValues.Parse(text, asText: true) : EncodingFunctions.ParseJson(text, 0, asText: true);
+                ? AlloyYaml.Parse(text, asText: true) : EncodingFunctions.ParseJson(text, 0, asText: true);
             (targets, problem, warning) = (Read(document, extra), "", FindUnknownKey(document));
             if (isYaml) warning = YamlCharacters.Explain(text, warning);
             return true;

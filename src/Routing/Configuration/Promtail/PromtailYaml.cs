@@ -11,7 +11,9 @@ namespace Weir.Routing.Configuration.Promtail;
 /// Reads the documents of a YAML text. Aliases and merge keys are followed; text, depth and number of values are
 /// bounded, aliases counted as if they were written out.
 /// </summary>
-internal sealed class YamlDocument
+/// <remarks>The strict YAML of Promtail's configuration, also used for rule files and pipeline tests: scalars stay text
+/// with their place in the file, and a duplicate key is an error. Compare <see cref="AlloyYaml"/>.</remarks>
+internal sealed class PromtailYaml
 {
     /// <summary>Longest text, in UTF-16 units: a hundred times the largest configuration seen.</summary>
     public const int LengthMax = 4 * 1024 * 1024;
@@ -29,7 +31,7 @@ internal sealed class YamlDocument
     private readonly YamlAnchors<(YamlNode Node, int Count)> _anchors = new(DepthMax);
     private int _nodes;
 
-    private YamlDocument(ExpandedText text, DiagnosticBag diagnostics)
+    private PromtailYaml(ExpandedText text, DiagnosticBag diagnostics)
     {
         (_text, _diagnostics) = (text, diagnostics);
         _events = new GuardedParser(new YamlDotNet.Core.Parser(new StringReader(text.Text)));
@@ -58,7 +60,7 @@ internal sealed class YamlDocument
         return roots;
     }
 
-    private static YamlNode? Read(ExpandedText text, DiagnosticBag diagnostics, Func<YamlDocument, YamlNode?> read)
+    private static YamlNode? Read(ExpandedText text, DiagnosticBag diagnostics, Func<PromtailYaml, YamlNode?> read)
     {
         if (text.Text.Length > LengthMax)
         {
@@ -70,7 +72,7 @@ internal sealed class YamlDocument
         var stray = YamlCharacters.Find(text.Text);
         if (stray is { BreaksSyntax: false })
             diagnostics.Suspect(text.PlaceOf(stray.Offset, stray.Offset + 1), stray.Message, stray.Hint);
-        var document = new YamlDocument(text, diagnostics);
+        var document = new PromtailYaml(text, diagnostics);
         try
         {
             return read(document);

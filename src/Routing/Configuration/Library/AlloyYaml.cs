@@ -7,7 +7,9 @@ using YamlDotNet.Core.Events;
 namespace Weir.Routing.Configuration.Library;
 
 /// <summary>Reads YAML into values, plain scalars by YAML 1.2's core schema.</summary>
-internal static class YamlValues
+/// <remarks>The YAML of <c>encoding.from_yaml</c> and of data files, such as targets and tenants. It makes no tree of
+/// its own, has no limit on the number of values, and by default the last of two equal keys counts.</remarks>
+internal static class AlloyYaml
 {
     /// <exception cref="FunctionException">It is no YAML; the message tells the position, not the content.</exception>
     /// <param name="asText">Numbers and truth values stay the text that was written, and merge keys are
