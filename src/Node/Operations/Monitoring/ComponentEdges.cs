@@ -11,14 +11,37 @@ internal static class ComponentEdges
 {
     public static void Write(Utf8JsonWriter json, IReadOnlyList<ComponentState> components)
     {
-        var edges = new List<(string, string, string)>();
+        json.WriteStartArray("edges");
+        foreach (var (from, to, signal) in List(components))
+        {
+            json.WriteStartObject();
+            json.WriteString("from", from);
+            json.WriteString("to", to);
+            json.WriteString("signal", signal);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    public static IEnumerable<(string From, string To, string Signal)> List(IReadOnlyList<ComponentState> components)
+    {
+        var owners = new Dictionary<object, string>(ReferenceEqualityComparer.Instance);
+        foreach (var component in components)
+        {
+            if (component.Exports is not { } exports) continue;
+            foreach (var (name, property) in ExportsSchema.Of(exports.GetType()).Properties)
+            {
+                if (name is "receiver" or "input" && property.GetValue(exports) is { } receiver)
+                    owners.TryAdd(receiver, component.Id);
+            }
+        }
+
         foreach (var component in components)
         {
             foreach (var (receiver, signal) in FindReceivers(component.Options))
-                if (owners.TryGetValue(receiver, out var owner)) edges.Add((component.Id, owner, signal));
+                if (owners.TryGetValue(receiver, out var owner)) yield return (component.Id, owner, signal);
         }
-
-        return edges;
     }
 
     private static IEnumerable<(object Receiver, string Signal)> FindReceivers(object? options) => options is null ? []

@@ -14,7 +14,7 @@ internal static class RulePlaces
 
     public static IEnumerable<RulePlace> Find(IReadOnlyList<ComponentState> components, bool isStandalone)
     {
-        var edges = ComponentEdges.List(components);
+        var edges = ComponentEdges.List(components).ToList();
         foreach (var destination in components)
         {
             if (destination.Options is not RemoteWriteOptions options) continue;
