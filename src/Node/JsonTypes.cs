@@ -29,6 +29,7 @@ using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Series;
+using Weir.Node.Operations.Status;
 using Weir.Node.Operations.Tenants;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
@@ -103,6 +104,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(SeriesAnswer))]
 [JsonSerializable(typeof(SeriesProgress))]
 [JsonSerializable(typeof(ServicesAnswer))]
+[JsonSerializable(typeof(StoreUsageAnswer))]
+[JsonSerializable(typeof(FiringAlerts))]
 [JsonSerializable(typeof(ValidationAnswer))]
 [JsonSerializable(typeof(XRayAnswer))]
 [JsonSerializable(typeof(HostPlan))]

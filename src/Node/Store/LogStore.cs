@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store.Indexing;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
@@ -53,6 +54,7 @@ internal sealed class LogStore : IDisposable
     private readonly Dictionary<long, StreamRow> _streamsById = [];
     private readonly SummaryFile _summaries;
     private readonly LabelSets _labelSets;
+    private readonly string _path;
     private readonly long _bytesMax;
     private long _bytes;
 
@@ -61,6 +63,7 @@ internal sealed class LogStore : IDisposable
     public LogStore(string path, LabelSets labelSets, long bytesMax = BytesMaxDefault)
     {
         _labelSets = labelSets;
+        _path = Path.GetFullPath(path);
         _bytesMax = bytesMax;
         _database = SqliteDatabase.Open(path);
         try
@@ -260,6 +263,33 @@ internal sealed class LogStore : IDisposable
                 if (old.Count > 0) Change(() => old.ForEach(push => Remove(push.Id, push.Bytes)));
             }
         }
+    }
+
+    /// <summary>Reads the rows of the last day's pushes, without their bodies.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public StoreUsage Measure(DateTimeOffset now)
+    {
+        var dayAgo = UnixNanoseconds.Of(now.AddDays(-1));
+        var (oldest, recentBytes) = (long.MaxValue, 0L);
+        foreach (var tenant in Tenants)
+        {
+            lock (_gate)
+            {
+                using var query = _database.Query(
+                    "SELECT oldest, (SELECT SUM(bytes) FROM pushes WHERE tenant = ?1 AND newest >= ?2) "
+                    + "FROM pushes WHERE tenant = ?1 ORDER BY newest LIMIT 1");
+                if (!query.Bind(1, tenant).Bind(2, dayAgo).Step()) continue;
+                oldest = Math.Min(oldest, query.Long(0));
+                recentBytes += query.Long(1);
+            }
+        }
+
+        DateTimeOffset? began = oldest == long.MaxValue ? null : UnixNanoseconds.ToTime(oldest);
+        var days = Math.Min(1, (now - began)?.TotalDays ?? 0);
+        var files = new FileInfo(_path).Directory!.EnumerateFiles($"{Path.GetFileName(_path)}*");
+        return new StoreUsage(
+            files.Sum(file => file.Length), new DriveInfo(_path).AvailableFreeSpace, Volatile.Read(ref _bytes),
+            _bytesMax, began, days * 24 >= 1 ? (long)(recentBytes / days) : null);
     }
 
     public void Dispose()

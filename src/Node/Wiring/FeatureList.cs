@@ -65,7 +65,7 @@ internal static class FeatureList
         new TelemetryFeature(),
         new DestinationsFeature(),
 
-        new StatusFeature(),
+        new StatusFeature(ties.MeasureStore),
         new AlertingFeature(ties.GetAlerts),
         new NodesFeature(),
         new TenantsFeature(),

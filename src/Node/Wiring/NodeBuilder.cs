@@ -82,7 +82,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         var search = new NodeSearch(spool, delivery, kept, copy is not null, time) { ListComponents = running };
         await using var searches = new OpenSearches(search, Events.Metrics, time);
         AlertService? alerts = null;
-        var ties = Ties with { GetAlerts = () => alerts, StoragePath = Spool.Directory };
+        var ties = Ties with { GetAlerts = () => alerts, StoragePath = Spool.Directory, MeasureStore = MeasureStore };
         var cluster = new ClusterPart(
             identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(ties),
             searches) { Exits = new UncleanExits(Spool.Directory, Log, time) };
@@ -117,6 +117,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         shown.AddRange(() => node.FailedTasks, () => alerts?.Shown ?? []);
         return await cluster.Exits.WatchAsync(() => use(node));
     }
+
+    private StoreUsage? MeasureStore() =>
+        Store is null ? null : Store.Measure(Time.GetUtcNow()) with { RetentionSeconds = Copy?.Age };
 
     private void Drain()
     {

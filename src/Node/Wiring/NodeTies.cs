@@ -5,6 +5,7 @@ using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Sources;
 using Weir.Node.Sources.Files.Reading;
+using Weir.Node.Store;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Wiring;
@@ -42,6 +43,9 @@ internal sealed record NodeTies
 
     /// <summary>Returns null in a trial, and until the node is built.</summary>
     public Func<AlertService?> GetAlerts { get; init; } = () => null;
+
+    /// <summary>Returns null on a node without a store.</summary>
+    public Func<StoreUsage?> MeasureStore { get; init; } = () => null;
 
     /// <summary>What a server of configurations is told.</summary>
     public NodeFacts Facts { get; init; } = NodeFacts.None;

@@ -28,7 +28,7 @@ internal static class AccessTable
         .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context tail tokens/self"),
         .. Rows(Logs, "GET", "/api/v1/", "logs/patterns logs/patterns/stage logs/errors"),
         .. Rows(Logs, "GET", "/api/v1/", "alerts series"),
-        .. Rows(View, "GET", "/api/v1/", "alerts/rules"),
+        .. Rows(View, "GET", "/api/v1/", "alerts/rules logs/store"),
         .. Rows(Control, "POST", "/api/v1/alerts/", "test silence unsilence"),
         .. Rows(View, "GET", "/api/v1/", "overview cluster nodes nodes/{id} shards tenants tenants/endpoints hosts"),
         .. Rows(View, "GET", "/api/v1/", "destinations ledger audit services deadletters deadletters/{id:long}"),

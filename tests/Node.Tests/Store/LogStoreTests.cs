@@ -3,6 +3,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Support;
 
@@ -44,6 +45,36 @@ public sealed class LogStoreTests : IDisposable
         var late = SizeAfter(4000);
 
         Assert.InRange(late, early, early + early / 4);
+    }
+
+    [Fact]
+    public void The_days_that_fit_follow_from_the_rate_of_the_last_day()
+    {
+        var now = DateTimeOffset.UnixEpoch.AddYears(50);
+        var push = Push("{service_name=\"web\"}", 0);
+        using var store = new LogStore(DatabasePath, _labels, bytesMax: push.Body.Length * 20L);
+        void Add(string tenant, TimeSpan age)
+        {
+            var time = UnixNanoseconds.Of(now - age);
+            store.Add(tenant, push with { Oldest = time, Newest = time });
+        }
+
+        var empty = store.Measure(now);
+        Add("t", TimeSpan.FromMinutes(5));
+        var young = store.Measure(now);
+        Add("u", TimeSpan.FromHours(12));
+        var halfDay = store.Measure(now);
+        Add("t", TimeSpan.FromDays(300));
+        var usage = store.Measure(now);
+
+        Assert.Null(empty.Oldest);
+        Assert.Null(young.CapacityDays);
+        Assert.Equal(5.0, halfDay.CapacityDays);
+        Assert.Equal(now.AddDays(-300), usage.Oldest);
+        Assert.Equal(10.0, usage.CapacityDays);
+        Assert.Equal(3.0, (usage with { RetentionSeconds = TimeSpan.FromDays(3) }).CapacityDays);
+        Assert.Equal(2.0, (usage with { DiskFreeBytes = push.Body.Length }).CapacityDays);
+        Assert.Equal(_folder.GetFiles().Sum(file => file.Length), usage.DiskBytes);
     }
 
     [Fact]

@@ -78,11 +78,13 @@ internal static class StatusCommand
         var (all, named, judged) = (
             client.GetAsync<ClusterAnswer>("/api/v1/cluster?brief=true", cancel),
             client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
+        var alerts = FiringAlerts.ReadAsync(client, cancel);
         var (cluster, destinations) = (await all, await named);
         var overview = await judged;
         if (overview is not null)
         {
             ProblemText.Print(overview, client.Screen);
+            (await alerts).Print(overview.Problems, client.Screen);
             ProblemText.PrintNotes(overview, client.Screen);
         }
         else

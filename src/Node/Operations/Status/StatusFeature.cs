@@ -1,16 +1,17 @@
 using System.CommandLine;
 using Weir.Node.Features;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store;
 
 namespace Weir.Node.Operations.Status;
 
 /// <summary>Whether all is well, and what to mend.</summary>
-internal sealed class StatusFeature : Feature
+internal sealed class StatusFeature(Func<StoreUsage?> measureStore) : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [StatusCommand.Create(), SupportCommand.Create()];
 
     public override IEnumerable<IAdminRoutes> CreateRoutes(AdminContext node) => [new ActorRoutes(node.Host)];
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
-        [new OverviewRoutes(fleet.Cluster, fleet.Time)];
+        [new OverviewRoutes(fleet.Cluster, fleet.Time), new StoreUsageRoutes(fleet.Cluster.Self.Name, measureStore)];
 }

@@ -1,0 +1,15 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store;
+
+namespace Weir.Node.Operations.Status;
+
+/// <param name="Node">The name of the node that answers.</param>
+/// <param name="Store">Null if it has none.</param>
+internal sealed record StoreUsageAnswer(string Node, StoreUsage? Store);
+
+/// <summary><c>/api/v1/logs/store</c>: the size of this node's store.</summary>
+internal sealed class StoreUsageRoutes(string node, Func<StoreUsage?> measure) : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(
+        "/api/v1/logs/store", context => AdminServer.JsonAsync(context, new StoreUsageAnswer(node, measure())));
+}
