@@ -40,7 +40,7 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await Expect(services.Locator("tbody").Filter(new() { HasText = "shop" })).ToContainTextAsync("100 %");
         await services.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
 
-        await Expect(_page.GetByRole(AriaRole.Textbox, new() { Name = "Filter" })).ToHaveValueAsync("service=shop");
+        await Expect(_page.GetByRole(AriaRole.Combobox, new() { Name = "Filter" })).ToHaveValueAsync("service=shop");
     }
 
     [Fact]

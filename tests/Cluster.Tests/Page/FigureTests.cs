@@ -30,7 +30,7 @@ public sealed class FigureTests : SinkTrial
         var saved = await File.ReadAllLinesAsync(await download.PathAsync());
         Assert.Equal(lines, saved.Select(line => JsonElement.Parse(line).GetProperty("line").GetString()));
         await Expect(page.Locator(".empty h2")).ToHaveTextAsync("No dead letters");
-        await page.GetByRole(AriaRole.Link, new() { Name = "Cluster" }).ClickAsync();
+        await page.GotoAsync($"{await weir.AddressAsync()}#/cluster");
         await Expect(page.Locator("td[data-name=Backlog]")).ToHaveTextAsync("–");
     }
 
@@ -57,11 +57,12 @@ public sealed class FigureTests : SinkTrial
         await Expect(job).ToContainTextAsync("no change");
 
         // In one look: both come from one count, also while lines are written.
-        await page.GetByRole(AriaRole.Link, new() { Name = "Flow" }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Overview" }).ClickAsync();
+        await Expect(page.Locator(".judgement")).ToContainTextAsync("All ");
         await Expect(page.Locator("#balance")).ToContainTextAsync("Every line since");
         var figures = await page.EvaluateAsync<string[]>(
-            "() => ['h1', '.legend dd'].map(name => document.querySelector(name).textContent)");
-        Assert.StartsWith($"All {figures[1]} lines", figures[0], StringComparison.Ordinal);
+            "() => ['.judgement', '.legend dd'].map(name => document.querySelector(name).textContent)");
+        Assert.Contains($"All {figures[1]} lines", figures[0], StringComparison.Ordinal);
 
         // Only lines that are read while somebody looks are shown.
         async Task WriteUntilAsync(ILocator wanted)

@@ -67,7 +67,8 @@ public sealed class FlowSignalTests : OtlpTrial
         }
 
         loki.Account = null;
-        await Expect(page.Locator("h1")).ToHaveTextAsync(new Regex(@"^All 4 lines, [\d,]+ samples and [\d,]+ spans "));
+        await Expect(page.Locator(".judgement"))
+            .ToContainTextAsync(new Regex(@"All 4 lines, [\d,]+ samples and [\d,]+ spans "));
     }
 
     private string Describe(LokiSink loki) => $$"""

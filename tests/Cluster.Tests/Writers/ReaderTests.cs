@@ -98,7 +98,7 @@ public sealed class ReaderTests(ITestOutputHelper output)
         await page.GetByLabel("Token").PressAsync("Enter");
 
         await Expect(rows).ToContainTextAsync("quokka");
-        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Tail", "Alerts"]);
+        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Alerts", "Tail", "Labels"]);
         await page.Locator("aside select").SelectOptionAsync("t2");
         await Expect(rows).ToContainTextAsync("zebra");
         await rows.PressAsync("Enter");

@@ -1,5 +1,6 @@
 // The frame: which screen is shown, the way to the others, the token, and what came of actions.
 import { hasClusterToken, hasToken, keepToken, setReaderTenant, useAnswer } from './api.js';
+import { ScreenLinks, isFleet } from './navigation.js';
 import { Failure, href } from './parts.js';
 import { html, render, useEffect, useState } from './preact.js';
 import { Alerts } from './screens/alerts.js';
@@ -10,31 +11,31 @@ import { DeadLetters } from './screens/deadletters.js';
 import { Flow } from './screens/flow.js';
 import { LabelCounts } from './screens/labels.js';
 import { Lanes } from './screens/lanes.js';
-import { LogsOrPatterns } from './screens/patterns.js';
+import { LogsViews } from './screens/logs-views.js';
 import { Rollouts } from './screens/rollouts.js';
 import { Tail } from './screens/tail.js';
 import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
 
 const screens = [
-  ['flow', 'Flow', Flow],
-  ['logs', 'Logs', LogsOrPatterns],
-  ['tail', 'Tail', Tail],
-  ['alerts', 'Alerts', Alerts],
-  ['xray', 'X-ray', XRay],
-  ['components', 'Components', Components],
-  ['lanes', 'Lanes', Lanes],
-  ['tenants', 'Tenants', Tenants],
-  ['cluster', 'Cluster', Cluster],
-  ['deadletters', 'Dead letters', DeadLetters],
-  ['labels', 'Labels', LabelCounts],
-  ['configuration', 'Configuration', Configuration],
-  ['rollouts', 'Rollouts', Rollouts],
+  { id: 'flow', title: 'Overview', Screen: Flow },
+  { id: 'logs', title: 'Logs', Screen: LogsViews },
+  { id: 'alerts', title: 'Alerts', Screen: Alerts },
+  { id: 'tail', title: 'Tail', Screen: Tail },
+  { id: 'components', title: 'Components', Screen: Components, group: 'Pipeline' },
+  { id: 'xray', title: 'X-ray', Screen: XRay, group: 'Pipeline' },
+  { id: 'labels', title: 'Labels', Screen: LabelCounts, group: 'Pipeline' },
+  { id: 'configuration', title: 'Configuration', Screen: Configuration, group: 'Pipeline' },
+  { id: 'lanes', title: 'Lanes', Screen: Lanes, group: 'Delivery' },
+  { id: 'tenants', title: 'Tenants', Screen: Tenants, group: 'Delivery' },
+  { id: 'deadletters', title: 'Dead letters', Screen: DeadLetters, group: 'Delivery' },
+  { id: 'cluster', title: 'Cluster', Screen: Cluster, group: 'Fleet' },
+  { id: 'rollouts', title: 'Rollouts', Screen: Rollouts, group: 'Fleet' },
 ];
 
 // A reader token does not open the routes of a single node, and one with tenants opens only their logs.
-const nodeScreens = ['xray', 'components', 'labels', 'configuration', 'rollouts'];
-const tenantScreens = ['logs', 'tail', 'alerts'];
+const nodeScreens = ['xray', 'components', 'configuration', 'rollouts'];
+const tenantScreens = ['logs', 'tail', 'alerts', 'labels'];
 
 const icon = new URL('icon.svg', import.meta.url).href;
 
@@ -119,12 +120,15 @@ function Frame({ token }) {
   const [chosen, setChosen] = useState(sessionStorage.getItem('weir-tenant'));
   const tenant = [query.get('tenant'), chosen].find(one => tenants.includes(one)) ?? tenants[0] ?? '';
   setReaderTenant(tenant);
-  const shown = screens.filter(([known]) =>
-    tenant ? tenantScreens.includes(known) : token?.role !== 'reader' || !nodeScreens.includes(known));
-  const [id, title, Screen] = shown.find(([known]) => known === (aliases[name] ?? name)) ?? shown[0];
+  const allowed = screens.filter(one =>
+    tenant ? tenantScreens.includes(one.id) : token?.role !== 'reader' || !nodeScreens.includes(one.id));
+  const { id, title, Screen } = allowed.find(one => one.id === (aliases[name] ?? name)) ?? allowed[0];
   // The Cluster screen reads its own pages, so the frame needs only this node there.
   const { data: cluster } = useAnswer(
     tenant ? null : `/api/v1/cluster${id === 'cluster' ? '?limit=1&node=self' : ''}`, 10);
+  const [hasFleet, setFleet] = useState(false); // outlasts the gap between two answers
+  useEffect(() => { if (cluster) setFleet(isFleet(cluster)); }, [cluster]);
+  const listed = allowed.filter(one => one.group !== 'Fleet' || hasFleet || one.id === id);
   const choose = ({ target }) => {
     sessionStorage.setItem('weir-tenant', target.value);
     setChosen(target.value);
@@ -140,14 +144,15 @@ function Frame({ token }) {
     <aside class=${isOpen ? 'open' : ''}>
       <a class="brand" href=${href('flow')}><img src=${icon} alt="" width="26" height="26" />Weir</a>
       <button type="button" class="menu" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${title}</button>
-      <nav aria-label="Screens">${shown.map(([to, text]) => html`
-        <a key=${to} href=${href(to)} aria-current=${to === id ? 'page' : undefined} onClick=${() => setOpen(false)}>
-          ${text}</a>`)}
+      <nav aria-label="Screens">
+        <${ScreenLinks} screens=${listed} current=${id} close=${() => setOpen(false)} />
         ${tenant && html`<select aria-label="Tenant" value=${tenant} onChange=${choose}>
           ${tenants.map(one => html`<option key=${one} value=${one}>Tenant ${one}</option>`)}</select>`}</nav>
       ${own && html`<p class="node">${own.name}<br />Weir ${own.version}</p>`}
     </aside>
-    <main id="content"><${Screen} key=${`${id} ${tenant}`} path=${path} query=${query} cluster=${cluster} /></main>`;
+    <main id="content">
+      <${Screen} key=${`${id} ${tenant}`} path=${path} query=${query} cluster=${cluster} token=${token} />
+    </main>`;
 }
 
 /** Finds out what a cluster token may see before any screen asks for it. An older writer answers 404. */

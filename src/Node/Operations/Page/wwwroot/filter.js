@@ -10,6 +10,12 @@ export const examples = 'timeout  "a phrase"  -health  service=api  error|fatal 
 /** @param {string} filter */
 export const isLogQl = filter => filter.trimStart().startsWith('{');
 
+/**
+ * @param {string} filter not LogQL
+ * @returns {string[]}
+ */
+export const listTerms = filter => filter.match(terms) ?? [];
+
 /** @param {string} text */
 const unquote = text => (text.startsWith('"') ? text.slice(1, -1).replace(/\\(["\\])/g, '$1')
   : text.startsWith('`') ? text.slice(1, -1) : text);

@@ -14,9 +14,13 @@ const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', warn: 'late'
 
 export const moodOfLevel = level => levels[level] ?? 'plain';
 
+/** The systemd unit of a line whose service is only the job of a whole journal, as in /api/v1/services. */
+export const unitOf = ({ service, labels }) => (service === (labels.job ?? 'unknown_service') ? labels.unit : null);
+
 /** The service, as the node tells it; where there is none, the file or any label says more. */
-export const nameOf = ({ service, labels }) => showControls(service !== 'unknown_service' ? service
-  : labels.filename?.split('/').at(-1) ?? Object.values(labels).find(value => value !== service) ?? '');
+export const nameOf = ({ service, labels }) => showControls(unitOf({ service, labels })
+  ?? (service !== 'unknown_service' ? service
+    : labels.filename?.split('/').at(-1) ?? Object.values(labels).find(value => value !== service) ?? ''));
 
 /**
  * Puts lines before others, newest first. A line comes once for each destination, and is one line here.

@@ -17,8 +17,24 @@ const columns = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@times
 
 const messageNames = ['msg', 'message', 'Message', 'MESSAGE', '@m', '@message', 'event'];
 
+const leadingTime = /^(\[?)(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,]\d+)?(?:Z| UTC|([+-]\d\d:\d\d))?(\]?) +(?=\S)/;
+const sameTimeWithin = 2000; // milliseconds
+
 /** @type {Room} */
 export const singleRow = { lead: 16, length: 2000 };
+
+/**
+ * Removes a leading timestamp that only repeats the time of the row, unless it is highlighted.
+ * @param {{ line: string, timestamp?: string }} line
+ * @param {RegExp | null} marks
+ */
+function withoutTime({ line: text, timestamp }, marks) {
+  const [stamp, open, date, clock, zone = 'Z', close] = leadingTime.exec(text) ?? [];
+  const repeats = Math.abs(Date.parse(`${date}T${clock}${zone}`) - Number(timestamp) / 1e6) < sameTimeWithin;
+  if (!repeats || open.length !== close.length) return text;
+  const match = marks ? text.search(marks) : -1;
+  return match >= 0 && match < stamp.length ? text : text.slice(stamp.length);
+}
 
 /**
  * A structured line is shown as its message followed by its other fields, unless that would hide the match.
@@ -31,7 +47,7 @@ function readableRuns(line, marks) {
   if (event) return runsOf(`Container ${event.container} ${event.text}`);
   const object = json ?? parseLogfmt(text);
   const key = messageNames.find(name => typeof object?.[name] === 'string');
-  if (!key && !json) return runsOf(text);
+  if (!key && !json) return runsOf(withoutTime(line, marks));
   const others = Object.entries(object).map(([name, value]) => ({ name, value, pair: `${name}=${textOf(value)}` }))
     .filter(({ name, value, pair }) => name !== key && (!columns.has(name) || isNested(value) || marks?.test(pair)))
     .map(({ pair }) => pair).sort((one, other) => Number(one.includes('\n')) - Number(other.includes('\n')));

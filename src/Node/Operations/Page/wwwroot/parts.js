@@ -16,6 +16,12 @@ export const Title = ({ children, note }) => html`
 export const Failure = ({ failure }) => failure && html`
   <p class="failure" role="alert">${failure.message}</p>`;
 
+export const capital = text => text.replace(/^[a-z](?=[a-z]* )/, letter => letter.toUpperCase());
+
+/** A text with commands between backticks, as a sentence begins. */
+export const Prose = ({ text }) => capital(text).split('`').map((part, index) => (
+  index % 2 === 1 ? html`<code>${part}</code>` : part));
+
 export const Empty = ({ title, children }) => html`
   <div class="empty"><h2>${title}</h2><p>${children}</p></div>`;
 

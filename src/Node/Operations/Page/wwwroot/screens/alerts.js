@@ -1,17 +1,20 @@
-// Firing and pending alerts, silences, rules, and the alerts that have resolved.
+// Firing and pending alerts, host findings, silences, rules, and the alerts that have resolved.
 import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
-import { ago, duration, many, moment } from '../format.js';
-import { Act, Empty, Failure, Labels, Search, State, Table, Title, Waiting } from '../parts.js';
-import { html, useState } from '../preact.js';
+import { ago, count, duration, many, moment } from '../format.js';
+import { marked } from '../message.js';
+import { Act, Empty, Failure, Labels, Prose, Search, State, Table, Title, Waiting } from '../parts.js';
+import { html, useEffect, useRef, useState } from '../preact.js';
 
 /**
  * @typedef {{ id: string, name: string, state: string, labels: Record<string, string>,
- *   annotations: Record<string, string>, example: string, search: string, since: string, resolved_at: string }} Alert
+ *   annotations: Record<string, string>, example: string, search: string, since: string, resolved_at: string,
+ *   check?: string }} Alert `check` is set on a host finding
  * @typedef {{ id: string, matchers: Record<string, string>, ends_at: string, author: string, comment: string }} Silence
  * @typedef {{ tenant: string, value: number | null, series: number }} RuleValue
  * @typedef {{ id: string, name: string, state: string, condition: string, for_seconds: number, tenants: string[],
- *   values: RuleValue[], receivers: string[], is_kept: boolean }} Rule
+ *   values: RuleValue[], receivers: string[], is_kept: boolean, is_new?: boolean,
+ *   learning_until?: string }} Rule
  */
 
 const path = '/api/v1/alerts';
@@ -25,11 +28,13 @@ const noTenant = 'fake';
 /** @type {Record<string, [string, string]>} the text and mood of each state */
 const states = {
   firing: ['Firing', 'wrong'], pending: ['Pending', 'late'], silenced: ['Silenced', 'paused'],
-  resolved: ['Resolved', 'well'], inactive: ['Inactive', 'well'],
+  resolved: ['Resolved', 'well'], inactive: ['Inactive', 'well'], event: ['New error', 'plain'],
+  learning: ['Learning', 'plain'], watching: ['Watching', 'well'],
 };
 
 /** @param {{ state: string }} row */
-const showState = ({ state }) => html`<${State} mood=${states[state][1]}>${states[state][0]}<//>`;
+const showState = ({ state }) =>
+  html`<${State} mood=${states[state]?.[1] ?? 'plain'}>${states[state]?.[0] ?? state}<//>`;
 
 /** @type {(labels: Record<string, string>, hidden?: string) => Record<string, string>} */
 const withoutNoTenant = (labels, hidden) => Object.fromEntries(Object.entries(labels)
@@ -37,12 +42,15 @@ const withoutNoTenant = (labels, hidden) => Object.fromEntries(Object.entries(la
 
 /** @param {Alert} alert */
 const showDetails = alert => html`
-  ${Object.entries(alert.annotations).map(([name, text]) => html`
-    <p key=${name} class="why">${name !== 'summary' && html`<b>${name}: </b>`}${showControls(text)}</p>`)}
-  ${alert.example && html`<p class="why"><code>${showControls(alert.example)}</code></p>`}`;
+  ${Object.entries(alert.annotations).sort(([one], [other]) => Number(other === 'summary') - Number(one === 'summary'))
+    .map(([name, text]) => html`
+      <p key=${name} class="why">${name !== 'summary' && html`<b>${name}: </b>`}
+        ${name === 'remedy' ? html`<${Prose} text=${showControls(text)} />` : showControls(text)}</p>`)}
+  ${alert.example && html`<p class="why"><code class="example">${marked(alert.example, null)}</code></p>`}`;
 
 /** @param {Alert} alert */
-const showDuration = alert => duration((Date.parse(alert.resolved_at) - Date.parse(alert.since)) / 1000);
+const showDuration = alert =>
+  (alert.state === 'event' ? '–' : duration((Date.parse(alert.resolved_at) - Date.parse(alert.since)) / 1000));
 
 /** @param {{ label: string, alerts: Alert[], columns: unknown[] }} props */
 const AlertTable = ({ label, alerts, columns }) => html`
@@ -75,6 +83,7 @@ const showValue = ({ tenant, value, series }) =>
 /** @param {Rule} rule */
 function showValues(rule) {
   const values = rule.values.filter(one => typeof one.value === 'number');
+  if (rule.is_new) return `${many(values.reduce((sum, one) => sum + one.value, 0), 'kind')} known`;
   if (values.length === 0) return 'No data';
   return values.slice(0, valuesMax).map(showValue).join(', ') + (values.length > valuesMax ? ', …' : '');
 }
@@ -83,6 +92,7 @@ function showValues(rule) {
 const showCondition = rule => html`
   <p class="why"><code>${showControls(rule.condition.replace(/\s+/g, ' '))}</code>
     ${rule.for_seconds > 0 && ` for ${duration(rule.for_seconds)}`}
+    ${rule.state === 'learning' && rule.learning_until && `, sends from ${moment(rule.learning_until)} on`}
     ${rule.is_kept && ' (its last valid form)'}</p>`;
 
 /** @param {{ search: string }} props */
@@ -116,6 +126,35 @@ const MissingNodes = ({ nodes }) => nodes.length > 0 && html`
     ${nodes.slice(0, namesMax).map(node => `${node.name} (${node.reason})`).join(', ')}.
     Alerts that rest on them do not resolve.</p>`;
 
+/**
+ * @param {{ answer: Record<string, any>, findings: Alert[], columns: unknown[], isWanted: boolean }} props
+ *   `isWanted`: the URL points here
+ */
+function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer }, findings, columns, isWanted }) {
+  const section = useRef();
+  useEffect(() => { if (isWanted) section.current.scrollIntoView(); }, [isWanted]);
+  return html`
+    <section class="hosts" ref=${section}><h2>Hosts</h2>
+      ${findings.length > 0 && html`<${AlertTable} label="Host findings" alerts=${findings} columns=${columns} />`}
+      ${role !== 'host' && html`
+        <p class="why">${findings.length === 0 && 'No findings about disks, memory, containers or probes. '}
+          ${!answer.sends_host_findings && html`Findings are only shown here. To be notified, add <code>host</code> to
+            ${' '}<code>WEIR_NOTIFY_ON</code>, or <code>host_checks { }</code> to the <code>alerting</code> block.`}
+        </p>`}
+      ${unchecked.length > 0 && html`
+        <details class="why"><summary>Not checked: ${count(total)}</summary>
+          <ul>${unchecked.map(({ node, subject, reason }) => html`
+            <li key=${`${node} ${subject}`}>${showControls(`${`${node} ${subject}`.trim()}: ${reason}`)}</li>`)}
+          </ul></details>`}
+    </section>`;
+}
+
+/** @param {{ isConfigured: boolean }} props */
+const NoAlerts = ({ isConfigured }) => (isConfigured
+  ? html`<${Empty} title="No alerts found">Firing and pending alerts appear here.<//>` : html`
+    <${Empty} title="Alerting is not configured">
+      Start Weir with <code>WEIR_NOTIFY_URL</code>, or add an <code>alerting</code> block.<//>`);
+
 async function sendTest() {
   /** @type {{ error: string }[]} */
   const results = await (await post(`${path}/test`)).json();
@@ -124,20 +163,14 @@ async function sendTest() {
   return `Sent a test message to ${many(results.length, 'receiver')}.`;
 }
 
-export function Alerts() {
+/** @param {{ path: string[], token?: { tenants: string[] } }} props */
+export function Alerts({ path: [part], token }) {
   const { data, failure, refresh } = useAnswer(path);
   const [search, setSearch] = useState('');
   const [length, setLength] = useState('2h');
   if (!data) return html`<${Waiting} failure=${failure} />`;
   const title = html`<${Title} note=${data.evaluator && data.is_configured
-    ? `${data.evaluator} evaluates ${many(data.rules, 'rule')}` : 'Problems and matching lines'}>Alerts<//>`;
-  if (data.role === 'host' && !data.evaluator) {
-    return html`${title}<${Empty} title="The writers evaluate the alerts">Open the web UI of a writer.<//>`;
-  }
-  if (!data.is_configured) {
-    return html`${title}<${Empty} title="Alerting is not configured">
-      Start Weir with <code>WEIR_NOTIFY_URL</code>, or add an <code>alerting</code> block.<//>`;
-  }
+    ? `${data.evaluator} evaluates ${many(data.rules, 'rule')}` : 'Problems, lines and hosts'}>Alerts<//>`;
   /** @type {(text: string, action: string, parameters: (row: any) => string[][]) => unknown[]} */
   const actionColumn = (text, action, parameters) => (data.is_read_only ? [] : [['Action', row => html`
     <${Act} run=${async () => {
@@ -146,21 +179,32 @@ export function Alerts() {
     }}>${text}<//>`]]);
   const matches = (/** @type {Alert} */ alert) =>
     Object.values(alert.labels).join(' ').toLowerCase().includes(search.toLowerCase());
-  const [alerts, history] = [data.alerts.filter(matches), data.history.filter(matches)];
+  const [active, history] = [data.alerts.filter(matches), data.history.filter(matches)];
+  const alerts = active.filter((/** @type {Alert} */ alert) => !alert.check);
+  const silenceColumn = actionColumn('Silence', 'silence', alert =>
+    [['for', length], ...Object.entries(alert.labels).map(label => ['match', label.join('=')])]);
+  const hosts = data.unchecked && !token?.tenants?.length && html`
+    <${Hosts} answer=${data} findings=${active.filter((/** @type {Alert} */ alert) => alert.check)}
+      columns=${silenceColumn} isWanted=${part === 'hosts'} />`;
+  if (data.role === 'host' && !data.evaluator) {
+    return html`${title}<${Empty} title="The writers evaluate the alerts">Open the web UI of a writer.<//>
+      ${data.unchecked?.length > 0 && hosts}`;
+  }
   return html`
     ${title}
     <${Failure} failure=${failure} />
     <${MissingNodes} nodes=${data.missing_nodes} />
     <${Unrouted} names=${data.unrouted_alerts} />
-    <div class="tools"><${Search} value=${search} set=${setSearch} label="Name or label" />
-      ${!data.is_read_only && html`
-        <select aria-label="Length of a silence" value=${length} onChange=${event => setLength(event.target.value)}>
-          ${['30m', '2h', '1d', '7d'].map(one => html`<option key=${one} value=${one}>Silence for ${one}</option>`)}
-        </select>
-        <${Act} run=${sendTest} busy="Sending…">Send a test<//>`}</div>
-    ${alerts.length === 0 ? html`<${Empty} title="No alerts found">Firing and pending alerts appear here.<//>` : html`
-      <${AlertTable} label="Active alerts" alerts=${alerts} columns=${actionColumn('Silence', 'silence', alert =>
-        [['for', length], ...Object.entries(alert.labels).map(label => ['match', label.join('=')])])} />`}
+    ${(data.is_configured || data.alerts.length > 0) && html`
+      <div class="tools"><${Search} value=${search} set=${setSearch} label="Name or label" />
+        ${!data.is_read_only && html`
+          <select aria-label="Length of a silence" value=${length} onChange=${event => setLength(event.target.value)}>
+            ${['30m', '2h', '1d', '7d'].map(one => html`<option key=${one} value=${one}>Silence for ${one}</option>`)}
+          </select>
+          ${data.is_configured && html`<${Act} run=${sendTest} busy="Sending…">Send a test<//>`}`}</div>`}
+    ${alerts.length > 0 ? html`<${AlertTable} label="Active alerts" alerts=${alerts} columns=${silenceColumn} />`
+      : html`<${NoAlerts} isConfigured=${data.is_configured} />`}
+    ${hosts}
     ${data.silences.length > 0 && html`<${Silences} silences=${data.silences}
       columns=${actionColumn('End silence', 'unsilence', one => [['id', one.id]])} />`}
     ${data.rules > 0 && html`<${Rules} search=${search} />`}

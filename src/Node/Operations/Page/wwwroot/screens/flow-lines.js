@@ -1,4 +1,4 @@
-// The lower part of the first screen: services, and the last lines that were read.
+// The services of the first screen, and the last lines that were read.
 import { showControls } from '../ansi.js';
 import { follow, useAnswer } from '../api.js';
 import { useEvents } from '../container-events.js';
@@ -13,6 +13,7 @@ const linesShown = 5;
 const linesPerLook = 40; // with them a quiet service is seen beside a busy one
 const lookAgainAfter = 10_000; // milliseconds
 const servicesShown = 12;
+const errorShareMin = 0.01; // fewer errors are not coloured
 
 const none = { lines: [], byName: new Map(), tallies: new Map() };
 
@@ -80,27 +81,31 @@ export function useLastLines() {
   return seen;
 }
 
+/** Files and systemd units are listed like services, but a search knows them only by their own label. */
+const hasOwnLabel = label => label === 'filename' || label === 'unit';
+
 /** The lines of a service, in Logs. */
 const linkOf = ({ label, name }, since, more = '') => `${href('logs')}?${
-  new URLSearchParams({ filter: termOf(label === 'filename' ? label : 'service', name) + more, since })}`;
+  new URLSearchParams({ filter: termOf(hasOwnLabel(label) ? label : 'service', name) + more, since })}`;
 
 /** By the labels; where they tell no level, by the lines that nodes keep; else by the few that this page has seen. */
 function Errors({ service, since, counts, seen }) {
-  const label = service.label === 'filename' ? service.label : 'service_name';
+  const label = hasOwnLabel(service.label) ? service.label : 'service_name';
   const kept = counts?.searched.stores > 0
     && counts.labels.find(({ name, value }) => name === label && value === service.name);
   const known = service.errors === null ? kept || seen : service;
   if (!known) return '–';
   const text = `${known === seen ? '≈ ' : ''}${share(known.errors / known.lines)}`;
+  const mood = known.errors / known.lines >= errorShareMin ? 'wrong' : '';
   return known.errors === 0 ? text
-    : html`<a class="wrong" href=${linkOf(service, since, ' level=~error|critical|fatal')}>${text}</a>`;
+    : html`<a class=${mood} href=${linkOf(service, since, ' level=~error|critical|fatal')}>${text}</a>`;
 }
 
 /**
  * Services are counted less often than all lines, and after rules have dropped some. So they have shares, not totals.
- * @param {{ last: Map<string, object>, tallies: Map<string, object>, recent?: { since: string } | null }} props
+ * @param {{ last: Map<string, object>, tallies: Map<string, object> }} props
  */
-export function Services({ last, tallies, recent }) {
+export function Services({ last, tallies }) {
   const { data } = useAnswer('/api/v1/services', 30);
   const needsLines = data?.services.some(({ errors }) => errors === null);
   // Not in spools: they are large just when this screen is opened, and nobody has asked to search them.
@@ -115,12 +120,12 @@ export function Services({ last, tallies, recent }) {
   if (!data?.services.length) return null;
   const most = data.services[0].lines;
   const all = data.services.reduce((total, { lines }) => total + lines, 0);
-  const since = new Date(recent?.since) > new Date(data.since) ? recent.since : data.since;
   const columns = [
     ['Service', service => html`
       <a href=${linkOf(service, data.since)}><b>${showControls(service.name)}</b></a>`, 'wide'],
     ['Share of lines', ({ lines }) => html`
-      <span title=${many(lines, 'line')}><${Bar} part=${lines / most} />${share(lines / all)}</span>`, 'number'],
+      <${Bar} part=${lines / most} /><span class="share" title=${many(lines, 'line')}>${share(lines / all)}</span>`,
+      'number'],
     ['Errors', service => html`
       <${Errors} service=${service} since=${data.since} counts=${counts} seen=${tallies.get(service.name)} />`,
       'number'],
@@ -132,9 +137,9 @@ export function Services({ last, tallies, recent }) {
   ];
   const hidden = data.services.length - shown.length;
   return html`
-    <section aria-labelledby="services">
-      <h2 id="services">Services since ${hourOf(since)}</h2>
-      <${Table} label="Services" columns=${columns} rows=${shown} keyOf=${({ name }) => name} />
+    <section class="services" aria-labelledby="services">
+      <h2 id="services">Services since ${hourOf(data.since)}</h2>
+      <${Table} label="Services" columns=${columns} rows=${shown} keyOf=${({ name }) => name} isShort />
       ${hidden + data.more > 0 && html`<p class="why">and ${count(hidden + data.more)} with fewer lines</p>`}
     </section>`;
 }

@@ -3,7 +3,7 @@ import { get, useAnswer } from '../api.js';
 import { eventOf } from '../container-events.js';
 import { escape, termOf } from '../filter.js';
 import { ago, count, nanoseconds } from '../format.js';
-import { useTail } from '../lines.js';
+import { unitOf, useTail } from '../lines.js';
 import { html, useState } from '../preact.js';
 
 /**
@@ -17,7 +17,8 @@ const quietLinesPerSecond = 20;
  * The name that a line has in /api/v1/services.
  * @param {Line} line
  */
-export const serviceOf = line => (line.service === 'unknown_service' ? line.labels.filename : line.service);
+export const serviceOf = line =>
+  unitOf(line) ?? (line.service === 'unknown_service' ? line.labels.filename : line.service);
 
 /**
  * One search at a time, so that a node keeps room for others.
@@ -45,11 +46,12 @@ export function useLatest(services, since, sampled) {
   const [tailed, setTailed] = useState(new Map());
   const quiet = services.filter(({ name }) => !sampled.has(name));
   const paths = quiet.map(({ label, name }) => `/api/v1/logs?${new URLSearchParams({
-    filter: `{${label}=${JSON.stringify(name)}}`, since, limit: '1', spool: 'false',
+    filter: `{${label}=${JSON.stringify(name)}${label === 'job' ? ',unit=""' : ''}}`, since, limit: '1', spool: 'false',
   })}`);
   const stored = useAnswer(paths.sort().join(' ') || null, 60, readStored).data ?? [];
-  const names = quiet.map(({ label, name }) => (label === 'filename' ? 'unknown_service' : escape(name)));
-  useTail(termOf('service', names.sort().join('|')).replace('=', '=~'), quietLinesPerSecond, quiet.length > 0,
+  const names = quiet.filter(({ label }) => label !== 'unit') // a tail of the whole journal would not be quiet
+    .map(({ label, name }) => (label === 'filename' ? 'unknown_service' : escape(name)));
+  useTail(termOf('service', names.sort().join('|')).replace('=', '=~'), quietLinesPerSecond, names.length > 0,
     fresh => setTailed(before => new Map([...before, ...fresh.map(line => [serviceOf(line), line])])));
   return new Map([...stored, ...tailed.values(), ...sampled.values()]
     .sort((one, other) => Number(one.timestamp) - Number(other.timestamp)).map(line => [serviceOf(line), line]));

@@ -1,7 +1,8 @@
 // The first screen: is all well, what is wrong, and what flows where.
 import { useAnswer } from '../api.js';
 import { ago, bytes, count, duration, many, moment, rate } from '../format.js';
-import { Act, Empty, Failure, Waiting, href } from '../parts.js';
+import { isFleet } from '../navigation.js';
+import { Act, Empty, Failure, Prose, Waiting, capital, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
 import { reload } from './configuration.js';
@@ -9,15 +10,12 @@ import { Balance, balancesOf } from './flow-balance.js';
 import { LastLines, Services, useLastLines } from './flow-lines.js';
 import { riverOf, useDetails } from './flow-model.js';
 import { formatRate, useRates } from './flow-signals.js';
+import { Store } from './flow-store.js';
+import { Symptoms } from './flow-symptoms.js';
+import { judge, useSymptoms } from './flow-verdict.js';
 import { LaneActions } from './lanes.js';
 
 const problemsShown = 8;
-
-const capital = text => text.replace(/^[a-z](?=[a-z]* )/, letter => letter.toUpperCase());
-
-/** A text with commands between backticks, as a sentence begins. */
-const Prose = ({ text }) => capital(text).split('`').map((part, index) => (
-  index % 2 === 1 ? html`<code>${part}</code>` : part));
 
 /** Where the evidence is. */
 const evidenceOf = ({ link, node }) =>
@@ -56,7 +54,7 @@ function Problems({ overview, lanes, refresh }) {
   if (problems.length === 0) return null;
   const shown = isOpen ? problems : problems.slice(0, problemsShown);
   return html`
-    <section aria-labelledby="problems">
+    <section class="weir-problems" aria-labelledby="problems">
       <h2 id="problems">Problems</h2>
       <ol class="problems">${shown.map(problem => html`
         <${Problem} key=${keyOf(problem)} problem=${problem} own=${overview.node} lanes=${lanes}
@@ -103,27 +101,31 @@ export function Flow() {
   const details = useDetails(cluster);
   const rates = useRates(ledger);
   const seen = useLastLines();
+  const symptoms = useSymptoms(overview?.problems ?? []);
   if (!overview && !cluster) return html`<${Waiting} failure=${failure} />`;
+  const { level, sentence, detail } = judge({ data: overview, failure }, symptoms);
   return html`
-    <header class=${`judgement ${overview?.level}`}>
-      <h1 tabindex="-1">${overview?.sentence ?? 'Querying all nodes …'}</h1>
+    <header class=${`judgement ${level}`}>
+      <h1 tabindex="-1" aria-busy=${level === 'unknown' || undefined}>${sentence}</h1>
+      ${detail && html`<p>${detail}</p>`}
     </header>
-    <${Failure} failure=${failure} />
-    ${overview && html`<${Figures} ...${overview} />`}
+    <${Failure} failure=${failure ?? (symptoms.doubts.length > 0 && { message: symptoms.doubts.join('\n') })} />
     ${overview && html`<${Problems} overview=${overview} lanes=${cluster?.lanes ?? []} refresh=${() => {
       refresh();
       refreshCluster();
     }} />`}
+    <${Symptoms} ...${symptoms} />
+    <${Store} namesNode=${Boolean(cluster) && isFleet(cluster)} />
     <${Notes} notes=${overview?.notes} />
-    ${details && html`
-      <section aria-labelledby="river"><h2 id="river">Data flow</h2>
-        <${River} ...${riverOf(cluster, details, rates)} />
-      </section>`}
+    <${Services} last=${seen.byName} tallies=${seen.tallies} />
+    <section aria-labelledby="river"><h2 id="river">Data flow</h2>
+      ${overview && html`<${Figures} ...${overview} />`}
+      ${details && html`<${River} ...${riverOf(cluster, details, rates)} />`}
+    </section>
     ${ledger && (balancesOf(ledger).length > 0 ? html`
       <${Balance} recent=${overview?.lines} day=${ledger} details=${details} />` : html`
       <${Empty} title="No line has been read yet">
         ${' '}<a href=${href('components')}>Components</a> shows which files each source has found. A line that is
         written to one of them shows up here at once.<//>`)}
-    <${Services} last=${seen.byName} tallies=${seen.tallies} recent=${overview?.lines} />
     ${(seen.lines.length > 0 || ledger?.total.read.lines > 0) && html`<${LastLines} lines=${seen.lines} />`}`;
 }

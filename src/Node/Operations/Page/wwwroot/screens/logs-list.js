@@ -3,7 +3,7 @@ import { showControls } from '../ansi.js';
 import { nanoseconds } from '../format.js';
 import { moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
-import { html, useEffect, useRef, useState } from '../preact.js';
+import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
 import { useWindow } from './logs-rows.js';
@@ -26,11 +26,39 @@ function timeOf(line) {
   return `${time.toDateString() === new Date().toDateString() ? '' : `${day.format(time)} `}${clock.format(time)}`;
 }
 
-/** @param {{ line: Line, showsNode?: boolean, columns?: string[] } & Parameters<typeof Message>[0]} props */
-export function Cells({ line, showsNode, columns = [], ...message }) {
+/**
+ * @param {Line[]} lines
+ * @returns {Set<string>} the names that have more than one container or file among the lines
+ */
+function findAmbiguous(lines) {
+  const [sources, ambiguous] = [new Map(), new Set()];
+  for (const line of lines.filter(one => one.source)) {
+    const name = nameOf(line);
+    if ((sources.get(name) ?? line.source) !== line.source) ambiguous.add(name);
+    sources.set(name, line.source);
+  }
+  return ambiguous;
+}
+
+/**
+ * A file's name, or the part of a container's name after the service: 2 for shop-api-2.
+ * @param {string} source
+ * @param {string} name
+ */
+function shortenSource(source, name) {
+  if (source.includes('/')) return source.split('/').at(-1);
+  const at = source.lastIndexOf(name);
+  return (at >= 0 && /^[-_.](.+)/.exec(source.slice(at + name.length))?.[1]) || source;
+}
+
+/**
+ * @param {{ line: Line, showsNode?: boolean, showsSource?: boolean, columns?: string[] }
+ *   & Parameters<typeof Message>[0]} props
+ */
+export function Cells({ line, showsNode, showsSource, columns = [], ...message }) {
   const name = nameOf(line);
   const node = showsNode && (line.node_name ?? line.labels.host);
-  const details = [line.source?.split('/').at(-1), node].filter(detail => detail && detail !== name);
+  const details = [showsSource && shortenSource(line.source ?? '', name), node].filter(one => one && one !== name);
   return html`
     <time>${timeOf(line)}</time>
     <span class="origin" title=${[name, line.source, line.node_name].filter(Boolean).join(' · ')}>
@@ -52,6 +80,7 @@ export function LineList({ lines, marks, opened, open, loadMore, wraps, showsNod
   const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
   const { first, end, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
   const active = indexOf(lines, moved || opened);
+  const ambiguous = useMemo(() => findAmbiguous(lines), [lines]);
   const activeNow = useRef();
   activeNow.current = active;
   /** @type {(line: Line, isOn: boolean) => void} */
@@ -91,12 +120,14 @@ export function LineList({ lines, marks, opened, open, loadMore, wraps, showsNod
       aria-label=${`Lines, ${isOldestFirst ? 'oldest' : 'newest'} first`}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
       onScroll=${onScroll}>
-      <div class=${wraps ? 'wrapped' : ''} style=${{ padding }}>
+      <div class=${[wraps && 'wrapped', (showsNode || ambiguous.size > 0) && 'detailed'].filter(Boolean).join(' ')}
+        style=${{ padding }}>
         ${lines.slice(first, end).map((line, offset) => html`
           <div key=${first + offset} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
             aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
             <${Cells} line=${line} marks=${marks} showsNode=${showsNode} columns=${columns.names}
+              showsSource=${ambiguous.has(nameOf(line))}
               room=${wraps ? wrappedRoom() : singleRow} isExpanded=${expanded.includes(line)}
               toggle=${() => expand(line, !expanded.includes(line))} />
           </div>`)}

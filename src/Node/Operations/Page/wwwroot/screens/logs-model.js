@@ -129,7 +129,7 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
       clearTimeout(timer);
     };
   }, [`${parametersOf(wanted)}`, isFollowing, isOldestFirst, turn]);
-  const { lost, refused } = useTail(wanted.filter || '{}', linesPerSecond, isFollowing, fresh => {
+  const { lost, refused, failure } = useTail(wanted.filter || '{}', linesPerSecond, isFollowing, fresh => {
     const mine = fresh.filter(line =>
       (!wanted.node || line.node === wanted.node) && (!wanted.tenant || line.tenant === wanted.tenant));
     setHeld(before => ({ ...before, lines: merge(before.lines, mine.reverse(), true) }));
@@ -147,7 +147,8 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   useEffect(() => {
     if (held.wasPageEmpty) loadMore(); // the list has not changed, so it does not ask
   }, [held.lastMatch]);
-  return { ...held, loadMore, lost: isFollowing ? lost : 0, refused: isFollowing ? refused : [] };
+  const rejected = failure?.status === 400 && !held.failure ? [failure.message] : []; // a tail rejects error_kind
+  return { ...held, loadMore, lost: isFollowing ? lost : 0, refused: isFollowing ? [...refused, ...rejected] : [] };
 }
 
 /**

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from '../preact.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
-const heightMin = 26; // pixels, as in page.css; also the estimate for a row that was never drawn
+const heightMin = 22; // pixels, as in page.css; also the estimate for a row that was never drawn
 const rowsBeside = 15; // drawn above and below the visible ones
 
 /**

@@ -1,13 +1,16 @@
 // Finds lines on all nodes. All that is shown follows from the address, so it can be reloaded and sent to others.
 import { useAnswer } from '../api.js';
+import { eventOf } from '../container-events.js';
 import { linesOf } from '../entries.js';
-import { examples, marksOf } from '../filter.js';
+import { correct, findOperatorMistake } from '../filter-advice.js';
+import { marksOf } from '../filter.js';
 import { count, many } from '../format.js';
 import { Empty, Failure, href } from '../parts.js';
-import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
+import { html, useEffect, useMemo, useState } from '../preact.js';
 import { AlertRule } from './logs-alert.js';
 import { readColumns } from './logs-columns.js';
 import { Downloads } from './logs-download.js';
+import { Advice, FilterField, useVocabulary } from './logs-filter.js';
 import { Histogram } from './logs-histogram.js';
 import { LabelGroups } from './logs-labels.js';
 import { OpenLine, placeOf } from './logs-line.js';
@@ -24,24 +27,12 @@ const day = 86_400;
 
 /**
  * @param {{ wanted: Wanted, isFollowing?: boolean, go: (change: Record<string, string>) => void,
- *   again: () => void }} props
+ *   again: () => void, known: ReturnType<typeof useVocabulary> }} props
  */
-export function Ask({ wanted: { filter, since, until, contains }, isFollowing, go, again }) {
+export function Ask({ wanted: { filter, since, until, contains }, isFollowing, go, again, known }) {
   const { range, select, inputs } = useRange(since, until, go);
   const [draft, setDraft] = useState(filter);
-  const input = useRef();
   useEffect(() => setDraft(filter), [filter]);
-  useEffect(() => {
-    /** @param {KeyboardEvent} event */
-    const focus = event => {
-      if (event.key !== '/' || event.target instanceof HTMLInputElement) return;
-      event.preventDefault();
-      input.current.focus();
-      input.current.select();
-    };
-    addEventListener('keydown', focus);
-    return () => removeEventListener('keydown', focus);
-  }, []);
   /** @param {SubmitEvent} event */
   const submit = event => {
     event.preventDefault();
@@ -50,8 +41,7 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
   };
   return html`
     <form class="tools" role="search" onSubmit=${submit}>
-      <input class="text grow" ref=${input} value=${draft} aria-label="Filter" aria-keyshortcuts="/" spellcheck="false"
-        placeholder=${examples} onInput=${event => setDraft(event.target.value)} />
+      <${FilterField} value=${draft} set=${setDraft} known=${known} />
       <button type="button" aria-pressed=${!contains} onClick=${() => go({ whole: contains ? 'on' : '' })}>
         Whole words</button>
       ${select}
@@ -62,9 +52,10 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
     </form>`;
 }
 
-/** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted }} props */
-const NoLines = ({ searched: { nodes, stores }, wanted }) => html`
+/** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted, advice: unknown }} props */
+const NoLines = ({ searched: { nodes, stores }, wanted, advice }) => html`
   <${Empty} title=${`${parametersOf({ ...wanted, contains: '' })}` ? 'No line matches' : 'No stored lines yet'}>
+    ${advice}
     ${wanted.filter && !wanted.contains && 'Turn off "Whole words" to also match parts of words. '}
     ${stores < nodes && html`
       ${nodes === 1 ? 'This node keeps' : `${nodes - stores} of ${nodes} nodes keep`} a line only until it is
@@ -107,13 +98,21 @@ export function Logs({ query }) {
   const listed = useMemo(() => (isOldestFirst ? marked.toReversed() : marked), [marked, isOldestFirst]);
   const matches = useMemo(
     () => lines.flatMap(entry => linesOf(entry).reverse()).filter(line => !line.is_context), [lines]);
+  const known = useVocabulary(wanted, matches);
+  // A container's name is in the text of its events, so it finds these and none of its own lines.
+  const isMiss = Boolean(filter && searched) && !found.isBusy && lines.every(eventOf) && !filter.includes('weir_event');
+  useEffect(() => { if (isMiss) known.load(); }, [isMiss]);
+  const correction = isMiss ? correct(filter, known.vocabulary) : findOperatorMistake(filter);
+  const advice = html`<${Advice} correction=${correction} query=${query} />`;
   const columns = readColumns(query, go);
   const marks = marksOf(filter, Boolean(wanted.contains));
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
+  // The list comes first for the keyboard. The style sheet puts the summary above it, and the labels to its left.
   return html`
     <div class="logs" onKeyDown=${event => event.key === 'Escape' && opened && close()}>
       <${LogsTabs} query=${query} current="Lines" />
-      <${Ask} wanted=${wanted} isFollowing=${isFollowing} go=${go} again=${() => setTurn(turn + 1)} />
+      <${Ask} wanted=${wanted} isFollowing=${isFollowing} go=${go} again=${() => setTurn(turn + 1)} known=${known} />
+      ${lines.length > 0 && advice}
       <${Failure} failure=${found.failure ?? failure} />
       <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
       ${searched?.is_host_alone && html`
@@ -122,9 +121,14 @@ export function Logs({ query }) {
         go({ since: new Date(start).toISOString(), until: new Date(end).toISOString(), follow: '' })} />`
         : !counts && !failure && html`<p class="histogram waiting">Counting …</p>`}
       <div class="results">
-        ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${matches} go=${go} />`
-          : !counts && !failure && html`<div class="facets"></div>`}
         <div class="listed">
+          ${lines.length > 0
+            ? html`<${LineList} lines=${listed} marks=${marks} opened=${opened} open=${open} loadMore=${found.loadMore}
+              columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} isOldestFirst=${isOldestFirst} />`
+            : searched && !found.isBusy && html`<${NoLines} searched=${searched} wanted=${wanted} advice=${advice} />`}
+          ${opened && html`
+            <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} marks=${marks} go=${go}
+              columns=${columns} isOldestFirst=${isOldestFirst} close=${close} />`}
           <div class="summary">
             <p aria-live=${isFollowing ? 'off' : 'polite'} aria-busy=${found.isBusy || undefined}>
               ${found.isBusy && lines.length === 0 ? 'Searching …' : lines.length > 0
@@ -140,16 +144,11 @@ export function Logs({ query }) {
                 Wrap</label>
               <${Downloads} wanted=${wanted}
                 followed=${isFollowing && !searched?.stores && !found.hasMore ? matches : null} />`}
-            ${filter && !found.failure && html`<${AlertRule} wanted=${wanted} />`}
+            ${filter && !found.failure && !filter.includes('error_kind=') && html`<${AlertRule} wanted=${wanted} />`}
           </div>
-          ${lines.length > 0
-            ? html`<${LineList} lines=${listed} marks=${marks} opened=${opened} open=${open} loadMore=${found.loadMore}
-              columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} isOldestFirst=${isOldestFirst} />`
-            : searched && !found.isBusy && html`<${NoLines} searched=${searched} wanted=${wanted} />`}
-          ${opened && html`
-            <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} marks=${marks} go=${go}
-              columns=${columns} isOldestFirst=${isOldestFirst} close=${close} />`}
         </div>
+        ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${matches} go=${go} />`
+          : !counts && !failure && html`<div class="facets"></div>`}
       </div>
     </div>`;
 }

@@ -11,7 +11,7 @@ import { useEffect, useState } from '../preact.js';
  * @typedef {{ patterns: Pattern[], other: { lines: number, bytes: number, share: number }, lines: number,
  *   bytes: number, basis: Basis }} PatternList
  * @typedef {{ stage: string, reason: string, effect: { bytes: number, saved_lines: number, saved_bytes: number },
- *   also_matches: Pattern[], warnings: string[], basis: Basis }} Stage
+ *   also_matches: Pattern[], warnings: string[], basis: Basis, places?: { advice: string }[] }} Stage
  */
 
 const servicesMax = 5; // a pattern names no more, so a list of this length may be incomplete

@@ -9,9 +9,10 @@ import { partialOf, useOnce } from './patterns-model.js';
 
 const actions = [['0', 'Drop all'], ['0.01', 'Keep 1 %'], ['0.1', 'Keep 10 %'], ['0.5', 'Keep 50 %']];
 const day = 86_400;
+const anyPlace = { advice: 'Add the stage at the end of the last loki.process that these lines pass.' };
 
 /** @param {{ measured: import('./patterns-model.js').Stage }} props */
-function Measured({ measured: { stage, reason, effect, also_matches: others, warnings, basis } }) {
+function Measured({ measured: { stage, reason, effect, also_matches: others, warnings, basis, places } }) {
   const block = useRef();
   return html`
     <p><b>${`Saves ${many(effect.saved_lines, 'line')} and ${bytes(effect.saved_bytes)}`}</b>
@@ -27,8 +28,8 @@ function Measured({ measured: { stage, reason, effect, also_matches: others, war
           ${many(other.lines, 'line')}: <code>${showControls(other.template)}</code></li>`)}</ul>`}
     <pre class="block" ref=${block}>${stage}</pre>
     <p><button type="button" onClick=${() => copy(block.current)}>Copy the stage</button></p>
-    <p class="why">Add it at the end of the <code>loki.process</code> block on each host, and reload. The ledger
-      ${' '}then counts the dropped lines as <code>${reason}</code>.</p>`;
+    ${(places?.length ? places : [anyPlace]).map(({ advice }) => html`<p key=${advice} class="why">${advice}</p>`)}
+    <p class="why">After a reload, the ledger counts the dropped lines as <code>${reason}</code>.</p>`;
 }
 
 /** @param {{ pattern: import('./patterns-model.js').Pattern, asked: Record<string, string> }} props */

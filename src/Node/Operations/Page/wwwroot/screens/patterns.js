@@ -3,9 +3,10 @@ import { showControls } from '../ansi.js';
 import { bytes, count, duration, many, share } from '../format.js';
 import { Bar, Empty, Failure, href } from '../parts.js';
 import { html, useState } from '../preact.js';
+import { useVocabulary } from './logs-filter.js';
 import { parametersOf, wantedOf } from './logs-model.js';
 import { LogsTabs } from './logs-tabs.js';
-import { Ask, Logs } from './logs.js';
+import { Ask } from './logs.js';
 import { filterOf, partialOf, useOnce } from './patterns-model.js';
 import { PatternStage } from './patterns-stage.js';
 
@@ -21,7 +22,7 @@ function lineRate(perSecond) {
 }
 
 /** @param {{ trend: number[] }} props */
-function Trend({ trend }) {
+export function Trend({ trend }) {
   const most = Math.max(1, ...trend);
   return trend.length > 0 && html`
     <svg viewBox=${`0 0 ${trend.length} 1`} preserveAspectRatio="none" role="img"
@@ -54,9 +55,10 @@ function Row({ pattern, asked, link }) {
 }
 
 /** @param {{ query: URLSearchParams }} props */
-function Patterns({ query }) {
+export function Patterns({ query }) {
   const [turn, setTurn] = useState(0);
   const wanted = { ...wantedOf(query), since: query.get('since') || (query.has('all') ? '' : '1h') };
+  const known = useVocabulary(wanted);
   const asked = { ...wanted, since: wanted.since || epoch };
   /** @type {{ data?: import('./patterns-model.js').PatternList, failure?: Error }} */
   const { data, failure } = useOnce(`/api/v1/logs/patterns?${parametersOf({ ...asked, limit, turn })}`);
@@ -72,7 +74,7 @@ function Patterns({ query }) {
   return html`
     <div class="logs patterns">
       <${LogsTabs} query=${query} current="Patterns" />
-      <${Ask} wanted=${wanted} go=${go} again=${() => setTurn(turn + 1)} />
+      <${Ask} wanted=${wanted} go=${go} again=${() => setTurn(turn + 1)} known=${known} />
       <${Failure} failure=${failure ?? (data && partialOf(data.basis))} />
       <div class="summary">
         <p aria-live="polite">${data ? `${many(data.lines, 'line')}, ${bytes(data.bytes)} in `
@@ -90,6 +92,3 @@ function Patterns({ query }) {
         </ol>`}
     </div>`;
 }
-
-/** @param {{ path: string[], query: URLSearchParams }} props */
-export const LogsOrPatterns = ({ path, query }) => html`<${path[0] === 'patterns' ? Patterns : Logs} query=${query} />`;

@@ -1,0 +1,100 @@
+// One kind of error: when and where it occurs, and its latest entry with the whole stack trace.
+import { removeSequences, showControls } from '../ansi.js';
+import { copyText } from '../field-table.js';
+import { parseJson, parseLogfmt } from '../fields.js';
+import { isLogQl } from '../filter.js';
+import { ago, count, exactly, many, moment, nanoseconds } from '../format.js';
+import { isNested, textOf } from '../json.js';
+import { marked } from '../message.js';
+import { Empty, Failure, Labels, Waiting, href } from '../parts.js';
+import { html } from '../preact.js';
+import { errorsPathOf, wantedErrorsOf } from './errors-model.js';
+import { Change } from './errors.js';
+import { placeOf } from './logs-line.js';
+import { idOf, parametersOf } from './logs-model.js';
+import { LogsTabs } from './logs-tabs.js';
+import { partialOf, useOnce } from './patterns-model.js';
+import { Trend } from './patterns.js';
+
+/** @typedef {import('./errors-model.js').Kind} Kind */
+
+const hostsShown = 8;
+
+/** @type {(value: unknown, path: string[]) => string[][]} */
+const listFields = (value, path) => (isNested(value)
+  ? Object.entries(value).flatMap(([name, child]) => listFields(child, [...path, name]))
+  : [[path.join('.'), textOf(value)]]);
+
+/**
+ * A trace in a JSON field, a logfmt value or metadata is printed with its line breaks, below the other fields.
+ * @param {import('./logs-model.js').Line} entry
+ */
+function unfold(entry) {
+  const text = removeSequences(entry.line);
+  const isTrace = (/** @type {string[]} */ [, value]) => value.includes('\n');
+  const fields = listFields(parseJson({ ...entry, line: text }) ?? parseLogfmt(text) ?? {}, []);
+  const head = fields.some(isTrace) ? fields.filter(one => !isTrace(one)).map(one => one.join('=')).join(' ')
+    : entry.line;
+  const traces = [...fields, ...Object.entries(entry.fields ?? {})].filter(isTrace);
+  return [head, ...traces.map(([name, value]) => `${name}:\n${value}`)].join('\n\n');
+}
+
+/** @param {{ kind: Kind, since: string }} props */
+function Facts({ kind, since }) {
+  const hosts = kind.hosts ?? [];
+  const range = /^\d+[a-z]+$/.test(since) ? ` in the last ${since}` : since && ' in the range';
+  return html`
+    <dl class="facts">
+      <div><dt>Service</dt><dd>${showControls(kind.service)}${kind.tenant && `, tenant ${kind.tenant}`}</dd></div>
+      <div><dt>Entries${range}</dt><dd>${count(kind.count)} <${Trend} trend=${kind.trend} /></dd></div>
+      <div><dt>Last seen</dt><dd title=${exactly(kind.last_ms)}>${ago(kind.last_ms)}</dd></div>
+      <div><dt>First stored</dt><dd title=${exactly(kind.first_ms)}>${moment(kind.first_ms)}</dd></div>
+      ${hosts.length > 0 && html`
+        <div><dt>${many(hosts.length, 'host')}</dt><dd>${hosts.slice(0, hostsShown)
+          .map(host => `${showControls(host.name)} (${count(host.count)})`).join(', ')}
+          ${hosts.length > hostsShown && ', …'}</dd></div>`}
+    </dl>`;
+}
+
+/** @param {{ kind: Kind, wanted: import('./logs-model.js').Wanted }} props */
+function Details({ kind, wanted: { since, until, node } }) {
+  const { entry } = kind;
+  const search = { filter: `error_kind=${kind.id}`, tenant: kind.tenant, node, ...kind.count > 0 && { since, until } };
+  const text = entry && unfold(entry);
+  const opened = entry && { line: idOf({ ...entry, line: entry.line.split('\n')[0] }), ...placeOf(entry) };
+  return html`
+    <article class="kind">
+      <h2><${Change} change=${kind.change} />${showControls(kind.title)}</h2>
+      <${Facts} kind=${kind} since=${since} />
+      <p class="tools">
+        <a class="button" href=${`${href('logs')}?${parametersOf(search)}`}>Show all entries</a>
+        ${entry && html`
+          <a class="button" href=${`${href('logs')}?${parametersOf({ ...search, ...opened })}`}>Show the context</a>
+          <button type="button" onClick=${() => copyText(removeSequences(text))}>Copy the entry</button>`}
+      </p>
+      ${entry && html`
+        <h3>Latest entry <small>${[exactly(nanoseconds(entry.timestamp)), entry.node_name, entry.source]
+          .filter(Boolean).map(showControls).join(' · ')}</small></h3>
+        <pre class="block">${marked(text, null)}</pre>
+        ${entry.cut_bytes > 0 && html`<p class="why">${count(entry.cut_bytes)} more bytes are not shown.</p>`}
+        <${Labels} labels=${entry.labels} />`}
+    </article>`;
+}
+
+/** @param {{ id: string, query: URLSearchParams }} props */
+export function ErrorKind({ id, query }) {
+  const wanted = wantedErrorsOf(query);
+  const filter = isLogQl(wanted.filter) ? '' : wanted.filter; // LogQL cannot be combined with a kind
+  /** @type {{ data?: import('./errors-model.js').KindList, failure?: Error }} */
+  const { data, failure } = useOnce(errorsPathOf({ ...wanted, filter, id }));
+  return html`
+    <div class="logs errors">
+      <${LogsTabs} query=${query} current="Errors" />
+      <p class="why"><a href=${`${href('logs', 'errors')}?${query}`}>← All errors</a></p>
+      ${data ? html`<${Failure} failure=${partialOf(data.basis)} />` : html`<${Waiting} failure=${failure} />`}
+      ${data?.errors.map(kind => html`<${Details} key=${kind.tenant} kind=${kind} wanted=${wanted} />`)}
+      ${data?.errors.length === 0 && html`
+        <${Empty} title="No stored entry has this kind">
+          Its entries may have left the store, or come from a node that keeps none. ${data.basis.notes.join(' ')}<//>`}
+    </div>`;
+}

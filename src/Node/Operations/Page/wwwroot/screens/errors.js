@@ -1,0 +1,69 @@
+// The Errors tab of Logs: each kind of error once, with new and growing ones first.
+import { showControls } from '../ansi.js';
+import { ago, count, many, moment } from '../format.js';
+import { Empty, Failure, href } from '../parts.js';
+import { html, useState } from '../preact.js';
+import { errorsPathOf, linkToKind, wantedErrorsOf } from './errors-model.js';
+import { useVocabulary } from './logs-filter.js';
+import { parametersOf } from './logs-model.js';
+import { LogsTabs } from './logs-tabs.js';
+import { Ask } from './logs.js';
+import { partialOf, useOnce } from './patterns-model.js';
+import { Trend } from './patterns.js';
+
+const limit = 200;
+
+/** @param {{ change: string }} props */
+export const Change = ({ change }) => change && html`<span class=${`change ${change}`}>${change}</span>`;
+
+/** @param {{ kind: import('./errors-model.js').Kind, link: string }} props */
+const Row = ({ kind, link }) => html`
+  <li>
+    <b class="service">${showControls(kind.service)}${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
+    <span class="what"><${Change} change=${kind.change} /><a href=${link}>${showControls(kind.title)}</a></span>
+    <${Trend} trend=${kind.trend} />
+    <b class="number" title=${many(kind.count, 'entry', 'entries')}>${count(kind.count)}</b>
+    <small class="seen"><span title=${moment(kind.last_ms)}>last ${ago(kind.last_ms)}</span>
+      ${' '}<span>first ${moment(kind.first_ms)}</span></small>
+  </li>`;
+
+/** @param {import('./errors-model.js').KindList} list */
+function describe({ errors, count: entries, kinds, basis }) {
+  const shown = errors.length < kinds ? ` The first ${count(errors.length)} are listed.` : '';
+  return [kinds > 0 && `${many(entries, 'error')} of ${many(kinds, 'kind')}.${shown}`, ...basis.notes]
+    .filter(Boolean).join(' ');
+}
+
+/** @param {{ query: URLSearchParams }} props */
+export function Errors({ query }) {
+  const [turn, setTurn] = useState(0);
+  const wanted = wantedErrorsOf(query);
+  const known = useVocabulary(wanted);
+  /** @type {{ data?: import('./errors-model.js').KindList, failure?: Error }} */
+  const { data, failure } = useOnce(errorsPathOf({ ...wanted, limit, turn }));
+  const partial = data && partialOf(data.basis);
+  /** @param {Record<string, string>} change */
+  const go = change => {
+    const all = (change.since ?? wanted.since) ? '' : 'on';
+    location.hash = `${href('logs', 'errors')}?${parametersOf({ ...Object.fromEntries(query), ...change, all })}`;
+  };
+  return html`
+    <div class="logs errors">
+      <${LogsTabs} query=${query} current="Errors" />
+      <${Ask} wanted=${wanted} go=${go} again=${() => setTurn(turn + 1)} known=${known} />
+      <${Failure} failure=${failure ?? partial} />
+      <div class="summary">
+        <p aria-live="polite" aria-busy=${(!data && !failure) || undefined}>
+          ${data ? describe(data) : !failure && 'Grouping …'}</p>
+        ${['node', 'tenant'].filter(name => wanted[name]).map(name => html`
+          <button key=${name} type="button" class="link" onClick=${() => go({ [name]: '' })}>All ${name}s</button>`)}
+      </div>
+      ${data?.kinds === 0 && html`
+        <${Empty} title=${partial ? 'No errors on the nodes that answered' : 'No errors found'}>
+          Entries with the level error, critical or fatal are grouped here.<//>`}
+      ${data?.kinds > 0 && html`
+        <ol class="kinds" aria-label="Kinds of errors">${data.errors.map(kind => html`
+          <${Row} key=${`${kind.tenant} ${kind.id}`} kind=${kind}
+            link=${linkToKind(kind, Object.fromEntries(query))} />`)}</ol>`}
+    </div>`;
+}

@@ -1,0 +1,78 @@
+// The firing alerts, the host findings and the services with new errors, one row each.
+import { showControls } from '../ansi.js';
+import { termOf } from '../filter.js';
+import { ago, count, many, moment } from '../format.js';
+import { href } from '../parts.js';
+import { html } from '../preact.js';
+import { linkToKind } from './errors-model.js';
+import { Change } from './errors.js';
+import { errorRange, isCritical } from './flow-verdict.js';
+import { parametersOf } from './logs-model.js';
+
+/**
+ * @typedef {import('./alerts.js').Alert} Alert
+ * @typedef {import('./flow-verdict.js').Service} Service
+ */
+
+// So many fit on the first screen of a phone.
+const alertsShown = 3;
+const servicesShown = 10;
+
+/** @param {Service} [service] */
+const linkToErrors = service => `${href('logs', 'errors')}?${
+  parametersOf({ filter: service && termOf('service', service.name), tenant: service?.tenant, since: errorRange })}`;
+
+/** @param {Alert} alert */
+function describeAlert({ annotations: { summary = '' }, labels, check }) {
+  const place = check ? '' : [labels.service, labels.container, labels.node].find(Boolean) ?? '';
+  return showControls(summary.includes(place) ? summary : [place, summary].filter(Boolean).join(': '));
+}
+
+/** @param {{ title: string, alerts: Alert[], link: string }} props */
+const AlertRows = ({ title, alerts, link }) => alerts.length > 0 && html`
+  <section class="symptoms" aria-label=${title}>
+    <h2>${title}${alerts.length > alertsShown && html`<a href=${link}>All ${count(alerts.length)}</a>`}</h2>
+    <ol>${alerts.slice(0, alertsShown).map(alert => html`
+      <li key=${alert.id} class=${isCritical(alert) ? 'alert' : 'alert warning'}>
+        <a class="name" href=${alert.search || link}>${showControls(alert.name)}</a>
+        <span class="what" title=${describeAlert(alert)}>${describeAlert(alert)}</span>
+        <small title=${moment(alert.since)}>${ago(alert.since)}</small>
+      </li>`)}</ol>
+  </section>`;
+
+/** @param {{ service: Service }} props */
+function ServiceRow({ service }) {
+  const [worst, ...others] = service.kinds;
+  const last = Math.max(...service.kinds.map(kind => kind.last_ms));
+  return html`
+    <li>
+      <a class="name" href=${linkToErrors(service)} title=${service.tenant && `Tenant ${service.tenant}`}>
+        ${showControls(service.name)}</a>
+      <span class="what"><${Change} change=${worst.change} />
+        <a href=${linkToKind(worst, { since: errorRange })} title=${worst.title}>${showControls(worst.title)}</a>
+        ${others.length > 0 && html`<small>+ ${many(others.length, 'kind')}</small>`}</span>
+      <b title=${many(service.count, 'entry', 'entries')}>${count(service.count)}</b>
+      <small title=${moment(last)}>${ago(last)}</small>
+    </li>`;
+}
+
+/** @param {{ text: string, services: Service[] }} props */
+const ServiceLinks = ({ text, services }) => services.length > 0 && html`
+  <p class="why also">${text} ${services.slice(0, servicesShown).map((service, index) => html`
+    ${index > 0 && ', '}<a href=${linkToErrors(service)}>${showControls(service.name)}</a> (${count(service.count)})`)}
+    ${services.length > servicesShown
+      && html` and <a href=${linkToErrors()}>${services.length - servicesShown} more</a>`}
+  </p>`;
+
+/** @param {import('./flow-verdict.js').Symptoms} props */
+export const Symptoms = ({ alerts, findings, failing, others }) => html`
+  <${AlertRows} title="Firing alerts" alerts=${alerts} link=${href('alerts')} />
+  <${AlertRows} title="Host findings" alerts=${findings} link=${href('alerts', 'hosts')} />
+  ${failing.length > 0 && html`
+    <section class="symptoms" aria-label="Failing services">
+      <h2>Errors in the last hour<a href=${linkToErrors()}>All errors</a></h2>
+      <ol>${failing.slice(0, servicesShown).map(service => html`
+        <${ServiceRow} key=${`${service.tenant} ${service.name}`} service=${service} />`)}</ol>
+      <${ServiceLinks} text="Also in" services=${failing.slice(servicesShown)} />
+    </section>`}
+  <${ServiceLinks} text=${failing.length > 0 ? 'Other errors in' : 'Some errors in'} services=${others} />`;

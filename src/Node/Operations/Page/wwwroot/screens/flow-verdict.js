@@ -1,0 +1,168 @@
+// What the first screen says in one sentence, from Weir's problems, the alerts, the host findings and the errors.
+import { showControls } from '../ansi.js';
+import { useAnswer } from '../api.js';
+import { many } from '../format.js';
+import { errorsPathOf } from './errors-model.js';
+
+/**
+ * @typedef {import('./alerts.js').Alert} Alert
+ * @typedef {import('./errors-model.js').Kind} Kind
+ * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
+ * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the worst first
+ * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
+ *   checked: string, isLoading: boolean }} Symptoms `doubts` says what did not answer
+ */
+
+export const errorRange = '1h';
+
+const errorsEvery = 60; // seconds; to tell what is new, the nodes read a day of errors
+const alertsEvery = 5;
+const kindsMax = 200;
+const partsMax = 3;
+const minute = 60_000;
+
+/** @type {Record<string, [one: string, several: string]>} by the check, in the order of urgency */
+const phrases = {
+  crashes: ['keeps crashing', 'containers keep crashing'],
+  memory: ['ran out of memory', 'processes ran out of memory'],
+  hang: ['does not respond', 'file systems do not respond'],
+  disk: ['is nearly full', 'disks are nearly full'],
+  inodes: ['is running out of inodes', 'disks are running out of inodes'],
+  health: ['is unhealthy', 'containers are unhealthy'],
+  probe: ['fails its probe', 'probes are failing'],
+  certificate: ['has an expiring certificate', 'certificates are expiring'],
+};
+
+/** @type {(parts: string[], word: string) => string} */
+const joinWords = (parts, word) =>
+  [parts.slice(0, -1).join(', '), parts.at(-1)].filter(Boolean).join(` ${word} `);
+
+/** @param {Alert} alert */
+export const isCritical = alert => alert.labels.severity !== 'warning' && alert.labels.severity !== 'info';
+
+/**
+ * @param {Kind[]} kinds
+ * @returns {Service[]} the most errors first
+ */
+function groupByService(kinds) {
+  /** @type {Map<string, Service>} */
+  const services = new Map();
+  for (const kind of kinds.toSorted((one, other) => other.count - one.count)) {
+    const key = `${kind.tenant} ${kind.service}`;
+    if (!services.has(key)) services.set(key, { name: kind.service, tenant: kind.tenant, count: 0, kinds: [] });
+    services.get(key).count += kind.count;
+    services.get(key).kinds.push(kind);
+  }
+  return [...services.values()].sort((one, other) => other.count - one.count);
+}
+
+/**
+ * A store with less than an hour of history before an error cannot tell whether it is new. It counts while it lasts.
+ * @type {(kind: Kind, list: import('./errors-model.js').KindList) => boolean}
+ */
+const isUnusual = (kind, list) => Boolean(kind.change) || (kind.previous_count === 0
+  && kind.first_ms - list.stored_from_ms < 60 * minute && kind.last_ms - list.from_ms > 45 * minute);
+
+/** @param {import('../api.js').Refusal} failure */
+const explain = failure => (failure.status === 404 ? 'the writer runs an older version.' : failure.message);
+
+/** @type {(alerts: Answer, errors: Answer) => string[]} */
+function listDoubts(alerts, errors) {
+  const missing = errors.data?.basis.searched.missing ?? [];
+  const uncounted = alerts.data?.missing_nodes ?? [];
+  const lacksEvaluator = alerts.data?.role === 'writer' && alerts.data.is_configured && !alerts.data.evaluator;
+  return [
+    alerts.failure && `Alerts and host findings are unknown: ${explain(alerts.failure)}`,
+    lacksEvaluator && 'No writer evaluates the alerts at the moment.',
+    uncounted.length > 0 && `Alert rules have no counts from ${many(uncounted.length, 'node')}.`,
+    errors.failure && `Errors are unknown: ${explain(errors.failure)}`,
+    missing.length > 0 && `Errors are incomplete: ${missing[0]}${missing.length > 1 ? ', and more' : ''}.`,
+  ].filter(Boolean);
+}
+
+/**
+ * Names only what was looked at.
+ * @param {Record<string, any> | null} alerts
+ * @param {import('./errors-model.js').KindList | null} errors
+ */
+function describeChecked(alerts, errors) {
+  const isHost = alerts?.role === 'host';
+  const hasStore = errors?.basis.searched.stores > 0;
+  const absent = [
+    !isHost && alerts?.is_configured && 'firing alerts', !isHost && alerts?.unchecked && 'host findings',
+    hasStore && 'new errors in the last hour',
+  ].filter(Boolean);
+  return [
+    absent.length > 0 && `No ${joinWords(absent, 'or')}.`,
+    isHost && 'Alerts and host findings are in the web UI of a writer.',
+    !hasStore && 'Errors are not shown, because no node keeps a store.',
+  ].filter(Boolean).join(' ');
+}
+
+/**
+ * @param {{ code: string }[]} problems alerts that are named after their codes would repeat them
+ * @returns {Symptoms}
+ */
+export function useSymptoms(problems) {
+  const alerts = useAnswer('/api/v1/alerts', alertsEvery);
+  const errors = useAnswer(errorsPathOf({ since: errorRange, source: 'store', limit: kindsMax }), errorsEvery);
+  /** @type {Alert[]} */
+  const firing = (alerts.data?.alerts ?? [])
+    .filter(alert => alert.state === 'firing' && !problems.some(({ code }) => code === alert.name))
+    .sort((one, other) => Number(isCritical(other)) - Number(isCritical(one)));
+  /** @type {Kind[]} */
+  const kinds = errors.data?.errors ?? [];
+  const failing = groupByService(kinds.filter(kind => isUnusual(kind, errors.data)));
+  const urgencyOf = (/** @type {Alert} */ finding) => Object.keys(phrases).indexOf(finding.check);
+  return {
+    alerts: firing.filter(alert => !alert.check),
+    findings: firing.filter(alert => alert.check).sort((one, other) => urgencyOf(one) - urgencyOf(other)),
+    failing,
+    others: groupByService(kinds).filter(one => !failing.some(it => it.name === one.name && it.tenant === one.tenant)),
+    doubts: listDoubts(alerts, errors),
+    checked: describeChecked(alerts.data, errors.data),
+    isLoading: [alerts, errors].some(({ data, failure }) => !data && !failure),
+  };
+}
+
+/** @param {Alert[]} findings */
+const describeFindings = findings => [...new Set(findings.map(one => one.check))].map(check => {
+  const same = findings.filter(one => one.check === check);
+  const { service, mount, target, node } = same[0].labels;
+  const subject = service ?? (mount ? `the disk ${mount}` : target ?? node);
+  if (!phrases[check] || !subject) return many(same.length, 'host check fails', 'host checks fail');
+  return same.length > 1 ? `${same.length} ${phrases[check][1]}` : `${showControls(subject)} ${phrases[check][0]}`;
+});
+
+/** @param {Symptoms} symptoms */
+function describeSymptoms({ alerts, findings, failing }) {
+  const isNew = failing.every(({ kinds }) => kinds.some(kind => kind.change === 'new'));
+  const services = failing.length === 1 ? `${showControls(failing[0].name)} has` : `${failing.length} services have`;
+  const others = [
+    alerts.length > 0 && `${many(alerts.length, 'alert is', 'alerts are')} firing`,
+    failing.length > 0 && `${services} ${isNew ? 'new ' : ''}errors`,
+  ].filter(Boolean);
+  const parts = [...describeFindings(findings).slice(0, partsMax - others.length), ...others];
+  return parts.length === 0 ? '' : `${joinWords(parts, 'and').replace(/^the /, 'The ')}.`;
+}
+
+/**
+ * A healthy verdict needs an answer from every part.
+ * @param {Answer} overview
+ * @param {Symptoms} symptoms
+ * @returns {{ level: string, sentence: string, detail: string }}
+ */
+export function judge({ data, failure }, symptoms) {
+  if (failure) return { level: 'error', sentence: 'The current state is unknown.', detail: '' };
+  const [wrong, delivery] = [describeSymptoms(symptoms), data?.sentence ?? ''];
+  if (data?.level === 'error' || (data?.level === 'warning' && !wrong))
+    return { level: data.level, sentence: delivery, detail: wrong };
+  if (wrong) {
+    const level = [...symptoms.alerts, ...symptoms.findings].some(isCritical) || symptoms.failing.length > 1;
+    return { level: level ? 'error' : 'warning', sentence: wrong, detail: delivery };
+  }
+  if (symptoms.doubts.length > 0)
+    return { level: 'warning', sentence: 'Some checks have no result.', detail: delivery };
+  if (!data || symptoms.isLoading) return { level: 'unknown', sentence: 'Querying all nodes …', detail: '' };
+  return { level: 'ok', sentence: delivery, detail: symptoms.checked };
+}
