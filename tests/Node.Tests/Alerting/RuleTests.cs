@@ -42,7 +42,8 @@ public sealed class RuleTests
     [InlineData("https://ntfy.example/a", null, "alert.receiver_invalid")]
     public void The_type_of_a_receiver_follows_from_its_address(string url, string? type, string expected)
     {
-        var settings = new AlertSettings(null, name => name == "WEIR_NOTIFY_URL" ? url : type, null);
+        var settings = new AlertSettings(
+            null, name => name == "WEIR_NOTIFY_URL" ? url : name == "WEIR_NOTIFY_TYPE" ? type : null, null);
 
         Assert.Equal(
             expected, $"{settings.Receivers.SingleOrDefault()?.Type}{settings.Faults.SingleOrDefault()?.Code}");

@@ -40,6 +40,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         if (entries.TryBeginPeriod(now.Period) || entries.IsFull) Sweep(now);
         var isAwaited = false;
         OpenEntry? open = null;
+        var target = -1;
         try
         {
             for (var i = 0; i < batch.Count; i++)
@@ -50,10 +51,11 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
                 if (plan.Covering.Length == 0) continue;
                 var metadata = batch.Metadata(entry);
                 var source = metadata.IsEmpty ? plan.Key : plan.Key + EntrySource.GetKey(metadata);
-                var origin = new EntryOrigin(destination, tenants[targetOf[i]], source);
-                if (open is null || open.Origin != origin)
+                if (open is null || open.Origin.Source != source || targetOf[i] != target)
                 {
                     isAwaited |= Leave(ref open);
+                    target = targetOf[i];
+                    var origin = new EntryOrigin(destination, tenants[target], source);
                     open = plan.Last = entries.Enter(plan.Last, origin, plan.Service);
                     open.Component = component;
                     open.LastLineMs = now.MonotonicMs;
@@ -126,7 +128,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         ReadTime now)
     {
         // A JSON record is a whole entry, and need not be parsed if a label has its level.
-        if (plan.Level is { } labelled && LineShape.IsJson(line))
+        if (plan.Level is { } labelled && (line is [(byte)'{', (byte)'"', .., (byte)'}'] || LineShape.IsJson(line)))
         {
             open.Skip();
             if (open.Stream is not null) End(open, now);

@@ -69,7 +69,10 @@ internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedK
         _reader.Read(timestamp, ofStream, metadata, line);
 
     /// <summary>The line is an entry by itself.</summary>
-    public void Skip() => _reader = default;
+    public void Skip()
+    {
+        if (_reader.IsOpen) _reader = default;
+    }
 
     /// <summary>Keeps the line that was read last, which begins an entry.</summary>
     public void Begin(in Entry entry, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line, long readAtMs)
