@@ -17,10 +17,10 @@ public sealed class PrometheusServer : IAsyncDisposable
 
     public Uri Address => new($"http://127.0.0.1:{_port}");
 
-    public static async Task<PrometheusServer> StartAsync()
+    public static async Task<PrometheusServer> StartAsync(string configuration = "global: {}\n")
     {
         var server = new PrometheusServer();
-        await File.WriteAllTextAsync(Path.Combine(server._folder.FullName, "prometheus.yml"), "global: {}\n");
+        await File.WriteAllTextAsync(Path.Combine(server._folder.FullName, "prometheus.yml"), configuration);
         await server.ReturnAsync();
         return server;
     }

@@ -29,7 +29,9 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
 
     private static async Task CompareAsync(TrialFleet fleet)
     {
-        await using var prometheus = await PrometheusServer.StartAsync();
+        // The samples of the shared series arrive from two hosts, in any order.
+        await using var prometheus =
+            await PrometheusServer.StartAsync("storage: { tsdb: { out_of_order_time_window: 1m } }\n");
         await StartAsync(fleet, prometheus);
         var writer = fleet.Writers[0];
         await prometheus.UntilAsync(All, Total, Eventually.Patience, () => writer.Log);
@@ -100,7 +102,7 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
         await page.GetByLabel("Token").PressAsync("Enter");
         await page.GetByRole(AriaRole.Button, new() { Name = "Count series" }).ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Labels of quokka" }).ClickAsync();
-        await page.GetByRole(AriaRole.Cell, new() { Name = "<img src=x>0" }).Last.WaitForAsync();
+        await page.GetByRole(AriaRole.Listitem).GetByText("<img src=x>").WaitForAsync();
         await Expect(page.Locator("main")).Not.ToContainTextAsync("walrus");
     }
 

@@ -43,7 +43,11 @@ internal static class ReaderRights
         request.HttpContext.Features.Set(new TenantScope(tenants));
         if (path.Value is TailPath or AlertsPath or SeriesPath) return null;
         if (!SearchPaths.Contains(path.Value ?? ""))
-            return $"{limit}; it works with `weir logs`, `weir tail`, `weir errors`, `weir patterns`, `weir series` and `weir alerts`";
+        {
+            return $"{limit}; it works with `weir logs`, `weir tail`, `weir errors`, `weir patterns`, `weir series` "
+                + "and `weir alerts`";
+        }
+
         if (tenants.Count > 1) return $"{limit}; choose one with --tenant, or the parameter tenant";
         request.Query = new QueryCollection(
             new Dictionary<string, StringValues>(request.Query, StringComparer.OrdinalIgnoreCase)

@@ -19,7 +19,8 @@ internal sealed class DropRules(SeriesQuery query)
 
     private const string Special = @"\.+*?()|[]{}^$";
 
-    private readonly Dictionary<Place, SortedSet<string>> _nodes = [];
+    private readonly Dictionary<Place, SortedSet<string>> _sending = [];
+    private readonly Dictionary<Place, SortedSet<string>> _guarded = [];
 
     /// <exception cref="InvalidDataException">The expression is invalid.</exception>
     public static GoRegex Compile(string expression) =>
@@ -30,15 +31,19 @@ internal sealed class DropRules(SeriesQuery query)
         row != SeriesRowKey.Overflow && regex.IsMatch(row.Metric);
 
     /// <summary>Notes the place of a node's destination, if it sends a matching metric.</summary>
-    public void AddNode(Member node, string name, SeriesGroupPart sent, IEnumerable<RulePlace> places)
+    public void AddSender(Member node, string name, SeriesGroupPart sent, IEnumerable<RulePlace> places)
     {
         var asked = query.Drop!;
         if (places.FirstOrDefault(one => one.Destination == sent.Destination) is not { } place || !sent.Rows.Any(
             row => asked.IsMatch(row.Metric) || asked.IsMatch(MetricFamilies.GetBase(row.Metric).ToString()))) return;
-        var senders = place.Kind == RulePlace.Types.Kind.Endpoints ? "" : string.Join(", ", place.Senders);
-        var key = new Place(place.Destination, place.Kind, senders, place.FreeLabel, node.State.Managed?.File ?? "");
-        _nodes.TryAdd(key, new SortedSet<string>(StringComparer.Ordinal));
-        _nodes[key].Add(name);
+        Add(_sending, node, name, place);
+    }
+
+    /// <summary>Notes the places of a node's guards. They may refuse all series of a metric, which then needs a rule
+    /// although it is not sent.</summary>
+    public void AddGuarded(Member node, string name, IEnumerable<RulePlace> places)
+    {
+        foreach (var place in places.Where(one => one.IsGuarded)) Add(_guarded, node, name, place);
     }
 
     public DropAnswer Describe(IEnumerable<ObservedGroup> groups)
@@ -71,8 +76,18 @@ internal sealed class DropRules(SeriesQuery query)
 
         if (query.IsNarrowed)
             warnings.Add("The saving covers only the chosen tenant or node, but the rule is not limited to it.");
-        var rules = _nodes.Where(_ => isMatched).Select(one => Write(one.Key, one.Value, regex));
+        if (!isMatched && _guarded.Count > 0)
+            warnings.Add("Saves 0 series: none that is sent matches. The rule helps only if series_guard drops them.");
+        var rules = (isMatched ? _sending : _guarded).Select(one => Write(one.Key, one.Value, regex));
         return new DropAnswer(regex, [.. rules.OrderBy(rule => rule.Instruction, StringComparer.Ordinal)], warnings);
+    }
+
+    private static void Add(Dictionary<Place, SortedSet<string>> places, Member node, string name, RulePlace place)
+    {
+        var senders = place.Kind == RulePlace.Types.Kind.Endpoints ? "" : string.Join(", ", place.Senders);
+        var key = new Place(place.Destination, place.Kind, senders, place.FreeLabel, node.State.Managed?.File ?? "");
+        places.TryAdd(key, new SortedSet<string>(StringComparer.Ordinal));
+        places[key].Add(name);
     }
 
     /// <summary>Adds the buckets, sums and counts of histograms that the expression matches only by name.</summary>

@@ -73,8 +73,8 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
             errors.WriteLine("~ marks an estimate.");
         if (showsLabels)
         {
-            errors.WriteLine("Do not remove a label that tells series apart with labeldrop: that makes duplicates and "
-                + "breaks rate(). Remove it in the application, or drop the metric with --drop.");
+            errors.WriteLine("Keep labels that tell series apart: without them the series are duplicates, which breaks "
+                + "rate(). Change the application, or drop the whole metric with --drop.");
         }
         else if (screen.Width is not null)
             errors.WriteLine("For the labels of a metric, run `weir series METRIC`. For a rule, add --drop METRIC.");

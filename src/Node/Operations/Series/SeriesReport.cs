@@ -40,8 +40,10 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
 
             foreach (var one in sent.Intervals.Where(one => one is { Seconds: >= 1e-9 and < 60, Samples: > 0 }))
                 _counts.AddInterval(group, one.Component, one.Seconds, Math.Min(one.Samples, int.MaxValue));
-            _rules?.AddNode(node, name, sent, part.Places);
+            _rules?.AddSender(node, name, sent, part.Places);
         }
+
+        _rules?.AddGuarded(node, name, part.Places);
     }
 
     public SeriesAnswer Complete(SeriesBasis basis)
@@ -54,7 +56,7 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
         List<string> missing = [.. basis.Missing];
         if (_lacksSeries || _counts.LacksSeries)
             missing.Add("there are too many rows or series to count them all: choose one metric or tenant");
-        List<string> notes = [.. DescribeIntervals(groups), .. basis.Notes];
+        List<string> notes = [.. DescribeIntervals(drop is null ? groups : []), .. basis.Notes];
         if (_lacksLabels || _counts.LacksLabels)
             notes.Add("There are too many labels to count all their values. Choose one metric to see its labels.");
         if (groups.Exists(group => group.IsRateEstimate))

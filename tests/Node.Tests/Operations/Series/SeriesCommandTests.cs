@@ -1,11 +1,13 @@
-using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Snappier;
 using Weir.Node.Metrics.Scraping;
 using Weir.Node.Operations.Series;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Tests.Faults;
 using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -126,6 +128,68 @@ public sealed class SeriesCommandTests : FaultTrial
     }
 
     [Fact]
+    public async Task Series_that_the_guard_drops_are_not_counted_and_still_get_a_rule()
+    {
+        await StartAsync(Describe("series_guard { max_series = 1 }\n" + Endpoint));
+
+        var answer = await ReportAsync(0, "--drop", "latency.*");
+
+        Assert.InRange(answer.Groups.Single().Series, 1, 2); // `up` always passes
+        Assert.Equal(
+            (0L, 1, 1), (answer.Groups[0].Saved!.Series, answer.Drop!.Rules.Count, answer.Drop.Warnings.Count));
+    }
+
+    [Fact]
+    public async Task Endpoints_with_different_rules_are_counted_apart()
+    {
+        await StartAsync(Describe(Endpoint + """
+
+            endpoint {
+              name = "small"
+              url  = "http://127.0.0.1:2/api/v1/write"
+              write_relabel_config {
+                source_labels = ["__name__"]
+                regex         = "up"
+                action        = "keep"
+              }
+            }
+            """));
+
+        var answer = await ReportAsync(0);
+
+        Assert.Equal(
+            ["127.0.0.1:1/api/v1/write 14", "small 1"], answer.Groups.Select(one => $"{one.Endpoint} {one.Series}"));
+    }
+
+    [Fact]
+    public async Task Samples_of_receive_http_are_counted()
+    {
+        var port = LoopbackPort.Pick();
+        await StartAsync($$"""
+            prometheus.receive_http "in" {
+              http {
+                listen_address = "127.0.0.1"
+                listen_port    = {{port}}
+              }
+              forward_to = [prometheus.remote_write.out.receiver]
+            }
+            prometheus.remote_write "out" {
+            {{Endpoint}}
+            }
+            """);
+        var series = new LabelSets().Of([new Label(SeriesLabels.Name, "load")]);
+        var (request, now) = (new byte[256], Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var length = WriteRequestWriter.WriteSeriesHeader(
+            request, series.Series, WriteRequestWriter.SampleBytes(now, 1));
+        length += WriteRequestWriter.WriteSample(request.AsSpan(length), now, 1);
+        using var body = new ByteArrayContent(Snappy.CompressToArray(request.AsSpan(0, length)));
+        body.Headers.ContentEncoding.Add("snappy");
+        body.Headers.ContentType = new("application/x-protobuf");
+
+        await ExpectPushedAsync($"http://127.0.0.1:{port}/api/v1/metrics/write", body);
+    }
+
+    [Fact]
     public async Task A_target_that_is_not_due_is_named_and_makes_the_result_partial()
     {
         await StartAsync(Describe() + $$"""
@@ -157,21 +221,11 @@ public sealed class SeriesCommandTests : FaultTrial
             {{Endpoint}}
             }
             """);
-        using var client = new HttpClient();
-        Step = TimeSpan.FromMilliseconds(100);
-        EachStep = async () =>
-        {
-            if (!Running.Delivery.SeriesTaps.IsObserving) return;
-            using var body = new StringContent(
-                """{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"load","gauge":{"dataPoints":["""
-                + """{"asDouble":1}]}}]}]}]}""", Encoding.UTF8, "application/json");
-            using var pushed = await client.PostAsync($"http://127.0.0.1:{port}/v1/metrics", body);
-            Assert.Equal(HttpStatusCode.OK, pushed.StatusCode);
-        };
+        using var body = new StringContent(
+            """{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"load","gauge":{"dataPoints":["""
+            + """{"asDouble":1}]}}]}]}]}""", Encoding.UTF8, "application/json");
 
-        var row = (await ReportAsync(0, "load", "--seconds", "5")).Groups.Single().Rows.Single();
-
-        Assert.Equal((1L, false, true), (row.Series, row.IsEstimate, row.IsRateEstimate));
+        await ExpectPushedAsync($"http://127.0.0.1:{port}/v1/metrics", body);
     }
 
     [Theory]
@@ -186,6 +240,23 @@ public sealed class SeriesCommandTests : FaultTrial
             Errors.ToString().Contains("127.0.0.1:1", StringComparison.Ordinal)));
 
     protected override IPushClient OpenEndpoint(string destination) => new AcceptingClient();
+
+    /// <summary>Pushes one series of the metric <c>load</c> again and again while the node observes.</summary>
+    private async Task ExpectPushedAsync(string url, HttpContent body)
+    {
+        using var client = new HttpClient();
+        Step = TimeSpan.FromMilliseconds(100);
+        EachStep = async () =>
+        {
+            if (!Running.Delivery.SeriesTaps.IsObserving) return;
+            using var pushed = await client.PostAsync(url, body);
+            pushed.EnsureSuccessStatusCode();
+        };
+
+        var row = (await ReportAsync(0, "load", "--seconds", "3")).Groups.Single().Rows.Single();
+
+        Assert.Equal((1L, false, true), (row.Series, row.IsEstimate, row.IsRateEstimate));
+    }
 
     /// <summary>A skip during a scrape could make it time out.</summary>
     private Task SkipBetweenScrapesAsync()

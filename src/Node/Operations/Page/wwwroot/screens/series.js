@@ -8,12 +8,12 @@ import { toExpression, useObservation } from './series-model.js';
 /**
  * @typedef {import('./series-model.js').Row} Row
  * @typedef {import('./series-model.js').Group} Group
- * @typedef {import('./series-model.js').Label} Label
  * @typedef {import('./series-model.js').Report} Report
  * @typedef {(element: Element) => void} Copy
  */
 
-const limit = '50';
+const limit = '20';
+const wrapping = { overflowWrap: 'anywhere' }; // names of metrics have no blanks
 const groupings = ['metric', 'job', 'instance', 'namespace', 'tenant', 'node'];
 
 /**
@@ -44,23 +44,19 @@ function Observed({ parameters, show }) {
   const { missing, notes } = report.basis;
   return html`
     <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
-    ${report.groups.length === 0 ? html`<p class="why">No series was sent.</p>` : show(report)}
-    ${!parameters.metric && !parameters.drop && notes.map(note => html`<p key=${note} class="why">${note}</p>`)}`;
+    ${!parameters.metric && !parameters.drop && notes.map(note => html`<p key=${note} class="why">${note}</p>`)}
+    ${report.groups.length === 0 && !report.drop ? html`<p class="why">No series was sent.</p>` : show(report)}`;
 }
 
 /** @param {{ group?: Group }} props */
 function MetricLabels({ group }) {
-  /** @type {[string, (label: Label) => unknown, string][]} */
-  const columns = [
-    ['Label', label => html`<b>${showControls(label.name)}</b>`, 'wide'],
-    ['Values', label => marked(label.values, label.is_estimate), 'number'],
-    ['Examples', label => showControls(label.examples.join(', ')), 'wide'],
-  ];
   return html`
-    <${Table} label="Labels of the metric" columns=${columns} rows=${group?.labels ?? []}
-      keyOf=${(/** @type {Label} */ label) => label.name} />
-    <p class="why">Do not remove a label that tells series apart with <code>labeldrop</code>: that makes duplicates
-      ${' '}and breaks <code>rate()</code>. Remove it in the application, or drop the metric.</p>`;
+    <ul aria-label="Labels of the metric" style=${wrapping}>${group?.labels.map(label => html`
+      <li key=${label.name}><b>${showControls(label.name)}</b>
+        ${`: ${label.is_estimate ? '~' : ''}${many(label.values, 'value')} `}
+        <small>${showControls(label.examples.join(', '))}</small></li>`)}</ul>
+    <p class="why">Keep labels that tell series apart: without them the series are duplicates, which breaks
+      ${' '}<code>rate()</code>. Change the application, or drop the whole metric.</p>`;
 }
 
 /** @param {{ rule: import('./series-model.js').Rule, copy: Copy }} props */
@@ -97,13 +93,13 @@ function GroupTable({ group, by, copy, hasRules }) {
   };
   /** @type {(false | [string, (row: Row) => unknown, string])[]} */
   const columns = [
-    [by[0].toUpperCase() + by.slice(1),
-      row => (row === group.other ? row.name : html`<b>${showControls(row.name) || '(none)'}</b>`), 'wide'],
+    [by[0].toUpperCase() + by.slice(1), row => (row === group.other ? row.name
+      : html`<b style=${wrapping}>${showControls(row.name) || '(none)'}</b>`), 'wide'],
     ['Series', row => marked(row.series, row.is_estimate), 'number'],
     ['Samples a minute', row => marked(row.samples_per_minute, row.is_rate_estimate), 'number'],
     ['Share', row => html`<${Bar} part=${row.share} />${share(row.share)}`, 'number'],
     ['Label with most values', ({ top_label: label }) =>
-      label && `${showControls(label.name)} (${marked(label.values, label.is_estimate)})`, 'wide'],
+      label && `${showControls(label.name)} (${marked(label.values, label.is_estimate)})`, undefined],
     by === 'metric' && ['Details', row => row !== group.other && row.name
       && html`${toggle(row, 'Labels')} ${hasRules && toggle(row, 'Drop rule')}`, 'act'],
   ];
@@ -131,14 +127,14 @@ export function SeriesSection({ copy, hasRules }) {
   return html`
     <section aria-labelledby="series">
       <h2 id="series">Series of metrics</h2>
-      <p class="why">Counts the series that all nodes send by remote write. This takes one scrape interval, and at most
-        ${' '}two minutes.</p>
       <p class="tools">
         <select aria-label="Group series by" value=${by}
           onChange=${(/** @type {{ target: HTMLSelectElement }} */ { target }) => setBy(target.value)}>
           ${groupings.map(one => html`<option key=${one} value=${one}>By ${one}</option>`)}</select>
         <button type="button" onClick=${() => setAsked({ by, turn: asked.turn + 1 })}>Count series</button>
       </p>
+      <p class="why">Counts the series that all nodes send by remote write. This takes one scrape interval, and at most
+        ${' '}two minutes.</p>
       ${asked.turn > 0 && html`<${Observed} key=${asked.turn} parameters=${{ by: asked.by, limit }} show=${show} />`}
     </section>`;
 }
