@@ -16,6 +16,7 @@ namespace Weir.Cluster.Tests.Prometheus;
 public sealed class SeriesReportTests(ITestOutputHelper output)
 {
     private const string Receiver = "prometheus.remote_write.default.receiver";
+    private const string NodeToken = "the-token-of-this-node";
     private const string All = """count({__name__=~".+"})""";
 
     private const int Requests = 3500, Shared = 300, Routes = 20, Quokkas = 7;
@@ -76,7 +77,8 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
         foreach (var host in fleet.Hosts)
         {
             host.Configuration = paste(host.Configuration, printed);
-            await host.ReloadAsync();
+            await File.WriteAllTextAsync(Path.Combine(fleet.Folder, $"{host.Name}.alloy"), host.Configuration);
+            (await Machine.RunAsync(host.Asking(NodeToken, "reload"))).Expect(0);
         }
 
         return answer.Groups.Sum(group => group.Saved!.Series);
@@ -118,9 +120,9 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
               }
             }
             """;
-        fleet.Hosts[0].Variables.Add("WEIR_TOKEN=the-token-of-this-node");
         foreach (var host in fleet.Hosts)
         {
+            host.Variables.Add($"WEIR_TOKEN={NodeToken}");
             host.Flags.Add("--stability.level=experimental");
             host.Configuration += DescribeHost(fleet, host.Name);
         }

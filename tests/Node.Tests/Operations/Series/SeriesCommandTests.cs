@@ -241,21 +241,30 @@ public sealed class SeriesCommandTests : FaultTrial
 
     protected override IPushClient OpenEndpoint(string destination) => new AcceptingClient();
 
-    /// <summary>Pushes one series of the metric <c>load</c> again and again while the node observes.</summary>
+    /// <summary>Pushes one series of the metric <c>load</c> again and again.</summary>
     private async Task ExpectPushedAsync(string url, HttpContent body)
     {
         using var client = new HttpClient();
         Step = TimeSpan.FromMilliseconds(100);
-        EachStep = async () =>
-        {
-            if (!Running.Delivery.SeriesTaps.IsObserving) return;
-            using var pushed = await client.PostAsync(url, body);
-            pushed.EnsureSuccessStatusCode();
-        };
+        await UntilAsync("the listener", TryPushAsync);
+        EachStep = TryPushAsync;
 
         var row = (await ReportAsync(0, "load", "--seconds", "3")).Groups.Single().Rows.Single();
 
         Assert.Equal((1L, false, true), (row.Series, row.IsEstimate, row.IsRateEstimate));
+
+        async Task<bool> TryPushAsync()
+        {
+            try
+            {
+                using var pushed = await client.PostAsync(url, body);
+                return pushed.IsSuccessStatusCode;
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        }
     }
 
     /// <summary>A skip during a scrape could make it time out.</summary>
