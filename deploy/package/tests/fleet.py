@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 
+import disks
 from trial import census, check, end, lines, problems, run, wait
 
 SERVICE = "http://127.0.0.1:12345"
@@ -28,11 +29,12 @@ def configure(path, job):
         log.writelines(f"number={number}\n" for number in range(LINES))
 
 
-def start(name, *arguments, weir="weir"):
-    """A second node beside the service."""
+def start(name, *arguments, weir="weir", **variables):
+    """A second node beside the service. Like one on another machine, it does not see later mounts."""
     return subprocess.Popen(
-        [weir, "cluster", *arguments, f"--storage.path=/root/{name}", f"--server.http.listen-addr={OTHER}",
-         f"--cluster.node-name={name}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        ["unshare", "--mount", weir, "cluster", *arguments, f"--storage.path=/root/{name}",
+         f"--server.http.listen-addr={OTHER}", f"--cluster.node-name={name}"],
+        env={**os.environ, **variables}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 def program():
@@ -59,7 +61,7 @@ run("cp", "-r", "/usr/lib/weir-writer", "/root/elsewhere")  # the writer of anot
 run("dpkg", "--purge", "weir-writer", "weir")  # with any backlog for the cluster that it has left
 run("dpkg", "-i", "/root/weir.deb")
 
-writer = start("writer", "create", weir="/root/elsewhere/weir")
+writer = start("writer", "create", weir="/root/elsewhere/weir", **disks.WRITER_VARIABLES)
 asking = ["weir", "cluster", "token", "--storage.path=/root/writer"]
 wait(lambda: subprocess.run(asking, capture_output=True).returncode == 0)
 run("weir", "cluster", "join", run(*asking).strip())
@@ -69,6 +71,7 @@ check("its endpoint is no problem on a host", wait(lambda: "loki.write" not in j
 configure("/etc/weir/config.alloy", "from-service")
 run("systemctl", "reload", "weir")
 census("the service sends to a writer", LINES, f"http://{OTHER}", "from-service")
+disks.check_small_file_system(f"http://{OTHER}")
 writer.terminate()
 writer.wait()
 run("dpkg", "--purge", "weir")
