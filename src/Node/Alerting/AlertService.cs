@@ -147,8 +147,7 @@ internal sealed class AlertService : IAsyncDisposable
 
     private void Report(List<Fault> faults)
     {
-        // Findings on a full disk cannot be saved. Without a receiver, no message can be repeated for that.
-        var storage = Settings.IsConfigured || !_stateFile.HasFailed ? _stateFile.Fault : null;
+        var storage = _stateFile.HasFailed && HasOnlyUnsentFindings() ? null : _stateFile.Fault;
         faults.AddRange(
             Settings.Faults.Append(storage).Append(_kindsFile.Fault).Append(_reporter.Fault).OfType<Fault>());
         if (Context.IsHost && Settings is { IsConfigured: true, Options.WhenCutOff: false })
@@ -160,6 +159,15 @@ internal sealed class AlertService : IAsyncDisposable
         var before = _health.Current.Faults;
         if (faults.Count + before.Count > 0) _health.Report(faults, "");
         if (!_health.Current.Faults.SequenceEqual(before)) Context.Cluster.Presence.Changed();
+    }
+
+    /// <summary>A full disk is a finding that cannot be saved. That is no problem if nobody has asked for findings,
+    /// because the next start finds them again.</summary>
+    private bool HasOnlyUnsentFindings()
+    {
+        if (Settings.HostChecks is not null || Settings.Rules.Count > 0) return false;
+        var listing = State.List();
+        return listing.Silences.Count == 0 && listing.Active.All(HostCheckKind.IsFinding);
     }
 
     /// <summary>The node describes itself regularly, so the sources need no timer of their own.</summary>

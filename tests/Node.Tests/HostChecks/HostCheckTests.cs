@@ -87,9 +87,9 @@ public sealed class HostCheckTests : AlertTrial
     {
         Directory.CreateDirectory(Path.Combine(SpoolPath, "alerts", "in the way"));
         _usedPercent = 100;
-        await StartAsync("");
+        await StartAsync($"alerting {{\n{Receiver}\n}}");
         await ExpectAsync("firing DiskSpaceLow");
-        Assert.Equal(0, await CheckAsync());
+        await StayHealthyAsync(TimeSpan.FromSeconds(20));
 
         await ReloadAsync($"alerting {{\nproblems = \"none\"\nhost_checks {{ }}\n{Receiver}\n}}");
 
