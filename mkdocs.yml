@@ -57,6 +57,7 @@ nav:
       - web-ui.md
       - alerts.md
       - alert-behaviour.md
+      - host-checks.md
       - Telegram, Teams and PagerDuty: alert-webhooks.md
   - Operate:
       - Send data:

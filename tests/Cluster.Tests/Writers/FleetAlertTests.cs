@@ -42,7 +42,7 @@ public sealed class FleetAlertTests(ITestOutputHelper output) : IDisposable
         }
 
         var settled = await CountingAsync(fleet.Writers[0]);
-        Assert.Empty(settled["history"]!.AsArray());
+        Assert.Empty(ListOwn(settled["history"]));
         Assert.Empty(_receiver.Calls);
         fleet.Say("restarted");
 
@@ -76,7 +76,7 @@ public sealed class FleetAlertTests(ITestOutputHelper output) : IDisposable
         await CountingAsync(first);
         fleet.Lines.Write(host.Name, 1);
         await Eventually.SeeAsync("the silence on the evaluator", () => ReadAsync(first), answer =>
-            string.Join(' ', answer["alerts"]!.AsArray().Select(alert => alert!["state"])) == "firing firing silenced");
+            string.Join(' ', ListOwn(answer["alerts"]).Select(alert => alert!["state"])) == "firing firing silenced");
         var reader = (await first.ClusterAsync("token", "--reader", "--name=one", "--tenant=t1")).Expect(0);
         var seen = await Eventually.SeeAsync(
             "the reader's alert", () => Machine.RunAsync(host.Asking(reader, "alerts", "--json")),
@@ -98,6 +98,10 @@ public sealed class FleetAlertTests(ITestOutputHelper output) : IDisposable
         writer.Configuration += $"alerting {{\n{rules}\nreceiver {{\nname = \"ops\"\ntype = \"{type}\"\n"
             + $"url = \"http://127.0.0.1:{port}\"\n}}\n}}\n";
     }
+
+    /// <summary>Leaves out the findings about this machine, whose disks may be full.</summary>
+    private static List<JsonNode?> ListOwn(JsonNode? alerts) =>
+        [.. alerts!.AsArray().Where(alert => alert!["check"] is null)];
 
     private static async Task<JsonNode> ReadAsync(FleetNode writer) =>
         JsonNode.Parse((await writer.GetAsync("/api/v1/alerts")).Text)!;
