@@ -41,34 +41,36 @@ internal sealed class ReadTick
 
     /// <summary>Sets a signal once, at the next multiple of a pause.</summary>
     /// <param name="pause"><see cref="Interval"/> divided by a power of two.</param>
-    public void Schedule(Signal reader, TimeSpan pause)
+    /// <param name="isDue">Called at the tick, on its thread. False postpones the signal by another pause.</param>
+    public void Schedule(Signal reader, TimeSpan pause, Func<bool>? isDue = null)
     {
         lock (_gate)
         {
-            if (!_rounds.TryGetValue(pause, out var round)) _rounds[pause] = round = CreateRound();
+            if (!_rounds.TryGetValue(pause, out var round)) _rounds[pause] = round = CreateRound(pause);
             if (round.Readers.Count == 0) round.Timer.Change(CommonPeriod.Rest(pause, _time), Timeout.InfiniteTimeSpan);
-            round.Readers.Add(reader);
+            round.Readers[reader] = isDue;
         }
     }
 
-    private Round CreateRound()
-    {
-        HashSet<Signal> readers = [];
-        var never = Timeout.InfiniteTimeSpan;
-        return new Round(readers, _time.CreateTimer(_ => Wake(readers), null, never, never));
-    }
+    private Round CreateRound(TimeSpan pause) =>
+        new([], _time.CreateTimer(_ => Wake(pause), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
 
-    private void Wake(HashSet<Signal> readers)
+    private void Wake(TimeSpan pause)
     {
-        Signal[] due;
+        KeyValuePair<Signal, Func<bool>?>[] paused;
         lock (_gate)
         {
-            due = [.. readers];
+            var readers = _rounds[pause].Readers;
+            paused = [.. readers];
             readers.Clear();
         }
 
-        foreach (var reader in due) reader.Set();
+        foreach (var (reader, isDue) in paused)
+        {
+            if (isDue is null || isDue()) reader.Set();
+            else Schedule(reader, pause, isDue);
+        }
     }
 
-    private sealed record Round(HashSet<Signal> Readers, ITimer Timer);
+    private sealed record Round(Dictionary<Signal, Func<bool>?> Readers, ITimer Timer);
 }
