@@ -13,6 +13,7 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
     private const double ComparedShareMin = 0.1;
 
     private readonly PatternTable _table = new();
+    private readonly StagePlaces _places = new();
 
     /// <summary>Of the stage, if the request has one.</summary>
     public StageEffect Effect { get; private set; } = new();
@@ -27,7 +28,7 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
         var previousSeconds = HasAllStores ? GetPreviousSeconds() : 0;
         if (HasStored && previousSeconds == 0 && Order.Group.Expression.Length == 0)
             Notes.Add("Nothing is marked as new or growing, because the preceding period is not available.");
-        return new PatternReport(_table, basis, previousSeconds);
+        return new PatternReport(_table, basis, previousSeconds) { Places = _places };
     }
 
     protected override GroupCoverage? FindCoverage(SearchPart answer, bool isSample)
@@ -36,6 +37,7 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
             return null;
         var all = part.Patterns.Append(part.Other).ToList();
         if (!all.TrueForAll(pattern => pattern?.IsValid(PatternScan.TrendBuckets) == true)) return null;
+        if (!(part.Paths ?? []).All(path => path?.IsValid() == true)) return null;
         var hasLines = part.Effect?.Lines > 0 || all.Exists(pattern => pattern.Lines > 0);
         return new GroupCoverage(hasLines, part.Oldest, part.IsCopy);
     }
@@ -46,6 +48,7 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
         scale *= part.Scale;
         foreach (var pattern in part.Patterns) _table.Add(pattern.Template).AddCounts(pattern, scale);
         _table.Other.AddCounts(part.Other, scale);
+        _places.Add(part.Paths ?? []);
         if (part.Effect is not null) Effect = Effect.Add(part.Effect, scale);
     }
 
