@@ -181,7 +181,7 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
 
         await TakeLineAsync();
 
-        await Expect(_page.GetByLabel("Pipeline")).ToHaveValueAsync("loki.process.shop");
+        await Expect(_page.Locator("main").GetByLabel("Pipeline")).ToHaveValueAsync("loki.process.shop");
         await Expect(_page.Locator(".steps")).ToContainTextAsync("levelerror");
     }
 

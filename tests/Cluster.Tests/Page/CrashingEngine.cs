@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -9,7 +8,7 @@ namespace Weir.Cluster.Tests.Page;
 /// </summary>
 internal sealed class CrashingEngine : IAsyncDisposable
 {
-    private readonly Channel<string> _events = Channel.CreateUnbounded<string>();
+    private readonly TaskCompletionSource<string> _events = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _application;
 
     private CrashingEngine(string socket)
@@ -33,15 +32,11 @@ internal sealed class CrashingEngine : IAsyncDisposable
     public void Crash(string container, int times)
     {
         var actor = $$$"""{"ID":"c1","Attributes":{"name":"{{{container}}}","exitCode":"1"}}""";
-        for (var i = 0; i < times; i++)
-            _events.Writer.TryWrite($$"""{"Type":"container","Action":"die","Actor":{{actor}} }""" + "\n");
+        var exit = $$"""{"Type":"container","Action":"die","Actor":{{actor}} }""" + "\n";
+        _events.SetResult(string.Concat(Enumerable.Repeat(exit, times)));
     }
 
-    public ValueTask DisposeAsync()
-    {
-        _events.Writer.Complete();
-        return _application.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _application.DisposeAsync();
 
     private async Task AnswerAsync(HttpContext context)
     {
@@ -50,11 +45,12 @@ internal sealed class CrashingEngine : IAsyncDisposable
         response.Headers["Api-Version"] = "1.45";
         if (!path.EndsWith("/events", StringComparison.Ordinal))
         {
-            await response.WriteAsync(path.EndsWith("/json", StringComparison.Ordinal) ? "[]" : "{}", cancel);
+            await response.WriteAsync("[]", cancel); // no containers and no networks
             return;
         }
 
         await response.Body.FlushAsync(cancel);
-        await foreach (var line in _events.Reader.ReadAllAsync(cancel)) await response.WriteAsync(line, cancel);
+        await response.WriteAsync(await _events.Task.WaitAsync(cancel), cancel);
+        await Task.Delay(Timeout.Infinite, cancel);
     }
 }

@@ -241,9 +241,12 @@ public sealed class OverviewTests : SinkTrial
             filter = "service=api level>=error"
           }
         }
+        discovery.docker "containers" {
+          host = "{{engine.Host}}"
+        }
         loki.source.docker "containers" {
           host       = "{{engine.Host}}"
-          targets    = []
+          targets    = discovery.docker.containers.targets
           forward_to = [loki.write.sink.receiver]
         }
         loki.source.api "in" {

@@ -70,7 +70,7 @@ function Details({ kind, wanted: { since, until, node } }) {
         <a class="button" href=${`${href('logs')}?${parametersOf(search)}`}>Show all entries</a>
         ${entry && html`
           <a class="button" href=${`${href('logs')}?${parametersOf({ ...search, ...opened })}`}>Show the context</a>
-          <button type="button" onClick=${() => copyText(removeSequences(text))}>Copy the entry</button>`}
+          <button type="button" onClick=${() => copyText(removeSequences(text))}>Copy</button>`}
       </p>
       ${entry && html`
         <h3>Latest entry <small>${[exactly(nanoseconds(entry.timestamp)), entry.node_name, entry.source]

@@ -40,6 +40,12 @@ const AlertRows = ({ title, alerts, link }) => alerts.length > 0 && html`
       </li>`)}</ol>
   </section>`;
 
+/**
+ * The package of an exception would fill a narrow row.
+ * @param {string} title
+ */
+const shortenTitle = title => showControls(title.replace(/^(?:[a-z]\w*\.)+(?=[A-Z]\w*[: ])/, ''));
+
 /** @param {{ service: Service }} props */
 function ServiceRow({ service }) {
   const [worst, ...others] = service.kinds;
@@ -49,7 +55,7 @@ function ServiceRow({ service }) {
       <a class="name" href=${linkToErrors(service)} title=${service.tenant && `Tenant ${service.tenant}`}>
         ${showControls(service.name)}</a>
       <span class="what"><${Change} change=${worst.change} />
-        <a href=${linkToKind(worst, { since: errorRange })} title=${worst.title}>${showControls(worst.title)}</a>
+        <a href=${linkToKind(worst, { since: errorRange })} title=${worst.title}>${shortenTitle(worst.title)}</a>
         ${others.length > 0 && html`<small>+ ${many(others.length, 'kind')}</small>`}</span>
       <b title=${many(service.count, 'entry', 'entries')}>${count(service.count)}</b>
       <small title=${moment(last)}>${ago(last)}</small>

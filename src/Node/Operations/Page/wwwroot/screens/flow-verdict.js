@@ -143,7 +143,8 @@ function describeSymptoms({ alerts, findings, failing }) {
     failing.length > 0 && `${services} ${isNew ? 'new ' : ''}errors`,
   ].filter(Boolean);
   const parts = [...describeFindings(findings).slice(0, partsMax - others.length), ...others];
-  return parts.length === 0 ? '' : `${joinWords(parts, 'and').replace(/^the /, 'The ')}.`;
+  return parts.length === 0 ? ''
+    : `${joinWords(parts, 'and').replace(/^the /, 'The ').replace(/(\d) /g, '$1\u00a0')}.`;
 }
 
 /**
