@@ -48,6 +48,7 @@ nav:
       - coming-from/alloy.md
       - coming-from/fluent-bit.md
       - coming-from/vector.md
+      - glossary.md
       - project/CHANGELOG.md
   - Logs and alerts:
       - search.md
@@ -57,6 +58,7 @@ nav:
       - web-ui.md
       - alerts.md
       - alert-behaviour.md
+      - new-errors.md
       - host-checks.md
       - Telegram, Teams and PagerDuty: alert-webhooks.md
   - Operate:
@@ -66,6 +68,9 @@ nav:
           - tenants.md
           - delivery-guarantees.md
           - backlogs.md
+      - Control costs:
+          - reduce-your-bill.md
+          - series.md
       - Deploy:
           - operations.md
           - kubernetes.md
