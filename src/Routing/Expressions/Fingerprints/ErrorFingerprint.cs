@@ -48,9 +48,8 @@ internal static class ErrorFingerprint
         if (nesting < NestingMax && LineShape.IsJson(text)) return OfRecord(ErrorFields.Read(text), nesting, title);
         using var plain = PlainText.StripColours(text);
         var entry = plain.Bytes.Trim(" \t\r\n"u8);
-        if (nesting == 0 && entry.IndexOf("#012"u8) > 0 && !entry.Contains((byte)'\n'))
+        if (nesting == 0 && IsFolded(entry))
         {
-            // rsyslog escapes line breaks.
             using var unfolded = PlainText.Unescape(entry);
             return OfText(unfolded.Bytes, nesting + 1, title);
         }
@@ -124,6 +123,10 @@ internal static class ErrorFingerprint
 
         return trace.IsFound ? trace.Identify(hash, title) : hash;
     }
+
+    /// <summary>rsyslog escapes all line breaks, and Apache those of PHP's traces.</summary>
+    private static bool IsFolded(ReadOnlySpan<byte> entry) =>
+        !entry.Contains((byte)'\n') && (entry.IndexOf("#012"u8) > 0 || entry.IndexOf(@"\nStack trace:\n"u8) > 0);
 
     private static ReadOnlySpan<byte> TakeLine(ReadOnlySpan<byte> text)
     {

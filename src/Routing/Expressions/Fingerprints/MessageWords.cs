@@ -154,8 +154,9 @@ internal ref struct MessageWords
         else if (rest[0] is (byte)'"' or (byte)'\'' or (byte)'`' && !EndsWithLetter(before))
         {
             end = FindClosingQuote(rest, isEscaped: before is [.., (byte)'\\']);
-            // klog and others quote the whole message.
-            if (_at == 0 && end > 0 && rest[..end].Contains((byte)' ')) end = -1;
+            // klog and others quote the whole message, and nginx quotes that of a FastCGI program.
+            var mayBeMessage = before.IsEmpty || before.EndsWith("stderr: "u8);
+            if (mayBeMessage && end > 0 && rest[..end].Contains((byte)' ')) end = -1;
         }
 
         if (end >= 0) Skip(end + 1);

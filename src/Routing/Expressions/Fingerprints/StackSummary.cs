@@ -13,7 +13,7 @@ internal ref struct StackSummary
     private ThrownException _last;
     private State _state;
     private int _frameIndent;
-    private bool _isPython;
+    private bool _isRootFirst;
     private bool _isGuessed; // the exception is the log message, unless a later line names one
 
     private enum State : byte { Frames, Suppressed, Traceback, AfterTraceback, RustMessage, Ended }
@@ -27,7 +27,7 @@ internal ref struct StackSummary
 
     private readonly bool IsChain => _first.HasFrames || !_first.Text.IsEmpty;
 
-    private readonly ThrownException Outer => IsChain && !_isPython ? _first : _last;
+    private readonly ThrownException Outer => IsChain && !_isRootFirst ? _first : _last;
 
     /// <param name="text">The value of a field. One line is no trace.</param>
     public static StackSummary Read(ReadOnlySpan<byte> text)
@@ -70,7 +70,7 @@ internal ref struct StackSummary
     private readonly void Describe(ErrorTitle title)
     {
         var outer = Outer;
-        var root = _isPython ? _first : _last;
+        var root = IsChain && _isRootFirst ? _first : _last;
         var place = outer.HasOwnFrames || (outer.HasFrames && !root.HasOwnFrames) ? outer.Place : root.Place;
         title.Add(": ", outer.Text.TrimEnd((byte)':'), TextLengthMax);
         title.Add(" at ", place.Function);
@@ -88,7 +88,7 @@ internal ref struct StackSummary
         {
             if (!_last.HasFrames) _last = default;
             BeginException();
-            _isPython = true;
+            _isRootFirst = true;
             _state = State.Traceback;
         }
         else if (_state == State.Traceback) ReadTraceback(text, indent);
@@ -123,6 +123,7 @@ internal ref struct StackSummary
         {
             BeginException();
             Name(text[cause..]);
+            _isRootFirst = text.StartsWith("Next "u8) || text.StartsWith("Wrapped"u8) || text.StartsWith("Causing"u8);
             _state = State.Frames;
         }
         else if (text.StartsWith("Suppressed: "u8)) _state = State.Suppressed;

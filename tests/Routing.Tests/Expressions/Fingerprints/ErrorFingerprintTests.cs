@@ -50,6 +50,7 @@ public sealed class ErrorFingerprintTests
     [InlineData("panic: ⟨ann¦bob⟩\n\ngoroutine ⟨1¦22⟩ [running]:\nmain.f.func⟨1¦2⟩(0x⟨0¦c0⟩)\n\t/s/a.go:⟨1¦2⟩ +0x3c")]
     [InlineData("panic: x\n\ngoroutine 1 [a]:\nmain.f()\n\t/a.go:1\n\ngoroutine 2 [b]:\nmain.⟨g¦h⟩()\n\t/a.go:2")]
     [InlineData("PHP Fatal error:  Uncaught LogicException: ⟨a¦b⟩\nStack trace:\n#0 /⟨r1¦r2⟩/a.php(⟨1¦2⟩): f(⟨1¦'a'⟩)")]
+    [InlineData(@"[php:error] PHP Fatal error:  Uncaught TypeError: ⟨ann¦bob⟩\nStack trace:\n#0 /a.php(⟨1¦2⟩): f()")]
     [InlineData("app.rb:⟨5¦6⟩:in ⟨`¦'⟩pay': ⟨a¦b⟩ (RuntimeError)\n\tfrom app.rb:⟨9¦10⟩:in '<main>'")]
     [InlineData("thread '⟨a¦b⟩' panicked at src/main.rs:⟨2:5¦30:1⟩:\nno item ⟨1¦22⟩⟨¦\nstack backtrace:\n 0: a::b⟩")]
     [InlineData("ERROR x⟨\n¦#012⟩a.BException: ⟨y\n\t¦z#012#011⟩at a.B.c(B.java:1)")]
@@ -64,6 +65,7 @@ public sealed class ErrorFingerprintTests
     [InlineData("fail: Program[0]\n      ⟨No cart¦No user⟩")]
     [InlineData("Jan 31 08:00:00 web systemd[1]: ⟨nginx¦backup⟩.service: Failed with result 'exit-code'.")]
     [InlineData("2026/01/31 08:00:00 [error] 7#7: *1 connect() failed (⟨111: Connection refused¦113: No route⟩)")]
+    [InlineData("[error] 7#7: *1 FastCGI sent in stderr: \"⟨PHP message: no memory¦Primary script unknown⟩\" while")]
     [InlineData("ERROR request failed err=\"⟨connection refused¦deadline exceeded⟩\"")]
     [InlineData("level=error msg=failed err=\"⟨connection refused¦deadline exceeded⟩\"")]
     [InlineData("""{"msg":"failed","err":{"type":"⟨TypeError¦RangeError⟩","message":"x"}}""")]
@@ -103,6 +105,12 @@ public sealed class ErrorFingerprintTests
         Assert.Equal(title, GetTitle(entry));
         Assert.Equal((1, fingerprint), (ErrorFingerprint.Version, Of(entry)));
     }
+
+    [Theory]
+    [InlineData("a.OuterError: x\n\tat a.B.c(B.java:1)\nCaused by: a.RootError: y\n\tat a.C.d(C.java:1)")]
+    [InlineData("a.RootError: y\n\tat a.C.d(C.java:1)\nWrapped by: a.OuterError: x\n\tat a.B.c(B.java:1)")]
+    public void A_title_names_the_outer_exception_before_its_cause(string trace) =>
+        Assert.Equal("a.OuterError: x at a.B.c, caused by a.RootError", GetTitle(trace));
 
     [Fact]
     public void An_id_is_stable_and_depends_on_the_service()
