@@ -35,8 +35,10 @@ public sealed class ReaderTests(ITestOutputHelper output)
             "the patterns of all", () => AskAsync(all, "patterns"), said => Animals.All(said.Output.Contains));
 
         (await AskAsync(all, "status")).Expect(0);
-        foreach (var command in (string[])["logs", "logs quokka --context 5", "patterns --json"])
+        foreach (var command in (string[])["logs", "logs quokka --context 5", "patterns --json", "errors"])
             Assert.DoesNotMatch(OtherTenants, (await AskAsync(one, command)).Expect(0, "quokka"));
+        (await AskAsync(all, "errors")).Expect(0, "walrus");
+        (await AskAsync(one, "errors --tenant t0")).Expect(2, "limited to the logs of t1");
         (await AskAsync(one, "patterns --tenant t0")).Expect(2, "limited to the logs of t1");
         (await AskAsync(two, "logs")).Expect(2, "choose one with --tenant");
         (await AskAsync(two, "logs --tenant t2")).Expect(0, "zebra");
@@ -52,7 +54,7 @@ public sealed class ReaderTests(ITestOutputHelper output)
         string[] paths =
         [
             "logs?TENANT=", "logs?tenant=&tenant=", "logs/counts", "logs/patterns?source=live&seconds=3",
-            "logs/patterns/stage?id=1&expression=fed",
+            "logs/patterns/stage?id=1&expression=fed", "logs/errors?source=live&seconds=3",
         ];
         foreach (var path in paths)
         {
@@ -121,5 +123,6 @@ public sealed class ReaderTests(ITestOutputHelper output)
 
     private static Task FeedAsync(TrialFleet fleet) => Task.WhenAll(Animals.Select((animal, i) =>
         File.AppendAllTextAsync(
-            fleet.Lines.PathOf("h0", $"t{i}"), $"{string.Join(' ', Enumerable.Repeat(animal, 1 + 3 * i))} fed\n")));
+            fleet.Lines.PathOf("h0", $"t{i}"),
+            $"ERROR {string.Join(' ', Enumerable.Repeat(animal, 1 + 3 * i))} fed\n")));
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json;
 using Weir.Node.Cluster;
 using Weir.Node.Platform.Http.Server;
@@ -237,13 +238,13 @@ public sealed class EntrySearchTests : SearchTrial
             JsonSerializer.SerializeToUtf8Bytes(new { streams = new[] { new { stream, values } } })));
 
     /// <summary>Makes a node's answers look like those of 0.4.0, which lack a field.</summary>
-    private sealed class OlderWire(INodeMessages wire, bool isOlder) : INodeMessages
+    internal sealed class OlderWire(INodeMessages wire, bool isOlder, string name = "has_entries") : INodeMessages
     {
         public bool HasHidden { get; private set; }
 
         public ValueTask<bool> SendAsync(string? node, ReadOnlyMemory<byte> message, CancellationToken cancel)
         {
-            var field = message.Span.IndexOf("has_entries"u8);
+            var field = message.Span.IndexOf(Encoding.UTF8.GetBytes(name));
             if (!isOlder || field < 0) return wire.SendAsync(node, message, cancel);
             var changed = message.ToArray();
             changed[field] = (byte)'x';
