@@ -88,10 +88,23 @@ internal sealed class ErrorScan(
             var metadata = request[line.Metadata];
             var id = metadata.IsEmpty ? stream.Key : stream.Key + EntrySource.GetKey(metadata);
             if (source?.Id != id) source = Enter(id, stream.Key, touched);
-            Add(source!, stream, origin, line, metadata, request[line.Text]);
+            // A routine line matters only if a line of another sort follows it, which may be its trace.
+            if (metadata.IsEmpty && stream.Level is null && source!.Headers.TryMatch(request[line.Text]))
+            {
+                source.Deferred = line;
+                continue;
+            }
+
+            if (source!.Deferred is { } deferred) Add(source, streams[deferred.Stream], origin, deferred, request);
+            Add(source, stream, origin, line, request);
         }
 
-        foreach (var one in touched) Leave(one);
+        foreach (var one in touched)
+        {
+            if (one.Deferred is { } deferred) Add(one, streams[deferred.Stream], origin, deferred, request);
+            Leave(one);
+        }
+
         lines.Clear();
         _spareLines = lines;
         return streams.Select(stream => stream.Key);
@@ -180,10 +193,11 @@ internal sealed class ErrorScan(
         else sources.Remove(source);
     }
 
-    private void Add(
-        Source source, KnownStream stream, in LineOrigin origin, in Line line, ReadOnlySpan<byte> metadata,
-        ReadOnlySpan<byte> text)
+    private void Add(Source source, KnownStream stream, in LineOrigin origin, in Line line, ReadOnlySpan<byte> request)
     {
+        var metadata = request[line.Metadata];
+        var text = request[line.Text];
+        source.Deferred = null;
         source.Reader.Read(line.Time, stream.Level, metadata, text);
         source.Last = line.Time;
         var level = source.Reader.EntryLevel;
@@ -235,6 +249,11 @@ internal sealed class ErrorScan(
         public ulong Key => key;
 
         public ErrorEntry Entry { get; } = new();
+
+        public RoutineHeaders Headers { get; } = new();
+
+        /// <summary>Its last line, if that is a routine line of the current push and has not been read.</summary>
+        public Line? Deferred { get; set; }
 
         /// <summary>The stream of the entry; null if the current entry is not kept.</summary>
         public KnownStream? Held { get; set; }

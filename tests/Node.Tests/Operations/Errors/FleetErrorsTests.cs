@@ -137,6 +137,19 @@ public sealed class FleetErrorsTests : SearchTrial
     }
 
     [Fact]
+    public async Task A_trace_that_a_routine_line_announces_is_no_error_and_one_by_itself_is()
+    {
+        var store = OpenStore();
+        var announced = Trace(2, "SQLException", 7, "INFO");
+        Push(store, Api, [.. CreateNoise(1), .. announced, .. CreateNoise(3), .. Trace(4, "IOException", 7)[1..]]);
+        await using var rig = await JoinAsync("a", store);
+
+        var kind = Assert.Single((await GetAsync(rig, Day)).Errors);
+
+        Assert.Equal("java.io.IOException: closed at shop.Store.open", kind.Title);
+    }
+
+    [Fact]
     public async Task A_search_finds_the_entries_of_a_kind_and_a_field_of_the_same_name_still_works()
     {
         var store = OpenStore();

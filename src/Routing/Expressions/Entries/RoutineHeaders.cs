@@ -1,0 +1,63 @@
+namespace Weir.Routing.Expressions.Entries;
+
+/// <summary>Learns how the routine lines of one source begin, such as <c>2026-01-31 08:00:00 INFO </c>. Comparing a
+/// line with those beginnings is much cheaper than reading its header. Not thread-safe.</summary>
+internal sealed class RoutineHeaders
+{
+    private const int ShapesMax = 4;
+    private const int ShapeBytesMax = 96;
+
+    /// <summary>Learning reads a header once more, so a source that has no such shape is tried rarely.</summary>
+    private const int MissesPerAttempt = 32;
+
+    private readonly List<byte[]> _shapes = [];
+    private int _misses;
+
+    /// <returns>True only if the line begins an entry, and its text states a level below warn. False says
+    /// nothing.</returns>
+    public bool TryMatch(ReadOnlySpan<byte> line)
+    {
+        if (line is not [(>= (byte)'0' and <= (byte)'9') or (byte)'[', ..]) return false;
+        foreach (var shape in _shapes)
+            if (HasShape(line, shape)) return true;
+        if (_misses++ % MissesPerAttempt == 0 && MeasureShape(line) is > 0 and var length)
+        {
+            if (_shapes.Count == ShapesMax) _shapes.RemoveAt(0);
+            _shapes.Add(line[..length].ToArray());
+        }
+
+        return false;
+    }
+
+    /// <summary>Any digit matches any other, except the first: that of seconds since the epoch must be a 1.</summary>
+    private static bool HasShape(ReadOnlySpan<byte> line, byte[] shape)
+    {
+        if (line.Length < shape.Length || line[0] != shape[0]) return false;
+        for (var at = shape.Length - 1; at > 0; at--)
+        {
+            if (line[at] != shape[at] && !(char.IsAsciiDigit((char)line[at]) && char.IsAsciiDigit((char)shape[at])))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <returns>The length of a header that has a time and ends with a routine level and a space; else 0.</returns>
+    private static int MeasureShape(ReadOnlySpan<byte> line)
+    {
+        var header = new LineHeader(line);
+        var space = header.Message.IndexOf((byte)' ');
+        if (!header.HasTime || header.Level is not (LineLevel.Trace or LineLevel.Debug or LineLevel.Info) || space < 0)
+            return 0;
+        var word = header.Message[..space];
+        var isBracketed = word is [(byte)'[', .., (byte)']'];
+        var name = LevelNames.Find(isBracketed ? word[1..^1] : word);
+        var isStated = name.Level == header.Level && name.Spelling == LevelSpelling.Any
+            && (isBracketed || LevelNames.IsInCapitals(word));
+        var shape = line[..(line.Length - header.Message.Length + space + 1)];
+        // After these, the rest of a line can decide: an access log's user, pairs, escapes and further lines.
+        var isSelfContained = shape.IndexOf(" - "u8) < 0 && shape.IndexOfAny("={\n"u8) < 0
+            && !PlainText.MayDiffer(shape) && shape.Length <= ShapeBytesMax;
+        return isStated && isSelfContained ? shape.Length : 0;
+    }
+}
