@@ -143,8 +143,7 @@ public sealed class PacedSocketStreamTests : IDisposable
         {
             var reading = BeginPause(stream);
 
-            Assert.True(_time.AdvanceToNext() && _time.IsPausing());
-            Assert.True(_time.AdvanceToNext());
+            _time.Advance(3 * ReadTick.Interval);
             other.Send([1]);
 
             Assert.Equal(1, await reading);

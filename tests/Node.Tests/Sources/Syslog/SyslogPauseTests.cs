@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Weir.Node.Platform.Sockets;
 using Weir.Node.Sources;
-using Weir.Node.Sources.Syslog;
 using Weir.Node.Tests.Platform.Sockets;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Http;
