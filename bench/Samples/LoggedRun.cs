@@ -13,7 +13,7 @@ internal sealed class LoggedRun(string weir, string path, string configuration)
 
     private readonly string _log = $"{path}.log";
 
-    /// <summary>The least of several full collections, because the buffers of scrapes in progress vary.</summary>
+    /// <summary>The least of several full collections, because the first ones can include a backlog.</summary>
     public async Task<long> MeasureHeapAsync()
     {
         for (var i = 0; i < Collections; i++)

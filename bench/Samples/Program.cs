@@ -71,6 +71,7 @@ async Task MeasureGuardAsync()
     using var off = new LoggedRun(Path.GetFullPath(binary), Path.Combine(folder, "off"), job.ForWeir(otherAddress));
     List<Measurement> measured = [new("with series_guard", on, delivered), new("without", off, otherDelivered)];
     await WatchAsync(measured);
+    await targets.StopAsync(); // the series stay known, and no responses are in memory
     var heaps = await Task.WhenAll(on.MeasureHeapAsync(), off.MeasureHeapAsync());
     await Task.WhenAll(on.StopAsync(), off.StopAsync());
     Print(measured);
