@@ -7,8 +7,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Committing;
 
-/// <summary>The only writer of the spool. It commits fragments, positions, acknowledgements and dead
-/// letters in groups.</summary>
+/// <summary>Commits fragments, positions, acknowledgements and dead letters to the spool in groups.</summary>
 /// <remarks>
 /// A position is committed with, or after, the last fragment that has its lines, and no fragment is committed before
 /// its positions can be (<see cref="CommitCut"/>). When several builders share the lines of a source, all of them seal
