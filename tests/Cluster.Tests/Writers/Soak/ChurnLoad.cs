@@ -59,6 +59,7 @@ internal sealed class ChurnLoad
           forward_to = [loki.process.jobs.receiver]
         }
         loki.process "jobs" {
+          stage.detect { }
           stage.logfmt { mapping = { tenant = "", job = "" } }
           stage.labels { values = { job = "" } }
           stage.tenant { source = "tenant" }
@@ -66,6 +67,16 @@ internal sealed class ChurnLoad
           forward_to = [loki.write.default.receiver]
         }
         loki.write "default" { }
+        prometheus.exporter.self "weir" { }
+        prometheus.scrape "weir" {
+          targets         = prometheus.exporter.self.weir.targets
+          scrape_interval = "2s"
+          scrape_timeout  = "2s"
+          forward_to      = [prometheus.remote_write.default.receiver]
+        }
+        prometheus.remote_write "default" {
+          series_guard { max_series = 100 }
+        }
 
         """;
 
@@ -97,7 +108,7 @@ internal sealed class ChurnLoad
     private string CreateLine(Job job)
     {
         var tenant = $"team-{job.Round % NamePeriod / RoundsPerTenant}";
-        var line = $"tenant={tenant} job=job-{job.Round % NamePeriod} line={Lines++} msg=failed";
+        var line = $"tenant={tenant} job=job-{job.Round % NamePeriod} line={Lines++} level=error msg=failed";
         foreach (var sink in _sinks) _pending[(sink, tenant, line)] = job.Round;
         return line + "\n";
     }

@@ -22,8 +22,11 @@ public sealed class SoakTests(ITestOutputHelper output)
     private const int NamePeriod = 12 * 60;
 
     // What a round of new names leaves behind by design, beyond the test. CONTRIBUTING.md lists the limits.
-    private const int PositionsHeap = 1500, LabelSetsHeap = 3000, OutcomesHeap = 1000;
+    private const int PositionsHeap = 1500, LabelSetsHeap = 3000, OutcomesHeap = 1000, ErrorKindsHeap = 1000;
     private const int PositionRows = 500, StreamAndLedgerRows = 1100;
+
+    private static readonly string[] Reports =
+        ["/api/v1/series?seconds=1", "/api/v1/logs/errors?source=live&seconds=1"];
 
     private static readonly int Rounds = Environment.GetEnvironmentVariable("WEIR_SOAK_SECONDS") is { Length: > 0 } set
         ? int.Parse(set, CultureInfo.InvariantCulture) : TrialFleet.IsLong ? 30 * 60 : 12;
@@ -42,14 +45,16 @@ public sealed class SoakTests(ITestOutputHelper output)
     {
         await using var engine = await FakeEngine.StartAsync();
         using var receiver = new WebhookSink();
+        using var metrics = new WebhookSink();
         await fleet.StartAsync(writers: 1, hosts: 1);
         var (host, writer, names) = (fleet.Hosts[0], fleet.Writers[0], namesReturn ? "returning" : "new");
         var load = new ChurnLoad(fleet, engine) { NamePeriod = namesReturn ? NamePeriod : int.MaxValue };
         writer.Machine.LetOut(receiver.Port);
+        writer.Machine.LetOut(metrics.Port);
         Probe[] probes =
         [
             .. CreateProbes("host", host, PositionsHeap + LabelSetsHeap, PositionRows + StreamAndLedgerRows),
-            .. CreateProbes("writer", writer, OutcomesHeap, retainedInSpool: 0),
+            .. CreateProbes("writer", writer, OutcomesHeap + ErrorKindsHeap, retainedInSpool: 0),
         ];
         if (namesReturn) probes = [.. probes.Select(probe => probe with { Limit = new(probe.Limit.Noise) })];
         var results = Directory.CreateDirectory(Path.Combine(Repository.Root, "TestResults"));
@@ -61,7 +66,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         {
             var early = TimeSpan.FromSeconds(round) - TimeProvider.System.GetElapsedTime(start);
             if (early > TimeSpan.Zero) await Task.Delay(early);
-            await DisturbAsync(fleet, load, receiver, round);
+            await DisturbAsync(fleet, load, receiver, metrics, round);
             await load.RunRoundAsync(round);
             if ((round + 1) % (CycleRounds / 4) != 0) continue;
             foreach (var probe in probes) probe.Samples.Add((round, await probe.ReadAsync()));
@@ -71,6 +76,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         await Eventually.SeeAsync(
             "all lines", () => Task.FromResult(string.Join('\n', load.Missing.Take(10))), lines => lines.Length == 0);
         await Eventually.SeeAsync("an alert", () => Task.FromResult(receiver.Events), it => it.Contains("firing Job"));
+        await Eventually.SeeAsync("samples", () => Task.FromResult(metrics.Calls.Count), count => count > 0);
         fleet.Say($"{load.Lines} lines arrived at both endpoints; CPU time: host {host.Process.ProcessorTime}, "
             + $"writer {writer.Process.ProcessorTime}");
         Assert.All(probes, probe => Assert.True(probe.Samples.Min(sample => sample.Value) > 0, probe.Name));
@@ -85,16 +91,32 @@ public sealed class SoakTests(ITestOutputHelper output)
         Assert.True(levelsOff, $"{probe.Name} keeps growing: {text}");
     }
 
-    private static async Task DisturbAsync(TrialFleet fleet, ChurnLoad load, WebhookSink receiver, int round)
+    private static async Task DisturbAsync(
+        TrialFleet fleet, ChurnLoad load, WebhookSink receiver, WebhookSink metrics, int round)
     {
         var (cycle, step) = Math.DivRem(round, CycleRounds);
         var sink = fleet.Sinks[cycle % fleet.Sinks.Count];
         if (step == CycleRounds / 4 && Rounds - round > CycleRounds / 4) await sink.LeaveAsync();
         if (step == CycleRounds / 2) await sink.ReturnAsync();
+        if (step == CycleRounds * 3 / 4)
+        {
+            var reports = await Task.WhenAll(Reports.Select(fleet.Writers[0].GetAsync));
+            Assert.All(reports, report => Assert.True(report.IsOk, report.Text));
+        }
+
         if (step != 0) return;
         fleet.Hosts[0].Configuration = load.DescribeHost(cycle);
         fleet.Writers[0].Configuration = fleet.DescribeEndpoints(fleet.Sinks) + $$"""
+            prometheus.remote_write "default" {
+              endpoint { url = "{{metrics.Url}}/api/v1/write" }
+            }
             alerting {
+              host_checks { }
+              rule {
+                name   = "NewError"
+                filter = "level>=error"
+                new    = true
+              }
               rule {
                 name   = "Job"
                 filter = "failed"
