@@ -157,7 +157,7 @@ public sealed class FleetErrorsTests : SearchTrial
         Push(store, Api, [.. Trace(2, "SQLException", 3), .. Trace(3, "IOException", 4)]);
         Push(store, Api, (4, "error_kind=Timeout"), (5, "error_kind=0123456789ab"));
         await using var rig = await JoinAsync("a", store);
-        var term = $"error_kind={(await GetAsync(rig, Day)).Errors[0].Id}";
+        var term = $"error_kind={(await GetAsync(rig, Day)).Errors.Single(kind => kind.Count == 2).Id}";
 
         var counts = await rig.GetAsync($"/api/v1/logs/counts?filter={term}");
 
