@@ -32,7 +32,6 @@ internal sealed class PacedSocketStream : Stream
     private readonly ReadTick _tick;
     private readonly ReadPace _pace;
     private readonly Signal _wake = new();
-    private readonly Func<bool> _isDue;
     private readonly long _reader;
     private readonly bool _isUnix;
     private int _lowWaterBytes = 1;
@@ -46,7 +45,6 @@ internal sealed class PacedSocketStream : Stream
         _tick = tick;
         _isUnix = socket.AddressFamily == AddressFamily.Unix;
         _pace = new ReadPace(tick, _isUnix ? UnixFullBytes : TcpFullBytes);
-        _isDue = IsDue;
         _reader = SocketWatches.Shared.Add(_wake);
     }
 
@@ -199,24 +197,10 @@ internal sealed class PacedSocketStream : Stream
     {
         var pause = _pace.ChoosePause();
         var isPaused = pause > TimeSpan.Zero;
-        // A shorter pause always ends, so that the next one can be longer.
-        if (isPaused) _tick.Schedule(_wake, pause, pause == ReadTick.Interval ? _isDue : null);
+        if (isPaused) _tick.Schedule(_wake, pause);
         // Linux ignores the low-water mark when it polls a Unix socket.
         if (!_isUnix) SetLowWater(isPaused ? TcpFullBytes : 1);
         SocketWatches.Shared.Watch(_socket.SafeHandle, isPaused && _isUnix ? 0 : LibC.EpollIn, _reader);
-    }
-
-    /// <summary>At low rates most connections are empty at a tick, and a check costs less than a wakeup.</summary>
-    private bool IsDue()
-    {
-        try
-        {
-            return _pace.IsSilent || HasData;
-        }
-        catch (Exception closed) when (closed is ObjectDisposedException or SocketException)
-        {
-            return true;
-        }
     }
 
     private void SetLowWater(int bytes)

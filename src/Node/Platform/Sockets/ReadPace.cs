@@ -23,9 +23,6 @@ internal sealed class ReadPace(ReadTick tick, int fullBytes)
     private bool _isQuiet = true;
     private bool _expectsAnswer;
 
-    /// <summary>This reader, or every reader, has had no data for long. Any thread may ask.</summary>
-    public bool IsSilent => tick.Now - _readAt >= QuietTime || tick.IsQuiet;
-
     public void NoteRead(long bytes) => _newBytes += bytes;
 
     /// <summary>A request was sent, so the next data is read at once. Any thread may call this.</summary>
@@ -36,7 +33,7 @@ internal sealed class ReadPace(ReadTick tick, int fullBytes)
     public TimeSpan ChoosePause()
     {
         var now = tick.Now;
-        _isQuiet |= IsSilent;
+        _isQuiet |= now - _readAt >= QuietTime || tick.IsQuiet;
         if (_newBytes > 0) Account(now);
         _isQuiet |= Interlocked.Exchange(ref _expectsAnswer, false);
         if (_isQuiet) return TimeSpan.Zero;

@@ -41,36 +41,34 @@ internal sealed class ReadTick
 
     /// <summary>Sets a signal once, at the next multiple of a pause.</summary>
     /// <param name="pause"><see cref="Interval"/> divided by a power of two.</param>
-    /// <param name="isDue">Called at the tick, on its thread. False postpones the signal by another pause.</param>
-    public void Schedule(Signal reader, TimeSpan pause, Func<bool>? isDue = null)
+    public void Schedule(Signal reader, TimeSpan pause)
     {
         lock (_gate)
         {
-            if (!_rounds.TryGetValue(pause, out var round)) _rounds[pause] = round = CreateRound(pause);
+            if (!_rounds.TryGetValue(pause, out var round)) _rounds[pause] = round = CreateRound();
             if (round.Readers.Count == 0) round.Timer.Change(CommonPeriod.Rest(pause, _time), Timeout.InfiniteTimeSpan);
-            round.Readers[reader] = isDue;
+            round.Readers.Add(reader);
         }
     }
 
-    private Round CreateRound(TimeSpan pause) =>
-        new([], _time.CreateTimer(_ => Wake(pause), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
-
-    private void Wake(TimeSpan pause)
+    private Round CreateRound()
     {
-        KeyValuePair<Signal, Func<bool>?>[] paused;
+        HashSet<Signal> readers = [];
+        var never = Timeout.InfiniteTimeSpan;
+        return new Round(readers, _time.CreateTimer(_ => Wake(readers), null, never, never));
+    }
+
+    private void Wake(HashSet<Signal> readers)
+    {
+        Signal[] due;
         lock (_gate)
         {
-            var readers = _rounds[pause].Readers;
-            paused = [.. readers];
+            due = [.. readers];
             readers.Clear();
         }
 
-        foreach (var (reader, isDue) in paused)
-        {
-            if (isDue is null || isDue()) reader.Set();
-            else Schedule(reader, pause, isDue);
-        }
+        foreach (var reader in due) reader.Set();
     }
 
-    private sealed record Round(Dictionary<Signal, Func<bool>?> Readers, ITimer Timer);
+    private sealed record Round(HashSet<Signal> Readers, ITimer Timer);
 }

@@ -132,25 +132,6 @@ public sealed class PacedSocketStreamTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Empty_ticks_end_by_themselves_and_the_next_line_is_read_at_once(bool isTcp)
-    {
-        var (stream, other) = await ConnectPausedAsync(isTcp);
-        await using (stream)
-        using (other)
-        {
-            var reading = BeginPause(stream);
-
-            _time.Advance(3 * ReadTick.Interval);
-            other.Send([1]);
-
-            Assert.Equal(1, await reading);
-            Assert.Null(_time.NextDue);
-        }
-    }
-
     [Fact]
     public async Task A_burst_over_tcp_ends_a_pause_even_if_the_senders_buffer_is_small()
     {
