@@ -46,6 +46,8 @@ public sealed class PatternsTests(ITestOutputHelper output)
         var page = await browser.OpenAsync();
         await page.Context.GrantPermissionsAsync(["clipboard-read"]);
         await page.GotoAsync($"http://127.0.0.1:{writer.Port}/#/logs");
+        await Expect(page.GetByRole(AriaRole.Group, new() { Name = "Fleet" }).Locator("a"))
+            .ToHaveTextAsync(["Cluster", "Rollouts"]);
         await page.GetByRole(AriaRole.Link, new() { Name = "Patterns" }).ClickAsync();
         var noisiest = page.Locator(".patterns > ol > li").First;
         await noisiest.GetByRole(AriaRole.Button, new() { Name = "Drop or sample" }).ClickAsync();

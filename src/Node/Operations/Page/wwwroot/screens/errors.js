@@ -1,7 +1,7 @@
 // The Errors tab of Logs: each kind of error once, with new and growing ones first.
 import { showControls } from '../ansi.js';
 import { ago, count, many, moment } from '../format.js';
-import { Empty, Failure, href } from '../parts.js';
+import { Empty, Failure, Prose, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { errorsPathOf, linkToKind, wantedErrorsOf } from './errors-model.js';
 import { useVocabulary } from './logs-filter.js';
@@ -54,7 +54,7 @@ export function Errors({ query }) {
       <${Failure} failure=${failure ?? partial} />
       <div class="summary">
         <p aria-live="polite" aria-busy=${(!data && !failure) || undefined}>
-          ${data ? describe(data) : !failure && 'Grouping …'}</p>
+          ${data ? html`<${Prose} text=${describe(data)} />` : !failure && 'Grouping …'}</p>
         ${['node', 'tenant'].filter(name => wanted[name]).map(name => html`
           <button key=${name} type="button" class="link" onClick=${() => go({ [name]: '' })}>All ${name}s</button>`)}
       </div>

@@ -2,6 +2,7 @@
 import { showControls } from '../ansi.js';
 import { follow, useAnswer } from '../api.js';
 import { useEvents } from '../container-events.js';
+import { createJoiner } from '../entries.js';
 import { termOf } from '../filter.js';
 import { count, hourOf, many, moment, nanoseconds, share } from '../format.js';
 import { Message, moodOfLevel, nameOf, prepend, tailOf } from '../lines.js';
@@ -43,9 +44,10 @@ export function useLastLines() {
       if (document.hidden) return;
       const mine = look = new AbortController();
       const got = [];
+      const join = createJoiner(); // the last frame of a stack trace says nothing
       const show = () => {
         if (got.length === 0) return;
-        const fresh = got.splice(0);
+        const fresh = join(got.splice(0));
         setSeen(before => ({
           lines: prepend(before.lines, fresh, linesShown),
           byName: new Map([...before.byName, ...fresh.map(line => [serviceOf(line), line])]),
@@ -55,7 +57,7 @@ export function useLastLines() {
       const painter = setInterval(show, 250);
       let lines = 0;
       try {
-        await follow(tailOf('{}', linesPerLook), (name, line) => {
+        await follow(`${tailOf('{}', linesPerLook)}&entries=true`, (name, line) => {
           if (name !== 'line' || mine.signal.aborted) return;
           got.push(line);
           if (++lines >= linesPerLook) mine.abort();

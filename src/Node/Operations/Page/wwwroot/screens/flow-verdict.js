@@ -90,7 +90,7 @@ function describeChecked(alerts, errors) {
   const hasStore = errors?.basis.searched.stores > 0;
   const absent = [
     !isHost && alerts?.is_configured && 'firing alerts', !isHost && alerts?.unchecked && 'host findings',
-    hasStore && 'new errors in the last hour',
+    hasStore && 'new errors',
   ].filter(Boolean);
   return [
     absent.length > 0 && `No ${joinWords(absent, 'or')}.`,
