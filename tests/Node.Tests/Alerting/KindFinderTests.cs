@@ -57,6 +57,18 @@ public sealed class KindFinderTests
     }
 
     [Fact]
+    public void A_unit_of_the_journal_is_a_service_as_in_the_list_of_errors()
+    {
+        var finder = CreateFinder("service=nginx.service");
+        using var batch = new LogBatch();
+        batch.Add(1, _labels.Of([new("job", "journal"), new("unit", "nginx.service")]), "started"u8, 0);
+
+        finder.Read(batch, "", "", new int[batch.Count], Tenants, default);
+
+        Assert.Equal("nginx.service", finder.Found[0].Key.Service);
+    }
+
+    [Fact]
     public void A_key_is_read_as_it_was_written() => Fuzz.Run(200, random =>
     {
         var service = new string(random.GetItems<char>("a 1\n", random.Next(6)));

@@ -55,17 +55,8 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
     {
         if (lines == 0 || PushDecoder.ParseLabels(text, labelSets) is not { } stream) return null;
         Label? file = stream.TryGet("filename", out var path) ? new Label("filename", path) : null;
-        if ((FindUnit(stream) ?? ServiceName.Find(stream) ?? file) is not { } service) return null;
+        if ((ServiceName.FindUnit(stream) ?? ServiceName.Find(stream) ?? file) is not { } service) return null;
         long? errors = LineLevels.OfStream(stream) is not { } level ? null : level >= LineLevel.Error ? lines : 0;
         return new ServiceVolume(service.Value, service.Name, lines, errors);
-    }
-
-    /// <summary>All units of a journal share one job, so the unit says more than a name that is only the job's.
-    /// </summary>
-    private static Label? FindUnit(LabelSet stream)
-    {
-        if (!stream.TryGet("unit", out var unit)) return null;
-        var job = stream.TryGet("job", out var name) ? name : ServiceName.Unknown;
-        return ServiceName.Of(stream) == job ? new Label("unit", unit) : null;
     }
 }

@@ -141,7 +141,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     {
         if (_kinds.Count >= CountedMax) return null;
         var tenant = error.Origin.Tenant;
-        var service = ServiceName.Of(error.Stream);
+        var service = ServiceName.OfErrors(error.Stream);
         ref var ofService = ref CollectionsMarshal.GetValueRefOrAddDefault(_kindsOfService, (tenant, service), out _);
         if (ofService >= CountedPerServiceMax) return null;
         ofService++;

@@ -170,7 +170,7 @@ internal sealed class ErrorScan(
         if (PushDecoder.ParseLabels(text, labelSets) is { } stream)
         {
             known = new KnownStream(
-                ServiceName.AddTo(stream, labelSets), GetKey(tenant, stream), ServiceName.Of(stream),
+                ServiceName.AddTo(stream, labelSets), GetKey(tenant, stream), ServiceName.OfErrors(stream),
                 LineLevels.OfStream(stream), query.Filter.Selects(stream));
         }
 

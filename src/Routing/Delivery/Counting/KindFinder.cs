@@ -234,7 +234,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     {
         public ulong Key { get; } = EntrySource.GetKey(Stream);
 
-        public string Service { get; } = FaultText.Cut(ServiceName.Of(Stream), CountLimits.LabelLengthMax);
+        public string Service { get; } = FaultText.Cut(ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
 
         public LineLevel? Level { get; } = LineLevels.OfStream(Stream);
 

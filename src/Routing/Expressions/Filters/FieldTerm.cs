@@ -31,7 +31,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         var hasLabel = stream.TryGet(_label, out var own);
         var isService = _label is Service or ServiceName.Name;
         var isAccepted = (hasLabel && condition.AcceptsText(own))
-            || (isService && condition.AcceptsText(ServiceName.Of(stream)));
+            || (isService && condition.AcceptsText(ServiceName.Of(stream)))
+            || (name == Service && ServiceName.FindUnit(stream) is { } unit && condition.AcceptsText(unit.Value));
         // The label service_name can satisfy service.name, but does not hide a field of that name.
         return isAccepted || (_label == name && (hasLabel || isService)) ? isAccepted != isNegated : null;
     }

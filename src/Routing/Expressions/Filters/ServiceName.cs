@@ -26,6 +26,23 @@ internal static class ServiceName
         return null;
     }
 
+    /// <summary>All units of a journal share one job, so the unit says more than a name that is only the job's.
+    /// </summary>
+    public static Label? FindUnit(LabelSet stream)
+    {
+        if (!stream.TryGet("unit", out var unit)) return null;
+        var job = stream.TryGet("job", out var name) ? name : Unknown;
+        return Of(stream) == job ? new Label("unit", unit) : null;
+    }
+
+    /// <summary>The service that errors are grouped by: a journal's unit, if it has a lasting name. Scopes and
+    /// instances of templates often have a new name each time, and would split one cause into many.</summary>
+    public static string OfErrors(LabelSet stream)
+    {
+        var unit = FindUnit(stream)?.Value ?? "";
+        return unit.EndsWith(".service", StringComparison.Ordinal) && !unit.Contains('@') ? unit : Of(stream);
+    }
+
     public static LabelSet AddTo(LabelSet stream, LabelSets labelSets) =>
         stream.TryGet(Name, out _) ? stream : labelSets.With(stream, Name, Of(stream));
 }

@@ -51,6 +51,23 @@ public sealed class FleetErrorsTests : SearchTrial
     }
 
     [Fact]
+    public async Task The_units_of_a_journal_are_services_unless_their_names_come_and_go()
+    {
+        var store = OpenStore();
+        foreach (var unit in new[] { "nginx.service", "cron.service", "session-7.scope", "sshd@12.service" })
+            Push(store, $$"""{"job":"journal","unit":"{{unit}}"}""", (60, "ERROR denied"));
+        Push(store, """{"app":"api","unit":"api.service"}""", (60, "ERROR denied"));
+        await using var rig = await JoinAsync("a", store);
+
+        Assert.Equal(["api 1", "cron.service 1", "journal 2", "nginx.service 1"], await ListAsync(""));
+        Assert.Equal(["nginx.service 1"], await ListAsync("service=nginx.service"));
+        Assert.Equal(["cron.service 1", "journal 2", "nginx.service 1"], await ListAsync("service=journal"));
+
+        async Task<IEnumerable<string>> ListAsync(string filter) => (await GetAsync(rig, $"{Day}&filter={filter}"))
+            .Errors.Select(one => $"{one.Service} {one.Count}").Order(StringComparer.Ordinal);
+    }
+
+    [Fact]
     public async Task A_kind_that_begins_with_the_stored_lines_is_not_new()
     {
         var store = OpenStore();
