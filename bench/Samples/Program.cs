@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Bench.Samples;
 using Weir.Bench.Throughput;
+using Weir.Routing.Delivery.Cardinality;
 
 // samples WEIR [--seconds N] [--alone] [--beside WEIR] [--guard]
 // Has a Weir process and, beside it, Prometheus as an agent scrape the same targets and write to a sink that counts;
@@ -67,17 +68,18 @@ async Task MeasureGuardAsync()
     var (address, delivered) = sink.Open("on");
     var (otherAddress, otherDelivered) = sink.Open("off");
     var guard = "series_guard { max_series = 200000 }";
-    using var on = new LoggedRun(Path.GetFullPath(binary), Path.Combine(folder, "on"), job.ForWeir(address, guard));
-    using var off = new LoggedRun(Path.GetFullPath(binary), Path.Combine(folder, "off"), job.ForWeir(otherAddress));
+    using var on = new WeirRun(Path.GetFullPath(binary), folder, "on", job.ForWeir(address, guard));
+    using var off = new WeirRun(Path.GetFullPath(binary), folder, "off", job.ForWeir(otherAddress));
     List<Measurement> measured = [new("with series_guard", on, delivered), new("without", off, otherDelivered)];
     await WatchAsync(measured);
-    await targets.StopAsync(); // the series stay known, and no responses are in memory
-    var heaps = await Task.WhenAll(on.MeasureHeapAsync(), off.MeasureHeapAsync());
     await Task.WhenAll(on.StopAsync(), off.StopAsync());
     Print(measured);
+    // The heaps of two equal processes differ by more than the guard's table, so it is measured by itself.
+    var known = new SeriesSet();
+    while (known.Count < Series) known.Add((ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue));
     Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-        $"\nseries_guard adds {100 * (measured[0].CpuPerMillion / measured[1].CpuPerMillion - 1):F1} % CPU, and "
-        + $"{(double)(heaps[0] - heaps[1]) / Series:F1} bytes of live heap for each of {Series} series"));
+        $"\nseries_guard adds {100 * (measured[0].CpuPerMillion / measured[1].CpuPerMillion - 1):F1} % CPU. "
+        + $"Its table takes {(double)known.Bytes / Series:F1} bytes for each of {Series} series"));
 }
 
 MeasuredProcess StartPrometheus(string configuration)

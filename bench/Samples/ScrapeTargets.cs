@@ -25,8 +25,6 @@ internal sealed class ScrapeTargets : IAsyncDisposable
 
     public Task StartAsync() => _application.StartAsync();
 
-    public Task StopAsync() => _application.StopAsync();
-
     public ValueTask DisposeAsync() => _application.DisposeAsync();
 
     private async Task AnswerAsync(HttpContext context)

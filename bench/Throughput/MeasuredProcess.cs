@@ -36,13 +36,11 @@ internal class MeasuredProcess(string program, IEnumerable<string> arguments) : 
 
     public async Task StopAsync()
     {
-        Signal(15);
+        _ = Kill(_process.Id, 15);
         await _process.WaitForExitAsync();
     }
 
     public void Dispose() => _process.Dispose();
-
-    protected void Signal(int number) => _ = Kill(_process.Id, number);
 
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int Kill(int process, int signal);
