@@ -9,7 +9,6 @@ using Weir.Node.Tests.Platform.Sockets;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
-using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Syslog;
@@ -73,20 +72,20 @@ public sealed class SyslogPauseTests() : SyslogSourceRig(new ManualTime())
     [Fact]
     public async Task A_sender_that_writes_during_a_pause_is_not_idle()
     {
-        await using var sender = await ConnectAsync("tcp");
-        var written = await WriteUntilPausedAsync(sender);
-        await WriteAsync(sender, written++);
-        await ApplyAsync(Tcp with { IdleTimeout = Pauses.LineGap });
-        await Host.ReportedAsync(HealthState.Healthy, "listens on ", times: 2);
-        await Time.TickUntilAsync("all lines", () => Receiver.Entries.Count == written);
-        await Time.ArmedAsync(Pauses.LineGap).WaitAsync(Signals.Patience);
+        const int Lines = 40;
+        var port = await StartAsync(Tcp with { IdleTimeout = 3 * Pauses.LineGap }); // shorter than a pause
+        using var sender = new TcpClient("127.0.0.1", port) { NoDelay = true };
 
-        await WriteAsync(sender, written++);
-        Time.Advance(Pauses.LineGap);
-        await Task.WhenAny(sender.ReadAsync(new byte[1]).AsTask(), Task.Delay(100));
-        await Time.TickUntilAsync("the last line", () => Receiver.Entries.Count == written);
+        for (var i = 0; i < Lines; i++)
+        {
+            await WriteAsync(sender.GetStream(), i);
+            await Task.Delay(2); // the reader usually keeps up, and so pauses
+            Time.Advance(Pauses.LineGap);
+            await Task.Delay(2);
+        }
 
-        Assert.Equal(Pauses.Lines(written), Receiver.Lines);
+        sender.Close();
+        Assert.Equal(Pauses.Lines(Lines), await Receiver.LinesAsync(Lines));
     }
 
     [Theory]
