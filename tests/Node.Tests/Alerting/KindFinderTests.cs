@@ -61,7 +61,8 @@ public sealed class KindFinderTests
     {
         var finder = CreateFinder("service=nginx.service");
         using var batch = new LogBatch();
-        batch.Add(1, _labels.Of([new("job", "journal"), new("unit", "nginx.service")]), "started"u8, 0);
+        var stream = _labels.With(_labels.With(_labels.Empty, "job", "journal"), "unit", "nginx.service");
+        batch.Add(1, stream, "started"u8, 0);
 
         finder.Read(batch, "", "", new int[batch.Count], Tenants, default);
 
