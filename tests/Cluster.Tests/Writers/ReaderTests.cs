@@ -108,7 +108,7 @@ public sealed class ReaderTests(ITestOutputHelper output)
         await page.GetByLabel("Filter").FillAsync("ho");
         await Expect(page.GetByLabel("Suggestions")).ToContainTextAsync("host=");
         await page.GetByRole(AriaRole.Link, new() { Name = "Errors" }).ClickAsync();
-        await Expect(page.Locator(".errors .empty")).ToBeVisibleAsync();
+        await Expect(page.Locator(".kinds a")).ToContainTextAsync("zebra");
         await Expect(page.GetByRole(AriaRole.Alert)).ToHaveCountAsync(0);
 
         (await fleet.Writers[0].AskAsync("cluster", "tokens", "revoke", "two")).Expect(0);
