@@ -49,6 +49,7 @@ const shortenTitle = title => showControls(title.replace(/^(?:[a-z]\w*\.)+(?=[A-
 /** @param {{ service: Service }} props */
 function ServiceRow({ service }) {
   const [worst, ...others] = service.kinds;
+  const unit = others.length > 1 ? ' kinds' : ' kind';
   const last = Math.max(...service.kinds.map(kind => kind.last_ms));
   return html`
     <li>
@@ -56,7 +57,8 @@ function ServiceRow({ service }) {
         ${showControls(service.name)}</a>
       <span class="what"><${Change} change=${worst.change} />
         <a href=${linkToKind(worst, { since: errorRange })} title=${worst.title}>${shortenTitle(worst.title)}</a>
-        ${others.length > 0 && html`<small>+ ${many(others.length, 'kind')}</small>`}</span>
+        ${others.length > 0 && html`
+          <small class="kinds-more">+${count(others.length)}<span>${unit}</span></small>`}</span>
       <b title=${many(service.count, 'entry', 'entries')}>${count(service.count)}</b>
       <small title=${moment(last)}>${ago(last)}</small>
     </li>`;

@@ -42,12 +42,15 @@ export const isCritical = alert => alert.labels.severity !== 'warning' && alert.
 
 /**
  * @param {Kind[]} kinds
+ * @param {Set<Kind>} unusual
  * @returns {Service[]} the most errors first
  */
-function groupByService(kinds) {
+function groupByService(kinds, unusual) {
   /** @type {Map<string, Service>} */
   const services = new Map();
-  for (const kind of kinds.toSorted((one, other) => other.count - one.count)) {
+  const sorted = kinds.toSorted((one, other) =>
+    Number(unusual.has(other)) - Number(unusual.has(one)) || other.count - one.count);
+  for (const kind of sorted) {
     const key = `${kind.tenant} ${kind.service}`;
     if (!services.has(key)) services.set(key, { name: kind.service, tenant: kind.tenant, count: 0, kinds: [] });
     services.get(key).count += kind.count;
@@ -112,13 +115,15 @@ export function useSymptoms(problems) {
     .sort((one, other) => Number(isCritical(other)) - Number(isCritical(one)));
   /** @type {Kind[]} */
   const kinds = errors.data?.errors ?? [];
-  const failing = groupByService(kinds.filter(kind => isUnusual(kind, errors.data)));
+  const unusual = new Set(kinds.filter(kind => isUnusual(kind, errors.data)));
+  const services = groupByService(kinds, unusual);
+  const failing = services.filter(service => unusual.has(service.kinds[0]));
   const urgencyOf = (/** @type {Alert} */ finding) => Object.keys(phrases).indexOf(finding.check);
   return {
     alerts: firing.filter(alert => !alert.check),
     findings: firing.filter(alert => alert.check).sort((one, other) => urgencyOf(one) - urgencyOf(other)),
     failing,
-    others: groupByService(kinds).filter(one => !failing.some(it => it.name === one.name && it.tenant === one.tenant)),
+    others: services.filter(service => !failing.includes(service)),
     doubts: listDoubts(alerts, errors),
     checked: describeChecked(alerts.data, errors.data),
     isLoading: [alerts, errors].some(({ data, failure }) => !data && !failure),
