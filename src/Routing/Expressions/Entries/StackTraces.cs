@@ -91,6 +91,9 @@ internal static class StackTraces
         ("Node.js v", TracePart.End), ("exit status ", TracePart.End), ("note: run with `RUST_", TracePart.End),
         ("note: Some details are omitted", TracePart.End),
 
+        // Python's asyncio describes the task between its message and the traceback.
+        ("future: <", TracePart.Indented), ("task: <", TracePart.Indented), ("handle: <", TracePart.Indented),
+
         // What database drivers add to an exception: psycopg, SQLAlchemy, MyBatis and SqlClient.
         ("LINE ", TracePart.Trailer), ("[SQL: ", TracePart.Trailer), ("[parameters: ", TracePart.Trailer),
         ("(Background on this error", TracePart.Trailer), ("### Error querying ", TracePart.Trailer),

@@ -46,6 +46,12 @@ public sealed class EntryJoinerTests
     public void Lines_without_evidence_stay_apart(string text) => Assert.Equal(text.Split('\n'), Join(text));
 
     [Theory]
+    [InlineData("future: <Task finished name='Task-2' coro=<pay() done, defined at /a.py:3> exception=KeyError(7)>")]
+    [InlineData("handle: <Handle pay()>")]
+    public void The_task_that_asyncio_describes_does_not_part_a_message_from_its_traceback(string task) =>
+        Assert.Single(Join($"ERROR:asyncio:Task exception was never retrieved\n{task}\n{Traces.Python}"));
+
+    [Theory]
     [InlineData(Traces.Java, "java.io.IOException: another")]
     [InlineData(Traces.Java, "served")]
     [InlineData(Traces.Python, "Traceback (most recent call last):")]
