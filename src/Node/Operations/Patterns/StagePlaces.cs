@@ -34,26 +34,34 @@ internal sealed class StagePlaces
         var services = pattern?.Services ?? [];
         var isKnown = services.Count is > 0 and < Pattern.ServicesMax
             && services.TrueForAll(service => _services.Values.Any(sent => sent.Contains(service)));
+        var labels = new Queue<string>(ListFreeLabels().Take(PlacesMax));
         return
         [
             .. _services.Keys.Where(path => !isKnown || _services[path].Overlaps(services))
                 .OrderBy(path => path.Source, StringComparer.Ordinal)
                 .GroupBy(path => (path.Process, Destination: path.Process.Length > 0 ? "" : path.Destination))
-                .Take(PlacesMax).Select(paths => Describe([.. paths], isKnown)),
+                .Take(PlacesMax).Select(paths => Describe([.. paths], isKnown, labels)),
         ];
     }
 
-    private static StagePlace Describe(List<LinePath> paths, bool isKnown)
+    /// <summary>The block of an earlier advice may be there already.</summary>
+    private IEnumerable<string> ListFreeLabels() => Enumerable.Range(1, int.MaxValue)
+        .Select(number => number == 1 ? "reduce" : $"reduce_{number}")
+        .Where(label => !_services.Keys.Any(path => path.Process.Split('.')[^1] == label));
+
+    /// <param name="labels">For new blocks.</param>
+    private static StagePlace Describe(List<LinePath> paths, bool isKnown, Queue<string> labels)
     {
         string[] sources = [.. paths.Select(path => path.Source).Distinct()];
         var process = paths[0].Process;
         var destination = paths[0].Destination;
+        var label = process.Length > 0 ? "" : labels.Dequeue();
         var origin = $"{(isKnown ? "For the lines of" : "If the lines come from")} {Name(sources)}";
         var advice = process.Length > 0 ? $"{origin}, add the stage at the end of {process}."
             : destination.Contains("loki.write.", StringComparison.Ordinal)
                 ? $"{origin}, put the stage in a new block, because they pass no loki.process: "
-                    + $"loki.process \"reduce\" with forward_to = [{destination}.receiver]. Then replace "
-                    + $"{destination}.receiver with loki.process.reduce.receiver in "
+                    + $"loki.process \"{label}\" with forward_to = [{destination}.receiver]. Then replace "
+                    + $"{destination}.receiver with loki.process.{label}.receiver in "
                     + $"{Name([.. paths.Select(path => path.Sender).Distinct()])}."
                 : $"{origin}, use otelcol.processor.filter instead: they reach {destination} without a loki.process.";
         return new StagePlace(sources, process, advice);

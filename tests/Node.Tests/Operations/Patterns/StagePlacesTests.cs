@@ -41,6 +41,21 @@ public sealed class StagePlacesTests : FaultTrial
         Assert.Equal(AllPlaces, Describe(answer.Places!));
     }
 
+    [Fact]
+    public void A_new_block_gets_a_label_that_no_earlier_advice_has_taken()
+    {
+        var places = new StagePlaces();
+        places.Add(
+        [
+            new("loki.source.file.a", "loki.process.reduce", "loki.process.reduce", "loki.write.out", ["a"]),
+            new("loki.source.file.b", "", "loki.source.file.b", "loki.write.out", ["b"]),
+        ]);
+
+        var place = Assert.Single(places.Find(PatternOf("b")));
+
+        Assert.Contains("loki.process.reduce_2.receiver", place.Advice, StringComparison.Ordinal);
+    }
+
     private static Pattern PatternOf(params string[] services) => new() { Services = [.. services] };
 
     private static string[] Describe(IEnumerable<StagePlace> places) =>
