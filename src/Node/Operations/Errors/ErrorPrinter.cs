@@ -15,15 +15,15 @@ namespace Weir.Node.Operations.Errors;
 /// <summary>Prints kinds of errors. Notes go to stderr, so stdout can be piped.</summary>
 internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson)
 {
+    /// <summary>A shorter term of hexadecimal digits is more likely a number or a word.</summary>
+    private const int CutIdLengthMin = 6;
+
     /// <param name="id">Null for the list.</param>
+    /// <param name="filter"><c>{}</c> for none.</param>
     /// <returns>The exit code.</returns>
-    public int Print(ErrorsAnswer answer, string? id)
+    public int Print(ErrorsAnswer answer, string? id, string filter)
     {
-        if (answer.Errors.Count == 0)
-        {
-            errors.WriteLine(id is null
-                ? "No errors were found." : $"weir: no stored error has the id {id}: `weir errors` lists the ids");
-        }
+        if (answer.Errors.Count == 0) errors.WriteLine(Readable.Line(ExplainNothing(id, filter)));
         else if (isJson) PrintJson(answer);
         else if (id is null) PrintList(answer);
         else PrintDetails(answer);
@@ -32,6 +32,16 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             errors.WriteLine($"These are {answer.Errors.Count} of {answer.Kinds} kinds: --limit shows more.");
         var exitCode = answer.Errors.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
         return PatternPrinter.PrintNotes(errors, answer.Basis, exitCode);
+    }
+
+    /// <summary>A mistyped filter must not read as an all-clear.</summary>
+    private static string ExplainNothing(string? id, string filter)
+    {
+        if (id is not null) return $"weir: no stored error has the id {id}: `weir errors` lists the ids";
+        if (filter == "{}") return "No errors were found.";
+        var isCutId = filter.Length >= CutIdLengthMin && filter.All(char.IsAsciiHexDigit);
+        return $"No errors match the filter {filter}. {(isCutId ? "An id has 12 lower-case digits. " : "")}"
+            + "Without a filter, `weir errors` lists all of them with their services.";
     }
 
     private void PrintJson(ErrorsAnswer answer)

@@ -88,6 +88,6 @@ internal sealed class ErrorsCommand
             ["seconds"] = parsed.GetValue(_seconds), ["limit"] = Readable.Count(limit),
         }.Where(parameter => parameter.Value is not null));
         var answer = await client.GetAsync<ErrorsAnswer>(ErrorRoutes.Path + query, cancel);
-        return new ErrorPrinter(client.Screen, client.Errors, isJson).Print(answer, id);
+        return new ErrorPrinter(client.Screen, client.Errors, isJson).Print(answer, id, filter);
     }
 }

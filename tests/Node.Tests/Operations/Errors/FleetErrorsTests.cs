@@ -101,6 +101,8 @@ public sealed class FleetErrorsTests : SearchTrial
         Assert.Contains("2023-11-11T04:13:20Z", details, StringComparison.Ordinal);
         Assert.EndsWith("closed\n    at shop.Store.open(Store.java:99)\n", details, StringComparison.Ordinal);
         Assert.Empty(await RunErrorsAsync(rig, 1, "0123456789ab"));
+        Assert.Empty(await RunErrorsAsync(rig, 1, "servce=api", "--since", $"{Sent}"));
+        Assert.Contains("servce=api", Errors.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
