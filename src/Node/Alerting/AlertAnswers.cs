@@ -18,6 +18,9 @@ internal sealed record AlertsAnswer(
     /// <summary>The nodes whose errors the <c>new</c> rules do not see. Null from a node of 0.4.0.</summary>
     public IReadOnlyList<string>? NodesWithoutErrors { get; init; }
 
+    /// <summary>The new kinds of errors that wait for the next summary of their service.</summary>
+    public long WithheldErrors { get; init; }
+
     /// <summary>The number of rules that no receiver matches.</summary>
     public int UnroutedRules { get; init; }
 

@@ -16,6 +16,13 @@ internal static class NewErrorText
         var events = answer.History.Where(alert => alert.State == "event").Take(EventsShownMax).ToList();
         if (events.Count > 0) screen.WriteLine("The latest new errors:");
         PrintEvents([.. events.Select(alert => (alert.Since, alert.Labels, alert.Annotations))], screen);
+        if (answer.WithheldErrors > 0)
+        {
+            screen.WriteLine(
+                $"{Amount.Of(answer.WithheldErrors, "more new kind is", "more new kinds are")} beyond the hourly "
+                + "limit, and will be in the next summary. `weir errors` lists them.", Tone.Warning);
+        }
+
         foreach (var rule in answer.Learning ?? []) PrintLearning(rule.Name, rule.Until, screen);
         if (answer.NodesWithoutErrors is not { Count: > 0 } older) return;
         screen.WriteLine(

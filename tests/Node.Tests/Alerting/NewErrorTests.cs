@@ -133,6 +133,7 @@ public sealed class NewErrorTests
         _fleet.Write(0, Distinct(10, 3));
         _fleet.Run(600);
         Assert.Equal(6, _fleet.Sent.Count);
+        Assert.Equal(3, _fleet.State.List().WithheldKinds);
 
         Skip(hours: 1);
 

@@ -26,6 +26,9 @@ internal sealed record AlertListing(
     /// <summary>The <c>new</c> rules that are in their first hour, and when that ends.</summary>
     public IReadOnlyList<(string Name, long Until)> Learning { get; init; } = [];
 
+    /// <summary>The new kinds of errors that wait for the next summary of their service.</summary>
+    public long WithheldKinds { get; init; }
+
     /// <summary>Leaves out the alerts of settings that the node no longer has.</summary>
     public AlertListing SelectFindings() => Empty with
     {

@@ -154,6 +154,7 @@ internal sealed class AlertState
                 [.. snapshot.Nodes.Values.Where(node => NodeRoster.IsMissing(node, now)).Select(node => node.Clone())])
             {
                 HasSeveralTenants = _memory.HasSeveralTenants,
+                WithheldKinds = snapshot.Kinds?.Budgets.Values.Sum(budget => (long)budget.Withheld) ?? 0,
                 Events = [.. snapshot.Events.Select(alert => alert.Clone())],
                 NodesWithoutKinds = [.. snapshot.Nodes.Values
                     .Where(node => ofKinds.Count > 0 && NodeRoster.LacksKinds(node)).Select(node => node.Name)],
