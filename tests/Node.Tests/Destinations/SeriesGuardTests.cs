@@ -227,6 +227,18 @@ public sealed class SeriesGuardTests : IDisposable
         Assert.Empty(_host.Codes);
     });
 
+    [Fact]
+    public void A_flood_that_has_ended_is_not_blamed_for_a_later_series() => Run(Three, async () =>
+    {
+        await SendAsync(Repeat("flood,id=", 3000));
+        await WaitAsync(minutes: 2);
+
+        await SendAsync("uname");
+        await WaitAsync(minutes: 1);
+
+        Assert.Equal("uname", Assert.Single(_host.Faults).Subject);
+    });
+
     [Theory]
     [InlineData("h_bucket,le=1,p=# h_sum,p=# h_count,p=#", "h", "h(_bucket|_sum|_count)?")]
     [InlineData("queue_count,p=#", "queue_count", "queue_count")]

@@ -35,27 +35,39 @@ internal sealed class SeriesGrowth(bool countsLabels)
     private string _name = ""; // the family, once it has shown several names
     private bool _hasParts;
     private TimeSpan? _refusedAt;
+    private TimeSpan? _familyRefusedAt;
     private TimeSpan _gap;
 
     public bool CountsLabels => countsLabels;
 
-    public bool IsShown(TimeSpan now) => now - _refusedAt < ShownMin || now - _refusedAt < _gap * GapsShown;
+    public bool IsShown(TimeSpan now) => IsRecent(now - _refusedAt);
 
     public bool IsOver(TimeSpan now) => !IsShown(now) && now - _refusedAt > GapMax;
 
     /// <summary>Notes a batch with refused series.</summary>
     public void AddRefused(in SeriesSelection selection, TimeSpan now)
     {
+        // A flood that has ended must not be blamed for the series that are refused now.
+        if (_family.Length > 0 && !IsRecent(now - _familyRefusedAt))
+        {
+            _refusedByMetric.Clear();
+            _refused = 0;
+        }
+
         var gap = now - (_refusedAt ?? now);
         if (gap > _gap && gap <= GapMax) _gap = gap;
         _refusedAt = now;
+        var named = _family;
         for (var at = 0; at < selection.Samples.Length; at++)
         {
-            if (selection.Samples[at].Verdict == SeriesVerdict.Refused)
-                Count(MetricFamilies.GetBase(selection.GetName(at)));
+            if (selection.Samples[at].Verdict != SeriesVerdict.Refused) continue;
+            var family = MetricFamilies.GetBase(selection.GetName(at));
+            if (family.SequenceEqual(named)) _familyRefusedAt = now;
+            Count(family);
         }
 
         ChooseFamily();
+        if (_family != named) _familyRefusedAt = now;
     }
 
     /// <summary>Counts the label values of the chosen metric, also in a batch without refused series.</summary>
@@ -93,6 +105,8 @@ internal sealed class SeriesGrowth(bool countsLabels)
         return kind.Create(_name).With("label", label)
             .With("pattern", _hasParts ? pattern + "(_bucket|_sum|_count)?" : pattern);
     }
+
+    private bool IsRecent(TimeSpan? age) => age < ShownMin || age < _gap * GapsShown;
 
     /// <summary>The algorithm of Misra and Gries: a metric with more than one in <see cref="MetricsMax"/> of the
     /// samples stays in the table.</summary>
