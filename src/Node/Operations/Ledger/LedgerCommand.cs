@@ -68,12 +68,8 @@ internal static class LedgerCommand
             screen.WriteLine("Bytes are measured after processing, and exclude lines that a pipeline dropped.");
         if (answer.Departed is { Count: > 0 } departed)
             screen.WriteLine($"Includes the last reported totals of {Amount.Of(departed.Count, "departed host")}.");
-        foreach (var (reason, lines) in answer.Total.Dropped)
-        {
-            var how = Losses.IsLoss(reason) ? "before delivery" : "by rules";
-            screen.WriteLine($"dropped {how}, {reason}: {Readable.Count(lines)}");
-        }
-
+        PrintDropped(answer.Total, screen);
+        if (answer.Samples is not null) PrintDropped(answer.Samples, screen);
         foreach (var (reason, lines) in MissedIn(answer))
         {
             var meaning = reason is Losses.FileRemoved or Losses.ContainerLogRemoved or Losses.PodLogRemoved
@@ -83,6 +79,16 @@ internal static class LedgerCommand
         }
 
         if (DifferenceOf(answer) > 0) screen.WriteLine(Remedy);
+    }
+
+    private static void PrintDropped(LedgerBalance total, Screen screen)
+    {
+        var unit = total.Kind == LedgerKind.Samples ? " samples" : "";
+        foreach (var (reason, count) in total.Dropped)
+        {
+            var how = Losses.IsLoss(reason) ? "before delivery" : "by rules";
+            screen.WriteLine($"dropped {how}, {reason}: {Readable.Count(count)}{unit}");
+        }
     }
 
     private static void Add(TextTable table, string key, LedgerBalance balance) => table.Add(
