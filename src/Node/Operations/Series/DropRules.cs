@@ -19,8 +19,7 @@ internal sealed class DropRules(SeriesQuery query)
 
     private const string Special = @"\.+*?()|[]{}^$";
 
-    private readonly Dictionary<Place, SortedSet<string>> _sending = [];
-    private readonly Dictionary<Place, SortedSet<string>> _guarded = [];
+    private readonly Dictionary<Place, SortedSet<string>> _places = [];
 
     /// <exception cref="InvalidDataException">The expression is invalid.</exception>
     public static GoRegex Compile(string expression) =>
@@ -36,14 +35,14 @@ internal sealed class DropRules(SeriesQuery query)
         var asked = query.Drop!;
         if (places.FirstOrDefault(one => one.Destination == sent.Destination) is not { } place || !sent.Rows.Any(
             row => asked.IsMatch(row.Metric) || asked.IsMatch(MetricFamilies.GetBase(row.Metric).ToString()))) return;
-        Add(_sending, node, name, place);
+        Add(node, name, place);
     }
 
-    /// <summary>Notes the places of a node's guards. They may refuse all series of a metric, which then needs a rule
-    /// although it is not sent.</summary>
-    public void AddGuarded(Member node, string name, IEnumerable<RulePlace> places)
+    /// <summary>Notes the places whose guard drops series. It may refuse all series of a metric, which then needs a
+    /// rule although it is not sent.</summary>
+    public void AddDropping(Member node, string name, IEnumerable<RulePlace> places)
     {
-        foreach (var place in places.Where(one => one.IsGuarded)) Add(_guarded, node, name, place);
+        foreach (var place in places.Where(one => one.IsDropping)) Add(node, name, place);
     }
 
     public DropAnswer Describe(IEnumerable<ObservedGroup> groups)
@@ -76,18 +75,18 @@ internal sealed class DropRules(SeriesQuery query)
 
         if (query.IsNarrowed)
             warnings.Add("The saving covers only the chosen tenant or node, but the rule is not limited to it.");
-        if (!isMatched && _guarded.Count > 0)
+        if (!isMatched && _places.Count > 0)
             warnings.Add("Saves 0 series: none that is sent matches. The rule helps only if series_guard drops them.");
-        var rules = (isMatched ? _sending : _guarded).Select(one => Write(one.Key, one.Value, regex));
+        var rules = _places.Select(one => Write(one.Key, one.Value, regex));
         return new DropAnswer(regex, [.. rules.OrderBy(rule => rule.Instruction, StringComparer.Ordinal)], warnings);
     }
 
-    private static void Add(Dictionary<Place, SortedSet<string>> places, Member node, string name, RulePlace place)
+    private void Add(Member node, string name, RulePlace place)
     {
         var senders = place.Kind == RulePlace.Types.Kind.Endpoints ? "" : string.Join(", ", place.Senders);
         var key = new Place(place.Destination, place.Kind, senders, place.FreeLabel, node.State.Managed?.File ?? "");
-        places.TryAdd(key, new SortedSet<string>(StringComparer.Ordinal));
-        places[key].Add(name);
+        _places.TryAdd(key, new SortedSet<string>(StringComparer.Ordinal));
+        _places[key].Add(name);
     }
 
     /// <summary>Adds the buckets, sums and counts of histograms that the expression matches only by name.</summary>
@@ -127,7 +126,7 @@ internal sealed class DropRules(SeriesQuery query)
             ? $"In {place.File} of the fleet's configuration (for {named}), {step}. Then run `weir config apply`."
             : place.Destination.StartsWith("remotecfg/", StringComparison.Ordinal)
             ? $"In the configuration that the remotecfg server has for {named}, {step}."
-            : $"In the configuration of {named}, {step}. Then run `weir reload`.";
+            : $"In the configuration of {named}, {step}. Then run `weir reload` there.";
         return new DropRuleAnswer(component, [.. nodes.Take(SeriesLimits.NamedMax)], instruction, text);
     }
 

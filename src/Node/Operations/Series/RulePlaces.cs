@@ -25,7 +25,7 @@ internal static class RulePlaces
                 Destination = destination.Id,
                 Senders = { senders.Select(one => one.Id) },
                 FreeLabel = FindFreeLabel(components),
-                IsGuarded = options.SeriesGuard is not null,
+                IsDropping = destination.Component is RemoteWriteComponent { IsDroppingSeries: true },
             };
             // In a fleet, hosts need no endpoint block, and writers warn about write_relabel_config. But where such
             // rules exist they may rename metrics, so the new rule must follow them.

@@ -43,7 +43,8 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
     }
 
     private static string DescribeNothing(SeriesAnswer answer) =>
-        answer.Drop is { } drop ? $"No metric that is sent matches {drop.Regex}. It must match the whole name."
+        answer.Basis.IsPartial ? "No matching series was seen, but not all were observed."
+        : answer.Drop is { } drop ? $"No metric that is sent matches {drop.Regex}. It must match the whole name."
         : answer.Metric.Length > 0 ? $"No series of {answer.Metric} was sent. `weir series` lists the metrics."
         : "No series was sent.";
 

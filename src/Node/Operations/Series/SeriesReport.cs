@@ -15,6 +15,7 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
 
     private readonly ObservedSeries _counts = new(SeriesLimits.FleetScale);
     private readonly DropRules? _rules = query.Drop is null ? null : new DropRules(query);
+    private readonly SortedSet<string> _dropping = new(StringComparer.Ordinal);
     private bool _lacksSeries;
     private bool _lacksLabels;
 
@@ -43,7 +44,8 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
             _rules?.AddSender(node, name, sent, part.Places);
         }
 
-        _rules?.AddGuarded(node, name, part.Places);
+        _rules?.AddDropping(node, name, part.Places);
+        if (part.Places.Any(place => place.IsDropping)) _dropping.Add(name);
     }
 
     public SeriesAnswer Complete(SeriesBasis basis)
@@ -57,6 +59,13 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
         if (_lacksSeries || _counts.LacksSeries)
             missing.Add("there are too many rows or series to count them all: choose one metric or tenant");
         List<string> notes = [.. DescribeIntervals(drop is null ? groups : []), .. basis.Notes];
+        if (_dropping.Count > 0 && !query.IsConfined)
+        {
+            var others = _dropping.Count > 1 ? $" and {Amount.Of(_dropping.Count - 1, "more node")}" : "";
+            notes.Add($"series_guard drops new series on {_dropping.Min}{others}. They are not counted here, and "
+                + "`weir status` names their metric. Series that ended in the last 20 minutes keep their places.");
+        }
+
         if (_lacksLabels || _counts.LacksLabels)
             notes.Add("There are too many labels to count all their values. Choose one metric to see its labels.");
         if (groups.Exists(group => group.IsRateEstimate))

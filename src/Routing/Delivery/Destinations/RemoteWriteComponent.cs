@@ -23,6 +23,8 @@ public sealed class RemoteWriteComponent(
     /// <summary>Null: the known series of <c>series_guard</c> are not stored.</summary>
     internal ISeriesFile? SeriesFile { get; init; }
 
+    internal bool IsDroppingSeries => Guard.FindFaults().Any(fault => fault.Kind == DestinationFaults.SeriesDropped);
+
     private SeriesGuard Guard => field ??= new(Id, SeriesFile, HasBlockedSources, Log, Time);
 
     public override async Task RunAsync(CancellationToken cancel)

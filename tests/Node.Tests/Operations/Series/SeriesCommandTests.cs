@@ -137,6 +137,17 @@ public sealed class SeriesCommandTests : FaultTrial
         Assert.InRange(answer.Groups.Single().Series, 1, 2); // `up` always passes
         Assert.Equal(
             (0L, 1, 1), (answer.Groups[0].Saved!.Series, answer.Drop!.Rules.Count, answer.Drop.Warnings.Count));
+        Assert.Contains(answer.Basis.Notes, note => note.StartsWith("series_guard", StringComparison.Ordinal));
+        await UntilAsync("the reason in the ledger", async () =>
+            await AskAsync("ledger") == 0 && Output.ToString().Contains("series_limit", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_guard_that_drops_nothing_gets_no_rule_for_a_metric_that_is_not_sent()
+    {
+        await StartAsync(Describe("series_guard { }\n" + Endpoint));
+
+        Assert.Empty((await ReportAsync(1, "--drop", "absent")).Drop!.Rules);
     }
 
     [Fact]
