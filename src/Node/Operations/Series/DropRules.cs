@@ -19,7 +19,8 @@ internal sealed class DropRules(SeriesQuery query)
 
     private const string Special = @"\.+*?()|[]{}^$";
 
-    private readonly Dictionary<Place, SortedSet<string>> _places = [];
+    private readonly Dictionary<Place, SortedSet<string>> _candidates = [];
+    private readonly Dictionary<Place, SortedSet<string>> _dropping = [];
 
     /// <exception cref="InvalidDataException">The expression is invalid.</exception>
     public static GoRegex Compile(string expression) =>
@@ -35,14 +36,18 @@ internal sealed class DropRules(SeriesQuery query)
         var asked = query.Drop!;
         if (places.FirstOrDefault(one => one.Destination == sent.Destination) is not { } place || !sent.Rows.Any(
             row => asked.IsMatch(row.Metric) || asked.IsMatch(MetricFamilies.GetBase(row.Metric).ToString()))) return;
-        Add(node, name, place);
+        Add(_candidates, node, name, place);
     }
 
     /// <summary>Notes the places whose guard drops series. It may refuse all series of a metric, which then needs a
     /// rule although it is not sent.</summary>
     public void AddDropping(Member node, string name, IEnumerable<RulePlace> places)
     {
-        foreach (var place in places.Where(one => one.IsDropping)) Add(node, name, place);
+        foreach (var place in places.Where(one => one.IsDropping))
+        {
+            Add(_candidates, node, name, place);
+            Add(_dropping, node, name, place);
+        }
     }
 
     public DropAnswer Describe(IEnumerable<ObservedGroup> groups)
@@ -75,18 +80,18 @@ internal sealed class DropRules(SeriesQuery query)
 
         if (query.IsNarrowed)
             warnings.Add("The saving covers only the chosen tenant or node, but the rule is not limited to it.");
-        if (!isMatched && _places.Count > 0)
+        if (!isMatched && _dropping.Count > 0)
             warnings.Add("Saves 0 series: none that is sent matches. The rule helps only if series_guard drops them.");
-        var rules = _places.Select(one => Write(one.Key, one.Value, regex));
+        var rules = (isMatched ? _candidates : _dropping).Select(one => Write(one.Key, one.Value, regex));
         return new DropAnswer(regex, [.. rules.OrderBy(rule => rule.Instruction, StringComparer.Ordinal)], warnings);
     }
 
-    private void Add(Member node, string name, RulePlace place)
+    private static void Add(Dictionary<Place, SortedSet<string>> places, Member node, string name, RulePlace place)
     {
         var senders = place.Kind == RulePlace.Types.Kind.Endpoints ? "" : string.Join(", ", place.Senders);
         var key = new Place(place.Destination, place.Kind, senders, place.FreeLabel, node.State.Managed?.File ?? "");
-        _places.TryAdd(key, new SortedSet<string>(StringComparer.Ordinal));
-        _places[key].Add(name);
+        places.TryAdd(key, new SortedSet<string>(StringComparer.Ordinal));
+        places[key].Add(name);
     }
 
     /// <summary>Adds the buckets, sums and counts of histograms that the expression matches only by name.</summary>
