@@ -13,7 +13,8 @@ namespace Weir.Cluster.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
-    private const long TableBytesMax = 26_000_000;
+    /// <summary>3 MiB above release 0.4.0, which is all that private memory at rest may grow.</summary>
+    private const long TableBytesMax = 27_790_000;
 
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
 
