@@ -42,6 +42,20 @@ public sealed partial class RemedyTests
     }
 
     [Fact]
+    public void Every_command_of_the_catalogue_that_asks_a_node_gets_its_address_and_no_other_does()
+    {
+        var options = new RemedyOptions(("--addr", "web-1:9"), ("--token-file", "/t"));
+        var commands = FaultCatalogue.All.SelectMany(kind => Command().Matches(FaultText.Render(kind.Remedy, _ => "1")))
+            .Select(match => match.Groups[1].Value).Distinct()
+            .Where(command => command != "rollout").ToList(); // asks the configuration server, at another address
+
+        Assert.Contains(commands, command => command.StartsWith("series", StringComparison.Ordinal));
+        Assert.All(commands, command => Assert.Equal(
+            WeirCommand.Create().Parse($"{command} --addr web-1:9 --token-file /t").Errors.Count == 0,
+            options.AddTo($"`weir {command}`").Contains("--addr", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void A_line_is_broken_before_a_command_and_not_in_it() => Assert.Equal(
         ["fix the cause, then", "`weir deadletters resend --all`"],
         ProblemText.Wrap("fix the cause, then `weir deadletters resend --all`", 40));
