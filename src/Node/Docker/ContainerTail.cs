@@ -41,6 +41,11 @@ public abstract record LogContext(IComponentHost Host, ISourcePositions Position
     internal abstract Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel);
 
     internal abstract void Count(in LineCounts counts);
+
+    /// <summary>The reader begins or ends waiting for its pipeline.</summary>
+    internal virtual void NoteSending(bool isSending)
+    {
+    }
 }
 
 /// <summary>What all tails of one <c>loki.source.docker</c> share.</summary>

@@ -348,6 +348,7 @@ internal sealed class LogPump(
         if (batch.Count > 0) progress.Backlog.NoteSending(batch.Entries[0].Timestamp);
         var began = context.Host.Time.GetTimestamp();
         progress.IsSending = true;
+        context.NoteSending(isSending: true);
         try
         {
             await inlet.SendAsync(batch, cancel);
@@ -355,6 +356,7 @@ internal sealed class LogPump(
         finally
         {
             progress.IsSending = false;
+            context.NoteSending(isSending: false);
             progress.Backlog.NoteWaiting();
         }
 

@@ -42,6 +42,18 @@ public sealed class LogSilenceTests
     }
 
     [Fact]
+    public void A_wait_for_the_pipeline_does_not_lengthen_the_limit()
+    {
+        var silence = new LogSilence(_time);
+
+        silence.NoteSending(isSending: true);
+        _time.Advance(TimeSpan.FromMinutes(20));
+        silence.NoteSending(isSending: false);
+
+        Assert.Equal(5, silence.Limit.TotalSeconds);
+    }
+
+    [Fact]
     public async Task Only_a_read_that_waits_is_ended()
     {
         var (silence, pipe, buffer) = (new LogSilence(_time), new Pipe(), new byte[1]);

@@ -141,6 +141,24 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_old_kubelets_silence_does_not_end_the_connection_of_a_reader_that_waits_for_its_pipeline()
+    {
+        _cluster.GitVersion = "v1.28.9";
+        _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
+        Write(0, 1);
+        _receiver.Close();
+        await StartAsync(Target("web"));
+        await _receiver.HeldAsync();
+
+        _deadlines.Advance(TimeSpan.FromMinutes(2));
+        Write(1, 3);
+        _receiver.Open();
+
+        Assert.Equal(["line 0", "line 1", "line 2", "line 3"], await _receiver.LinesAsync(4));
+        Assert.Single(_cluster.Asked, request => request.Contains("follow=true", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Targets_that_name_no_container_are_ignored_and_named()
     {
         _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));

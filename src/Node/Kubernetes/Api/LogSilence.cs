@@ -23,6 +23,7 @@ internal sealed class LogSilence(TimeProvider time)
     private long _heardAt = time.GetTimestamp();
     private TimeSpan _pause;
     private CancellationTokenSource? _waiting;
+    private long? _sendingSince;
     private bool _hasEnded;
 
     /// <summary>How long a read may wait from now on.</summary>
@@ -43,7 +44,20 @@ internal sealed class LogSilence(TimeProvider time)
             var pause = time.GetElapsedTime(_heardAt);
             _pause = pause > _pause * Memory ? pause : _pause * Memory;
             _heardAt = time.GetTimestamp();
-            _waiting?.CancelAfter(Limit);
+            RestartTimer();
+        }
+    }
+
+    /// <summary>A reader that waits for its pipeline keeps its connection, even with a read pending. It could not open
+    /// another one in that time, and the last lines of a deleted pod come only through this one.</summary>
+    public void NoteSending(bool isSending)
+    {
+        lock (_gate)
+        {
+            var now = time.GetTimestamp();
+            _heardAt += now - (_sendingSince ?? now); // that wait is no silence of the log
+            _sendingSince = isSending ? now : null;
+            RestartTimer();
         }
     }
 
@@ -53,16 +67,18 @@ internal sealed class LogSilence(TimeProvider time)
     /// <summary>The same bytes, until a read waits for longer than <see cref="Limit"/>.</summary>
     public Stream Guard(Stream log) => new Guarded(this, log, new(Timeout.InfiniteTimeSpan, time));
 
-    /// <summary>Only a read that waits is timed: a reader that waits for its pipeline keeps its connection.</summary>
+    /// <summary>Only a read that waits is timed.</summary>
     private void Time(CancellationTokenSource? waiting)
     {
         lock (_gate)
         {
             _waiting?.CancelAfter(Timeout.InfiniteTimeSpan);
             _waiting = waiting;
-            _waiting?.CancelAfter(Limit);
+            RestartTimer();
         }
     }
+
+    private void RestartTimer() => _waiting?.CancelAfter(_sendingSince is null ? Limit : Timeout.InfiniteTimeSpan);
 
     private sealed class Guarded(LogSilence silence, Stream log, CancellationTokenSource silent) : Stream
     {

@@ -64,6 +64,9 @@ internal sealed record PodContext(
         if (counts.Entries + counts.Empty > 0) Silence.NoteLines();
     }
 
+    /// <inheritdoc/>
+    internal override void NoteSending(bool isSending) => Silence.NoteSending(isSending);
+
     public static string PathOf(PodTarget target) => $"api/v1/namespaces/{target.Namespace}/pods/{target.Pod}";
 }
 
