@@ -32,7 +32,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         var isService = _label is Service or ServiceName.Name;
         var isAccepted = (hasLabel && condition.AcceptsText(own))
             || (isService && condition.AcceptsText(ServiceName.Of(stream)))
-            || (name == Service && ServiceName.FindUnit(stream) is { } unit && condition.AcceptsText(unit.Value));
+            || (name == Service && ServiceName.FindUnit(stream) is { } unit && condition.AcceptsText(unit.Value))
+            || (name == Service && ServiceName.FindSwarmService(stream) is { } swarm && condition.AcceptsText(swarm));
         // The label service_name can satisfy service.name, but does not hide a field of that name.
         return isAccepted || (_label == name && (hasLabel || isService)) ? isAccepted != isNegated : null;
     }

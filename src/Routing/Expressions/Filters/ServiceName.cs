@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Expressions.Filters;
 
 /// <summary>The one rule for the service of a stream: the label <c>service_name</c>, as Loki gives it.</summary>
-internal static class ServiceName
+internal static partial class ServiceName
 {
     public const string Name = "service_name";
 
@@ -36,13 +37,26 @@ internal static class ServiceName
     }
 
     /// <summary>The service that errors are grouped by: a journal's unit, if it has a lasting name. Scopes and
-    /// instances of templates often have a new name each time, and would split one cause into many.</summary>
+    /// instances of templates often have a new name each time, and would split one cause into many. So would the tasks
+    /// of a Swarm service.</summary>
     public static string OfErrors(LabelSet stream)
     {
         var unit = FindUnit(stream)?.Value ?? "";
-        return unit.EndsWith(".service", StringComparison.Ordinal) && !unit.Contains('@') ? unit : Of(stream);
+        if (unit.EndsWith(".service", StringComparison.Ordinal) && !unit.Contains('@')) return unit;
+        return FindSwarmService(stream) ?? Of(stream);
+    }
+
+    /// <returns>Null unless the stream is named after the container of a Swarm task.</returns>
+    public static string? FindSwarmService(LabelSet stream)
+    {
+        var task = SwarmTask().Match(Of(stream));
+        return task.Success ? task.Groups[1].Value : null;
     }
 
     public static LabelSet AddTo(LabelSet stream, LabelSets labelSets) =>
         stream.TryGet(Name, out _) ? stream : labelSets.With(stream, Name, Of(stream));
+
+    /// <summary>SERVICE.SLOT.TASK, or SERVICE.NODE.TASK for a global service. An id has 25 digits of base 36.</summary>
+    [GeneratedRegex(@"^(.+)\.(?:[0-9]+|[0-9a-z]{25})\.[0-9a-z]{25}$")]
+    private static partial Regex SwarmTask();
 }

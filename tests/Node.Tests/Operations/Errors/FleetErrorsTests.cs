@@ -68,6 +68,25 @@ public sealed class FleetErrorsTests : SearchTrial
     }
 
     [Fact]
+    public async Task The_tasks_of_a_swarm_service_are_one_service()
+    {
+        var store = OpenStore();
+        var one = new string('a', 25);
+        var other = new string('b', 25);
+        string[] names = [$"shop_api.1.{one}", $"shop_api.2.{other}", $"agent.{one}.{other}", "db.1.eu"];
+        foreach (var name in names) Push(store, $$"""{"container":"{{name}}"}""", (60, "ERROR denied"));
+        await using var rig = await JoinAsync("a", store);
+
+        var all = (await GetAsync(rig, Day)).Errors;
+        var chosen = Assert.Single((await GetAsync(rig, $"{Day}&filter=service=shop_api")).Errors);
+
+        Assert.Equal(
+            ["agent 1", "db.1.eu 1", "shop_api 2"],
+            all.Select(kind => $"{kind.Service} {kind.Count}").Order(StringComparer.Ordinal));
+        Assert.Equal(2, (await FindAsync(rig, $"error_kind={chosen.Id}")).Count);
+    }
+
+    [Fact]
     public async Task A_kind_that_begins_with_the_stored_lines_is_not_new()
     {
         var store = OpenStore();
