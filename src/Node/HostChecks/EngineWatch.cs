@@ -23,8 +23,12 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
     private long _latest = UnixNanoseconds.Of(time.GetUtcNow() - HostCheckLimits.CrashWindow);
     private long? _connectedAt;
     private string? _error;
+    private volatile bool _hasConnected;
 
     public HttpClientOptions Http => http;
+
+    /// <summary>Whether the engine has answered since this watch began.</summary>
+    public bool HasConnected => _hasConnected;
 
     /// <inheritdoc cref="ContainerHistory.KilledAt"/>
     public DateTimeOffset KilledAt
@@ -102,6 +106,7 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
         lock (_gate)
         {
             _connectedAt = failure is null ? _connectedAt ?? time.GetTimestamp() : null;
+            if (failure is null) _hasConnected = true;
             if (error != _error) changed.Set();
             _error = error;
         }

@@ -138,9 +138,22 @@ internal sealed class HostChecker
         }
     }
 
+    /// <summary>An address at which no engine has answered since the start, such as a default that is left in the
+    /// configuration, must not keep the findings of a working engine from resolving.</summary>
+    private IEnumerable<HostReport> ReadEngines()
+    {
+        var hasWorkingEngine = _engines.Values.Any(one => one.Watch.HasConnected);
+        foreach (var running in _engines.Values)
+        {
+            var report = running.Watch.Read();
+            if (hasWorkingEngine && !running.Watch.HasConnected) report.Unsettled.Clear();
+            yield return report;
+        }
+    }
+
     private void Publish(HostReport[] look)
     {
-        var parts = look.Concat(_engines.Values.Select(one => one.Watch.Read())).ToList();
+        var parts = look.Concat(ReadEngines()).ToList();
         var report = new HostReport { BootId = _bootId };
         report.Unsettled.Add(
             Uptime < WarmUp ? Enum.GetValues<HostCheck>() : parts.SelectMany(part => part.Unsettled).Distinct());

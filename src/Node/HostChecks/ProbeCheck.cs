@@ -54,9 +54,14 @@ internal static class ProbeCheck
     /// <returns>The address without its user, password and query.</returns>
     public static string HideSecrets(string address)
     {
-        var plain = address.Split('?', '#')[0];
-        var scheme = plain.IndexOf("://", StringComparison.Ordinal);
+        var scheme = address.IndexOf("://", StringComparison.Ordinal);
         var start = scheme < 0 ? 0 : scheme + "://".Length;
+        var isValid = Uri.TryCreate(scheme < 0 ? $"http://{address}" : address, UriKind.Absolute, out _);
+        // An unescaped / ? or # in a password makes the address invalid, and hides where the password ends.
+        if (!isValid && address.LastIndexOf('@') >= start)
+            return address[..start] + address[(address.LastIndexOf('@') + 1)..].Split('/', '?', '#', '&')[0];
+        var plain = address.Split('?', '#')[0];
+        if (plain.Length < start) return plain;
         var authority = plain[start..].Split('/')[0];
         return plain.Remove(start, authority.LastIndexOf('@') + 1);
     }

@@ -116,6 +116,41 @@ public sealed class HostAlertTests
         Assert.Equal(["firing web warning", "resolved web warning"], _sent);
     }
 
+    [Fact]
+    public void While_the_host_is_away_the_writer_on_its_machine_continues_the_finding()
+    {
+        Report("web", 91, machine: "one");
+        _nodes.Remove("web");
+
+        Report("writer", 99, machine: "one");
+        Report("writer", 10, machine: "one");
+        Run(minutes: 5);
+        Report("writer", 91, machine: "one");
+
+        Assert.Equal(
+            ["firing web warning", "firing web critical", "resolved web critical", "firing writer warning"], _sent);
+    }
+
+    [Fact]
+    public void A_finding_that_has_long_been_unconfirmed_survives_a_restart_of_its_node()
+    {
+        _isExpected = false;
+        Report("web", 92);
+        _nodes["web"].Report.Readings[0].IsUnknown = true;
+        Run(minutes: 30);
+
+        for (var restart = 0; restart < 2; restart++)
+        {
+            _nodes.Remove("web", out var web);
+            FailOver();
+            Run();
+            _nodes["web"] = web!;
+            Run(minutes: 30);
+        }
+
+        Assert.Equal(["firing web warning"], _sent);
+    }
+
     [Theory]
     [InlineData((int)HostCheck.Crashes, 2, 3, 1)]
     [InlineData((int)HostCheck.Probe, 45, 60, 0)]

@@ -114,7 +114,7 @@ public sealed class HostCheckTests : AlertTrial
     }
 
     [Fact]
-    public async Task Containers_are_checked_without_events_and_from_before_the_start()
+    public async Task Containers_are_checked_without_events_from_before_the_start_and_beside_an_absent_engine()
     {
         await using var engine = await FakeEngine.StartAsync();
         engine.Put("db")["Status"] = "Up 2 hours (unhealthy)";
@@ -125,6 +125,7 @@ public sealed class HostCheckTests : AlertTrial
               host_checks { container_crashes = 2 }
             }
             discovery.docker "d" { host = "{{engine.Host}}" }
+            discovery.docker "absent" { host = "unix://{{_host.Root}}/docker.sock" }
             """);
         await ExpectAsync("firing ContainerCrashing", "firing ContainerUnhealthy");
 
@@ -174,6 +175,18 @@ public sealed class HostCheckTests : AlertTrial
         await ExpectAsync("firing CertificateExpiring", "firing ProbeFailing");
         Assert.DoesNotContain("hunter2", $"{await ReadAsync()}", StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("https://me:secret@web:8443/health?key=secret", "https://web:8443/health")]
+    [InlineData("https://me:sec/ret@web/health", "https://web")]
+    [InlineData("https://me:sec#ret@web", "https://web")]
+    [InlineData("me:sec?ret@web:80", "web:80")]
+    [InlineData("https://web:8443/@ann", "https://web:8443/@ann")]
+    [InlineData("web/login?next=https://secret", "web/login")]
+    [InlineData("unix:///run/user/1000/docker.sock", "unix:///run/user/1000/docker.sock")]
+    [InlineData("::1", "::1")]
+    public void An_address_is_shown_without_its_secrets(string address, string shown) =>
+        Assert.Equal(shown, ProbeCheck.HideSecrets(address));
 
     private static async Task ServeAsync(TcpListener server, X509Certificate2 certificate)
     {

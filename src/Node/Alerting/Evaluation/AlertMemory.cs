@@ -74,6 +74,7 @@ internal sealed class AlertMemory
             alert.ResolvedAt = Move(alert.ResolvedAt);
             alert.ClearedAt = Move(alert.ClearedAt);
             alert.HeldAt = Move(alert.HeldAt);
+            alert.AwayAt = Move(alert.AwayAt);
             alert.RecurredAt = Move(alert.RecurredAt);
             alert.AnnouncedAt = Move(alert.AnnouncedAt);
         }

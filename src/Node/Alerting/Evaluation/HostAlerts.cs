@@ -42,8 +42,12 @@ internal sealed class HostAlerts(
         var owners = FindOwners(kind, active.Values);
         var isMeasured = new Dictionary<string, bool>();
         var conditions = new List<Condition>();
-        foreach (var finding in findings)
+        var orphans = active.Values.Where(alert => alert.Resource.Length > 0 && !nodes.ContainsKey(alert.HostId))
+            .DistinctBy(alert => alert.Resource).ToDictionary(alert => alert.Resource);
+        foreach (var measured in findings)
         {
+            // While the owner of a finding is away, another node on its machine measures for it.
+            var finding = orphans.TryGetValue(measured.Resource, out var orphan) ? measured.StandIn(orphan) : measured;
             var key = AlertTracker.GetKey(kind.Rule, "", finding.Key);
             var alert = active.GetValueOrDefault(key);
             if (alert is not null) isMeasured[key] = !finding.IsUnknown;
@@ -64,7 +68,11 @@ internal sealed class HostAlerts(
         };
         _tracker.Update(policy, conditions);
         foreach (var alert in active.Values.Where(alert => alert is { HeldAt: > 0, ResolvedAt: 0 })) Review(alert);
-        foreach (var alert in active.Values.Where(alert => !IsHeld(alert))) alert.Annotations.Remove("note");
+        foreach (var alert in active.Values.Where(alert => !IsHeld(alert)))
+        {
+            alert.Annotations.Remove("note");
+            NoteAway(alert, isAway: false);
+        }
 
         bool IsHeld(AlertRecord alert) => isMeasured.TryGetValue(alert.Key, out var known) ? !known
             : !nodes.TryGetValue(alert.HostId, out var node) || node.Report.Unsettled.Contains(kind.Check);
@@ -89,7 +97,16 @@ internal sealed class HostAlerts(
         alert.Annotations["note"] = isAway
             ? "The node is not reporting, so this is its last known state."
             : "This is the last known state: the node cannot confirm a recovery yet.";
-        if (isAway && now - alert.HeldAt >= (isExpected(alert.HostId) ? AwayMsMax : RetiredMsMax))
+        NoteAway(alert, isAway);
+        if (isAway && now - alert.AwayAt >= (isExpected(alert.HostId) ? AwayMsMax : RetiredMsMax))
             _tracker.Remove(alert);
+    }
+
+    private void NoteAway(AlertRecord alert, bool isAway)
+    {
+        var wasAway = alert.AwayAt > 0;
+        if (isAway == wasAway) return;
+        alert.AwayAt = isAway ? now : 0;
+        memory.NoteChange();
     }
 }

@@ -120,6 +120,11 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         }
     }
 
+    /// <summary>The same reading, as if the node of this alert had made it.</summary>
+    public HostFinding StandIn(AlertRecord alert) => new(
+        node with { Id = alert.HostId, Name = alert.Labels.GetValueOrDefault("node", node.Name) }, reading, options,
+        now);
+
     /// <param name="alert">Its alert, if it has one. That lasts until the reading is well below the threshold, unless
     /// the threshold has been edited.</param>
     public bool Holds(AlertRecord? alert)
