@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Expressions.Fingerprints;
 using Weir.Support;
@@ -164,6 +165,19 @@ public sealed class NewErrorTests
     }
 
     [Fact]
+    public void A_swarm_service_does_not_learn_again_after_a_deploy()
+    {
+        _fleet.Write(0, [Known], app: $"mail.1.{new string('a', 25)}");
+        _fleet.Run(30);
+        Skip(hours: 1.1);
+
+        _fleet.Write(0, [Known, Header], app: $"mail.1.{new string('b', 25)}");
+        _fleet.Run(30);
+
+        Assert.Equal(("mail", Header), (Assert.Single(Sent).Labels["service"], Sent.Single().Example));
+    }
+
+    [Fact]
     public void A_kind_is_new_again_only_after_thirty_days_without_it()
     {
         foreach (var days in (int[])[29, 29, 31])
@@ -256,6 +270,20 @@ public sealed class NewErrorTests
         _fleet.Run(60);
 
         Assert.Equal(Known, Assert.Single(Sent).Example);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 0)]
+    public void Stored_kinds_have_format_1_and_a_later_format_is_ignored(int format, int services)
+    {
+        var stored = StoredKinds.Parser.ParseFrom(_fleet.State.SerializeKinds());
+        var restarted = new AlertState(new AlertSnapshot(), "w", _fleet.Time);
+
+        restarted.MergeKinds(new StoredKinds(stored) { Format = format }, isSaved: true);
+
+        Assert.Equal(1, stored.Format);
+        Assert.Equal(services, StoredKinds.Parser.ParseFrom(restarted.SerializeKinds()).Services.Count);
     }
 
     [Fact]

@@ -28,6 +28,9 @@ internal sealed class KnownService
 /// matter. It is too large for each snapshot, which has only the changes since it was last stored.</summary>
 internal sealed class KindMemory
 {
+    /// <summary>The version of <see cref="StoredKinds"/>.</summary>
+    public const int Format = 1;
+
     /// <summary>A service or tenant at a limit gives up this part of it at a time, so that it is sorted rarely.
     /// </summary>
     private const int EvictedPart = 20;
@@ -102,7 +105,7 @@ internal sealed class KindMemory
 
     public StoredKinds Write()
     {
-        var stored = new StoredKinds { Generation = Generation };
+        var stored = new StoredKinds { Format = Format, Generation = Generation };
         foreach (var (key, service) in _services)
         {
             var record = CreateRecord(key, service);

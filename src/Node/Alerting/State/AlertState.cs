@@ -271,6 +271,7 @@ internal sealed class AlertState
     /// <param name="isSaved">They come from this node's file, and not from another writer.</param>
     public void MergeKinds(StoredKinds other, bool isSaved)
     {
+        if (other.Format > KindMemory.Format) return; // after a downgrade, the services learn again
         lock (_gate)
         {
             var kinds = _memory.Kinds;
