@@ -28,6 +28,22 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
     public Task The_report_agrees_with_Prometheus_and_the_printed_rules_save_what_they_say() =>
         TrialFleet.TryAsync(output, CompareAsync);
 
+    [Fact]
+    public Task A_host_that_is_enrolled_for_one_tenant_counts_for_that_tenant_and_for_no_other() =>
+        TrialFleet.TryAsync(output, async fleet =>
+        {
+            await using var prometheus = await PrometheusServer.StartAsync();
+            await AddWriterAsync(fleet, prometheus);
+            await fleet.StartAsync(writers: 1, hosts: 0);
+            await fleet.GrowAsync(writers: 1, hosts: 1);
+            var writer = fleet.Writers[0];
+            Configure(fleet, fleet.Hosts[0]);
+            await fleet.Hosts[0].JoinAsync((await writer.ClusterAsync("token", "--tenant", "main")).Expect(0));
+            await prometheus.UntilAsync("count(shared)", Shared, Eventually.Patience, () => writer.Log);
+
+            Assert.Equal(["main"], (await AskAsync(writer)).Groups.Select(group => group.Tenant));
+        });
+
     private static async Task CompareAsync(TrialFleet fleet)
     {
         // The samples of the shared series arrive from two hosts, in any order.
@@ -110,7 +126,15 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
 
     private static async Task StartAsync(TrialFleet fleet, PrometheusServer prometheus)
     {
+        await AddWriterAsync(fleet, prometheus);
         await fleet.GrowAsync(writers: 1, hosts: 2);
+        foreach (var host in fleet.Hosts) Configure(fleet, host);
+        await fleet.StartAsync(writers: 1, hosts: 2);
+    }
+
+    private static async Task AddWriterAsync(TrialFleet fleet, PrometheusServer prometheus)
+    {
+        await fleet.GrowAsync(writers: 1, hosts: 0);
         fleet.Writers[0].Machine.LetOut(prometheus.Address.Port);
         fleet.Writers[0].Configuration += $$"""
             prometheus.remote_write "default" {
@@ -120,14 +144,13 @@ public sealed class SeriesReportTests(ITestOutputHelper output)
               }
             }
             """;
-        foreach (var host in fleet.Hosts)
-        {
-            host.Variables.Add($"WEIR_TOKEN={NodeToken}");
-            host.Flags.Add("--stability.level=experimental");
-            host.Configuration += DescribeHost(fleet, host.Name);
-        }
+    }
 
-        await fleet.StartAsync(writers: 1, hosts: 2);
+    private static void Configure(TrialFleet fleet, FleetNode host)
+    {
+        host.Variables.Add($"WEIR_TOKEN={NodeToken}");
+        host.Flags.Add("--stability.level=experimental");
+        host.Configuration += DescribeHost(fleet, host.Name);
     }
 
     private static string DescribeHost(TrialFleet fleet, string name)

@@ -29,6 +29,7 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
         foreach (var sent in part.Groups)
         {
             var tenant = ResolveTenant(node, sent);
+            if (!IsAccepted(node, tenant)) continue;
             if (query.Tenants.Count > 0 && !query.Tenants.Contains(tenant)) continue;
             var isByTenant = query.Grouping == SeriesGrouping.Tenant;
             var key = new SeriesGroupKey(sent.Destination, sent.Endpoint, isByTenant ? null : tenant);
@@ -84,11 +85,14 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
             + FormattableString.Invariant($"{60 / one.Key.Seconds:0.#}: {one.Now:#,0} a minute. ")
             + $"With scrape_interval = \"60s\" it would send {Amount.Of(one.Then, "sample")} a minute.");
 
+    /// <summary>The writers refuse the series of a tenant that their host is not enrolled for.</summary>
+    private bool IsAccepted(Member node, string tenant) =>
+        !fleet.IsWriter || node.State.GrantedTenants.Count == 0 || node.State.GrantedTenants.Contains(tenant);
+
     /// <summary>Series that have no tenant on their host get that of the writers' endpoint.</summary>
     private string ResolveTenant(Member node, SeriesGroupPart sent)
     {
-        if (sent.Tenant.Length > 0 || node.IsWriter || !fleet.IsWriter || node.State.GrantedTenants.Count > 0)
-            return sent.Tenant;
+        if (sent.Tenant.Length > 0 || node.IsWriter || !fleet.IsWriter) return sent.Tenant;
         var pushedTo = node.State.Destinations.FirstOrDefault(one => one.Id == sent.Destination)?.PushedTo;
         var destination = string.IsNullOrEmpty(pushedTo) ? sent.Destination : pushedTo;
         return fleet.Delivery.Destinations.FirstOrDefault(one => one.Id == destination).Settings?.TenantOf("") ?? "";
