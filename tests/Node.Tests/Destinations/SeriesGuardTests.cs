@@ -184,6 +184,23 @@ public sealed class SeriesGuardTests : IDisposable
     }, "headers = { \"X-Scope-OrgID\" = `main` }");
 
     [Fact]
+    public void Known_series_keep_their_places_when_their_tenant_stops_or_starts_being_the_default()
+    {
+        const string Guard = $"{Three}\ntenant_label = `t`";
+        const string Main = "headers = { \"X-Scope-OrgID\" = `main` }";
+        Run(Guard, async () =>
+        {
+            await SendAsync("a,t=main b,t=main c,t=main");
+            await SendAsync("d,t=x e,t=x f,t=x");
+
+            await ApplyAsync(Guard, Main.Replace("main", "x"));
+
+            Assert.Equal("a,t=main", await SendAsync("new,t=main a,t=main"));
+            Assert.Equal("d,t=x", await SendAsync("new,t=x d,t=x"));
+        }, Main);
+    }
+
+    [Fact]
     public void An_endpoint_that_gets_its_own_rules_keeps_its_series_and_counts_them_apart()
     {
         const string Second = "endpoint {\nname = `second`\nurl = `http://127.0.0.1:2/write`\n";
@@ -270,6 +287,18 @@ public sealed class SeriesGuardTests : IDisposable
             }
 
             Assert.Equal(Math.Min(count + 5, 100), (await SendAsync(page)).Split(' ').Length);
+        });
+
+    [Fact]
+    public void At_startup_a_scrape_that_only_seemed_too_large_passes_the_next_time() =>
+        Run("series_guard { max_series = 100 }", async () =>
+        {
+            foreach (var sent in (int[])[25, 40])
+            {
+                var batch = CreateBatch(Repeat("first,n=", 40));
+                batch.StartupPart = new ScrapePart(0, 0.3); // a rule drops the rest of the page
+                Assert.Equal(sent, (await SendAsync(batch)).Split(' ').Length);
+            }
         });
 
     private static string Repeat(string prefix, int count) =>

@@ -137,7 +137,7 @@ internal sealed class ScrapeLoop(
             else
             {
                 scraper = new TargetScraper(host, _metrics, _handover, receivers, ReportHealth);
-                host.Events.UnscrapedTargets.Add(scraper);
+                host.Events.UnscrapedTargets.Add(scraper, host.Time);
             }
 
             (scraper.Job, scraper.Target) = (job, target);

@@ -52,7 +52,7 @@ internal sealed class SeriesLimiter(
             if (next.SeriesMax > _options.SeriesMax)
                 foreach (var tenant in _tenants.Values) tenant.Growth = null;
             _options = next;
-            _defaultTenant = defaultTenant;
+            if (defaultTenant != _defaultTenant) ChangeDefaultTenant(defaultTenant);
         }
     }
 
@@ -126,6 +126,18 @@ internal sealed class SeriesLimiter(
                        .With("tenant", tenant.Key.Length > 0 ? tenant.Key : _defaultTenant),
             ];
         }
+    }
+
+    /// <summary>The series of the default tenant are kept under "", whether they name it or not. Those that do not
+    /// name it move to the next one, and nothing tells the two apart, so both tenants keep all of them.</summary>
+    private void ChangeDefaultTenant(string next)
+    {
+        var unnamed = _tenants.GetValueOrDefault("")?.Known.ToArray() ?? [];
+        if (_defaultTenant.Length > 0 && unnamed.Length > 0) _tenants[_defaultTenant] = new TenantSeries(unnamed);
+        if (next.Length > 0 && _tenants.Remove(next, out var named))
+            _tenants[""] = new TenantSeries([.. unnamed, .. named.Known.ToArray()]);
+        if (_tenants.Count > 0 && _change == SeriesChange.None) _change = SeriesChange.Changed;
+        _defaultTenant = next;
     }
 
     private void NoteGrowth(TenantSeries tenant, in SeriesSelection selection, bool isRefusing)

@@ -18,12 +18,21 @@ internal sealed class StartupShare
     private bool _isAllHeld;
     private long _takenByMetric;
     private long _taken; // in this scrape
+    private long _held; // in this scrape
+    private int _free;
 
     public void Begin(ScrapePart part)
     {
         if (part.From <= _part.From)
         {
+            if (_held <= _free) // the estimate was too high: the whole scrape fits
+            {
+                _heldMetric = null;
+                _isAllHeld = false;
+            }
+
             _start = part.From;
+            _held = 0;
             _taken = 0;
             _takenByMetric = 0;
         }
@@ -34,6 +43,14 @@ internal sealed class StartupShare
     /// <param name="progress">How much of the batch has been seen, above 0 and up to 1.</param>
     /// <returns>False if the series have to wait.</returns>
     public bool TryTake(string name, int series, double progress, int free, int seriesMax)
+    {
+        var isTaken = TryTakeShare(name, series, progress, free, seriesMax);
+        if (!isTaken) _held += series;
+        _free = isTaken ? free - series : free;
+        return isTaken;
+    }
+
+    private bool TryTakeShare(string name, int series, double progress, int free, int seriesMax)
     {
         var family = MetricFamilies.GetBase(name);
         if (_isAllHeld || (_heldMetric is not null && family.SequenceEqual(MetricFamilies.GetBase(_heldMetric))))

@@ -73,12 +73,12 @@ public sealed class RemoteWriteComponent(
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         // Before the guard starts, to mark the first scrapes that it sees; and after, to await one of each target.
-        if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound();
+        if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound(Host.Time);
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints) with
         {
             SeriesLimiters = ApplyGuard(options.SeriesGuard, endpoints, viewsDiffer),
         });
-        if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound();
+        if (options.SeriesGuard is not null) Events.UnscrapedTargets.BeginRound(Host.Time);
         CheckRole(options);
         Host.Export(new RemoteWriteExports { Receiver = Delivery.SamplesReceiverOf(Id) });
     }

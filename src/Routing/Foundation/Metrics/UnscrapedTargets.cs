@@ -1,24 +1,30 @@
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Counts the targets of all components that have not been scraped in the current round. A round begins with
-/// the node, and whenever a <c>series_guard</c> is configured. Any thread.</summary>
+/// <summary>Counts the targets of all components that have not been scraped in the current round. A round begins
+/// whenever a <c>series_guard</c> is configured, as at a start. Any thread.</summary>
 internal sealed class UnscrapedTargets
 {
+    /// <summary>Discovery finds the first targets within this time. Later ones would prolong a round without end.
+    /// </summary>
+    internal static readonly TimeSpan DiscoveryTime = TimeSpan.FromMinutes(5);
+
     private readonly Lock _gate = new();
     private readonly HashSet<object> _all = [];
     private readonly HashSet<object> _unscraped = [];
     private volatile bool _isEmpty = true;
     private volatile int _round;
+    private long? _roundBegan;
 
     public bool IsEmpty => _isEmpty;
 
     public int Round => _round;
 
-    public void Add(object target)
+    public void Add(object target, TimeProvider time)
     {
         lock (_gate)
         {
             _all.Add(target);
+            if (_roundBegan is null || time.GetElapsedTime(_roundBegan.Value) > DiscoveryTime) return;
             _unscraped.Add(target);
             _isEmpty = false;
         }
@@ -44,11 +50,12 @@ internal sealed class UnscrapedTargets
         }
     }
 
-    public void BeginRound()
+    public void BeginRound(TimeProvider time)
     {
         lock (_gate)
         {
             _round++;
+            _roundBegan = time.GetTimestamp();
             _unscraped.UnionWith(_all);
             _isEmpty = _unscraped.Count == 0;
         }
