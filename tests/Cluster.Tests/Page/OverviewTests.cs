@@ -61,10 +61,12 @@ public sealed class OverviewTests : SinkTrial
     {
         var alerts = await GetAsync("alerts");
         alerts["alerts"] = new JsonArray(); // the disks of this machine may be full
+        alerts["unchecked_count"] = 2;
         await _page.RouteAsync("**/api/v1/alerts", asked => asked.FulfillAsync(new() { Body = alerts.ToJsonString() }));
         await _page.GotoAsync($"{_address}#/flow");
 
         await Expect(_page.Locator(".judgement.ok")).ToBeVisibleAsync();
+        await Expect(_page.Locator("main")).ToContainTextAsync(new Regex(@"new errors.*cannot see 2\sparts"));
         await Expect(_page.Locator(".symptoms")).ToHaveCountAsync(0);
         await Expect(_page.Locator(".also a")).ToHaveTextAsync(["thumbs"]);
         await Expect(_page.Locator(".store")).ToContainTextAsync(new Regex(@"\d [KM]iB.* 2 days.* 3 days.*\d [MGT]iB"));

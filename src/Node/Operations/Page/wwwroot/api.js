@@ -69,10 +69,12 @@ export function useAnswer(path, seconds = 3, read = get) {
     if (path === null) return undefined;
     const stop = new AbortController();
     let timer = 0;
+    let dueAt = 0; // Infinity while a request runs
     const refresh = async () => {
       clearTimeout(timer);
       if (document.hidden) return;
       const began = performance.now();
+      dueAt = Infinity;
       let next;
       try {
         next = { path, data: await read(path, { signal: stop.signal }), failure: null };
@@ -83,15 +85,23 @@ export function useAnswer(path, seconds = 3, read = get) {
       if (stop.signal.aborted) return;
       setState(before => ({ data: before.path === path ? before.data : null, ...next }));
       clearTimeout(timer);
-      timer = setTimeout(refresh, Math.max(seconds * 1000, (performance.now() - began) * 10));
+      const pause = Math.max(seconds * 1000, (performance.now() - began) * 10);
+      dueAt = Date.now() + pause;
+      timer = setTimeout(refresh, pause);
+    };
+    // A return to the tab repeats no request that is still running or fresh, because some scan the store.
+    const resume = () => {
+      if (dueAt === Infinity) return;
+      clearTimeout(timer);
+      timer = setTimeout(refresh, Math.max(0, dueAt - Date.now()));
     };
     again.current = refresh;
-    document.addEventListener('visibilitychange', refresh);
+    document.addEventListener('visibilitychange', resume);
     refresh();
     return () => {
       stop.abort();
       clearTimeout(timer);
-      document.removeEventListener('visibilitychange', refresh);
+      document.removeEventListener('visibilitychange', resume);
     };
   }, [path, seconds]);
   const isCurrent = state.path === path;

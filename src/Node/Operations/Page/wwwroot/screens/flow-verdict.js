@@ -90,15 +90,18 @@ function listDoubts(alerts, errors) {
  */
 function describeChecked(alerts, errors) {
   const isHost = alerts?.role === 'host';
-  const hasStore = errors?.basis.searched.stores > 0;
+  const hasLines = errors?.stored_from_ms > 0;
+  const isJudged = !isHost && alerts?.unchecked && (alerts.role !== 'writer' || alerts.evaluator);
+  const gaps = isHost ? 0 : alerts?.unchecked_count ?? 0;
   const absent = [
-    !isHost && alerts?.is_configured && 'firing alerts', !isHost && alerts?.unchecked && 'host findings',
-    hasStore && 'new errors',
+    !isHost && alerts?.is_configured && 'firing alerts', isJudged && 'host findings',
+    hasLines && 'new errors in the stored lines',
   ].filter(Boolean);
   return [
     absent.length > 0 && `No ${joinWords(absent, 'or')}.`,
     isHost && 'Alerts and host findings are in the web UI of a writer.',
-    !hasStore && 'Errors are not shown, because no node keeps a store.',
+    gaps > 0 && `The host checks cannot see ${many(gaps, 'part')}: see Alerts.`,
+    !hasLines && 'Errors are not shown, because no lines are stored.',
   ].filter(Boolean).join(' ');
 }
 
