@@ -27,6 +27,7 @@ services:
       WEIR_TOKEN: "${WEIR_TOKEN:-}"
       # To be notified, set these in .env (docs/alerts.md).
       WEIR_NOTIFY_URL: "${WEIR_NOTIFY_URL:-}"
+      WEIR_NOTIFY_TYPE: "${WEIR_NOTIFY_TYPE:-}"
       WEIR_NOTIFY_ON: "${WEIR_NOTIFY_ON:-}"
     ports: ["127.0.0.1:12345:12345"]
     volumes:
