@@ -83,7 +83,7 @@ public static class StandardLibrary
     private static ArrayValue JsonPathOf(IReadOnlyList<Value> arguments)
     {
         var document = EncodingFunctions.ParseJson(Arguments.Text(arguments, 0), 0);
-        return new ArrayValue(JsonPath.Parse(Arguments.Text(arguments, 1)).Select(document));
+        return new ArrayValue(AlloyJsonPath.Parse(Arguments.Text(arguments, 1)).Select(document));
     }
 
     // As Go's filepath.Join: empty parts are left out, the rest is joined and simplified.

@@ -3,14 +3,14 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Library;
 
 /// <summary>
-/// A JSONPath: <c>$</c>, names, <c>*</c>, <c>..</c>, indexes, slices, unions, and filters that compare a relative path
-/// with a literal, joined by <c>&amp;&amp;</c> and <c>||</c>.
+/// The JSONPath of Alloy's <c>json_path</c>: <c>$</c>, names, <c>*</c>, <c>..</c>, indexes, slices, unions, and filters
+/// that compare a relative path with a literal, joined by <c>&amp;&amp;</c> and <c>||</c>.
 /// </summary>
-internal sealed class JsonPath
+internal sealed class AlloyJsonPath
 {
     private readonly List<IStep> _steps;
 
-    private JsonPath(List<IStep> steps) => _steps = steps;
+    private AlloyJsonPath(List<IStep> steps) => _steps = steps;
 
     /// <summary>One step of the path.</summary>
     internal interface IStep
@@ -19,15 +19,15 @@ internal sealed class JsonPath
     }
 
     /// <exception cref="FunctionException">It is no such path.</exception>
-    public static JsonPath Parse(string text)
+    public static AlloyJsonPath Parse(string text)
     {
-        var reader = new JsonPathReader(text);
-        var path = new JsonPath(reader.ReadSteps());
+        var reader = new AlloyJsonPathReader(text);
+        var path = new AlloyJsonPath(reader.ReadSteps());
         reader.ExpectEnd();
         return path;
     }
 
-    internal static JsonPath Of(List<IStep> steps) => new(steps);
+    internal static AlloyJsonPath Of(List<IStep> steps) => new(steps);
 
     /// <summary>All matches, in document order.</summary>
     public IReadOnlyList<Value> Select(Value document)

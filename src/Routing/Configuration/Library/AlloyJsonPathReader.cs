@@ -3,23 +3,23 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>Reads the text of a <see cref="JsonPath"/>.</summary>
-internal sealed class JsonPathReader(string text)
+/// <summary>Reads the text of a <see cref="AlloyJsonPath"/>.</summary>
+internal sealed class AlloyJsonPathReader(string text)
 {
     private static readonly string[] Comparisons = ["==", "!=", "<=", ">=", "<", ">"];
 
     private int _at;
 
-    public List<JsonPath.IStep> ReadSteps()
+    public List<AlloyJsonPath.IStep> ReadSteps()
     {
-        var steps = new List<JsonPath.IStep>();
+        var steps = new List<AlloyJsonPath.IStep>();
         if (TryTake("$") || TryTake("@")) { /* the document, or the element in question */ }
         else if (_at < text.Length && text[_at] is not ('.' or '[')) steps.Add(ReadName());
         while (_at < text.Length)
         {
             if (TryTake(".."))
             {
-                steps.Add(new JsonPath.DescendantsStep());
+                steps.Add(new AlloyJsonPath.DescendantsStep());
                 if (Current != '[') steps.Add(ReadName());
             }
             else if (TryTake(".")) steps.Add(ReadName());
@@ -56,15 +56,15 @@ internal sealed class JsonPathReader(string text)
         while (Current == ' ') _at++;
     }
 
-    private JsonPath.IStep ReadName()
+    private AlloyJsonPath.IStep ReadName()
     {
-        if (TryTake("*")) return new JsonPath.AllStep();
+        if (TryTake("*")) return new AlloyJsonPath.AllStep();
         var start = _at;
         while (Current is '_' or '-' || char.IsLetterOrDigit(Current)) _at++;
-        return _at > start ? new JsonPath.NameStep(text[start.._at]) : throw Wrong();
+        return _at > start ? new AlloyJsonPath.NameStep(text[start.._at]) : throw Wrong();
     }
 
-    private JsonPath.IStep ReadBracket()
+    private AlloyJsonPath.IStep ReadBracket()
     {
         if (TryTake("?"))
         {
@@ -72,9 +72,9 @@ internal sealed class JsonPathReader(string text)
             var condition = ReadEither();
             if (parenthesized) Expect(")");
             Expect("]");
-            return new JsonPath.FilterStep(condition);
+            return new AlloyJsonPath.FilterStep(condition);
         }
-        var parts = new List<JsonPath.IStep>();
+        var parts = new List<AlloyJsonPath.IStep>();
         do
         {
             SkipSpace();
@@ -83,17 +83,17 @@ internal sealed class JsonPathReader(string text)
         }
         while (TryTake(","));
         Expect("]");
-        return parts.Count == 1 ? parts[0] : new JsonPath.UnionStep(parts);
+        return parts.Count == 1 ? parts[0] : new AlloyJsonPath.UnionStep(parts);
     }
 
-    private JsonPath.IStep ReadBracketPart()
+    private AlloyJsonPath.IStep ReadBracketPart()
     {
-        if (TryTake("*")) return new JsonPath.AllStep();
-        if (Current is '\'' or '"') return new JsonPath.NameStep(ReadQuoted());
+        if (TryTake("*")) return new AlloyJsonPath.AllStep();
+        if (Current is '\'' or '"') return new AlloyJsonPath.NameStep(ReadQuoted());
         var from = ReadInteger();
-        if (!TryTake(":")) return from is { } index ? new JsonPath.IndexStep(index) : throw Wrong();
+        if (!TryTake(":")) return from is { } index ? new AlloyJsonPath.IndexStep(index) : throw Wrong();
         var to = ReadInteger();
-        return new JsonPath.SliceStep(from, to, TryTake(":") ? ReadInteger() ?? 1 : 1);
+        return new AlloyJsonPath.SliceStep(from, to, TryTake(":") ? ReadInteger() ?? 1 : 1);
     }
 
     private int? ReadInteger()
@@ -150,7 +150,7 @@ internal sealed class JsonPathReader(string text)
         var wanted = true;
         while (TryTake("!")) wanted = !wanted;
         if (Current != '@') throw Wrong();
-        var path = JsonPath.Of(ReadSteps());
+        var path = AlloyJsonPath.Of(ReadSteps());
         SkipSpace();
         var comparison = Array.Find(Comparisons, TryTake);
         if (comparison is null) return value => path.Select(value).Count > 0 == wanted;
