@@ -111,7 +111,8 @@ internal static class LossFaults
 
     public static readonly FaultKind HeldDamaged = new("loss.held_lines_damaged", FaultLevel.Error)
     {
-        Meaning = "The stored lines of `stage.multiline` or `stage.cri` were damaged when Weir started.",
+        Meaning = "The stored lines of `stage.multiline`, `stage.cri` or `stage.detect` were damaged when Weir "
+            + "started.",
         Cause = "the disk has lost {count:entry|entries} that a stage held",
         Remedy = "check the disk (kernel log)",
         Runbook = Section,

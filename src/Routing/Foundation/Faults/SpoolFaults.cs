@@ -72,7 +72,8 @@ internal static class SpoolFaults
 
     public static readonly FaultKind Stranded = new("spool.stranded_lines", FaultLevel.Error)
     {
-        Meaning = "Acknowledged lines that `stage.multiline` or `stage.cri` held have no pipeline to continue in.",
+        Meaning = "Acknowledged lines that `stage.multiline`, `stage.cri` or `stage.detect` held have no pipeline to "
+            + "continue in.",
         Cause = "{count:line} of {subject} cannot leave the spool: {held_by}, which held them, is no longer "
             + "configured, and their source has no pipeline",
         Remedy = "add {held_by}, or {subject} with a forward_to, to the configuration again, then `weir reload`",
