@@ -23,8 +23,10 @@ Console.WriteLine("|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|--
 var status = 0;
 foreach (var load in Load.All.Where(load => only?.Split(',').Contains(load.Name) ?? !load.IsOnRequest))
 {
-    // A burst takes all the CPU there is, so the programs take turns.
-    string[][] groups = load.Burst > 0 ? programs.Chunk(1).ToArray() : [programs];
+    // A burst takes all the CPU there is, so the programs take turns. The first turn also warms up this process.
+    const int burstRounds = 5;
+    string[][] groups = load.Burst == 0 ? [programs]
+        : [.. Enumerable.Repeat(programs, burstRounds).SelectMany(round => round.Chunk(1))];
     foreach (var group in groups)
     {
         var folder = Directory.CreateTempSubdirectory("weir-rate-").FullName;
