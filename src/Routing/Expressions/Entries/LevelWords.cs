@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
@@ -94,5 +95,6 @@ internal static class LevelWords
         return opens ? at + 1 + line[(at + 1)..].IndexOf(line[at]) : at;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // runs for every byte
     private static bool IsWordByte(byte one) => char.IsAsciiLetterOrDigit((char)one) || one == '_' || one >= 0x80;
 }
