@@ -202,9 +202,8 @@ if wants writers; then build_release_0_3; fi
 
 run_steps protocol
 run_steps routing
-# They wait more than half of the time, so more run than there are cores. The native build takes most of one.
-if wants servers; then threads=$((cores + 1)); else threads=$((2 * cores)); fi
-run_steps node "xUnit.MaxParallelThreads=$threads"
+# They wait more than half of the time. If no build uses the idle cores, more tests do.
+if wants servers; then run_steps node; else run_steps node "xUnit.MaxParallelThreads=$((2 * cores))"; fi
 
 if wants lint simulations; then begin lint-and-simulations lint_and_simulate; fi
 # These test the client of the broker, so they need not wait for the native build.
