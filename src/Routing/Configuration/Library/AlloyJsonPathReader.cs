@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Library;
 
-/// <summary>Reads the text of a <see cref="AlloyJsonPath"/>.</summary>
+/// <summary>Reads the text of an <see cref="AlloyJsonPath"/>.</summary>
 internal sealed class AlloyJsonPathReader(string text)
 {
     private static readonly string[] Comparisons = ["==", "!=", "<=", ">=", "<", ">"];
