@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Foundation.Faults;
 
@@ -109,7 +110,7 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
         var tenant = round.Destinations.ResolveTenant(destination, series.Tenant);
         var counts = destination == round.Destinations.Choose(spec.Destination)
             && (spec.Tenants.Count == 0 || spec.Tenants.Contains(tenant))
-            && (sender.GrantedTenants.Count == 0 || sender.GrantedTenants.Contains(tenant))
+            && HostRights.IsEnrolledFor(sender, tenant)
             && series.Group.Length <= CountLimits.GroupLengthMax;
         return counts ? tenant : null;
     }

@@ -1,6 +1,7 @@
 using Weir.Node.Features;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Foundation.Text;
@@ -87,7 +88,7 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
 
     /// <summary>The writers refuse the series of a tenant that their host is not enrolled for.</summary>
     private bool IsAccepted(Member node, string tenant) =>
-        !fleet.IsWriter || node.State.GrantedTenants.Count == 0 || node.State.GrantedTenants.Contains(tenant);
+        !fleet.IsWriter || HostRights.IsEnrolledFor(node.State, tenant);
 
     /// <summary>Series that have no tenant on their host get that of the writers' endpoint.</summary>
     private string ResolveTenant(Member node, SeriesGroupPart sent)

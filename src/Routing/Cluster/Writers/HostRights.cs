@@ -15,6 +15,10 @@ internal static class HostRights
     private static readonly Refusal NoOperator = Refusals.Of("not_an_operator",
         "the writer rejected a host's request to other nodes", "this requires an operator token");
 
+    /// <summary>A node whose enrolment names no tenant may send for all of them.</summary>
+    public static bool IsEnrolledFor(NodeState node, string tenant) =>
+        node.GrantedTenants.Count == 0 || node.GrantedTenants.Contains(tenant);
+
     /// <summary>Takes out of a state what only a writer may say, and names its endpoints for operators.</summary>
     /// <returns>Null when the host may send it.</returns>
     public static Refusal? Confine(NodeMessage message, Envelope envelope, Caller host, Directories directories)
