@@ -57,7 +57,8 @@ internal sealed class Offer
     /// <summary>Its share of the writer's budget.</summary>
     public Admission Room { get; }
 
-    public IReadOnlyList<Fragment> Fragments { get; }
+    /// <summary>Empty after <see cref="End"/>.</summary>
+    public IReadOnlyList<Fragment> Fragments { get; private set; }
 
     /// <summary>Compressed.</summary>
     public int Bytes { get; }
@@ -167,6 +168,8 @@ internal sealed class Offer
             if (_buffer is null) return;
             ArrayPool<byte>.Shared.Return(_buffer);
             _buffer = null;
+            // Akka.Streams keeps the last element of a connection, and the fragments refer to the buffer.
+            Fragments = [];
             outcome.Finished.Add(_outcomes.TakeWhile(one => one is not null));
             if (_unverified is not null) outcome.Unverified.Add(_unverified.Take(outcome.Finished.Count));
             outcome.Letters.Add(_letters.Where(letter => letter.Fragment < outcome.Finished.Count));

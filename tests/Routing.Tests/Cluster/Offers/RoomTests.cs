@@ -1,4 +1,5 @@
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
@@ -28,6 +29,31 @@ public sealed class RoomTests
 
         Assert.Equal(offers, fleet.Network.Transcript!.Count(one => one.Said.Demands));
         AssertEachOnceInOrder();
+    }
+
+    [Fact]
+    public void An_ended_offer_holds_no_memory_outside_the_budget()
+    {
+        var fleet = Fleet(hosts: 1, canBeAsked: true);
+        var offers = new List<Offer>();
+        var fragments = new List<WeakReference>();
+
+        fleet.Play(async () =>
+        {
+            fleet.Writers[0].Fetched = offer =>
+            {
+                offers.Add(offer); // as the connections of the writer's graph do
+                fragments.AddRange(offer.Fragments.Select(fragment => new WeakReference(fragment)));
+            };
+            fleet.Hosts[0].Write(Lines);
+            await fleet.DeliveredAsync();
+        });
+        GC.Collect();
+
+        Assert.Equal(Lines, fragments.Count);
+        Assert.Equal(0, fragments.Count(fragment => fragment.IsAlive));
+        GC.KeepAlive(offers);
+        GC.KeepAlive(fleet);
     }
 
     [Fact]

@@ -26,6 +26,9 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
 
     public TenantGates Gates { get; private set; } = null!;
 
+    /// <summary>Sees each offer whose bytes have arrived.</summary>
+    public Action<Offer>? Fetched { get; set; }
+
     public RecordingLog Log { get; } = new();
 
     public MetricRegistry Metrics { get; private set; } = new();
@@ -131,6 +134,7 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
             fleet.Run(Process, async () =>
             {
                 if (await announced.FetchAsync() is not { } offer) return;
+                Fetched?.Invoke(offer);
                 waiting.Add(slot.Check(offer));
                 if (waiting.Count > 1) return;
                 await Task.Delay(TimeSpan.FromMilliseconds(fleet.GatherMs ?? random.Next(400)), fleet.Time);
