@@ -12,6 +12,9 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     private const string Labels = "\tstage.json {\n\t\texpressions = { level = \"\", app = \"\" }\n\t}\n"
         + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n";
 
+    private const string Pipeline = "\tstage.json {\n\t\texpressions = { ts = \"\", level = \"\", app = \"\" }\n\t}\n"
+        + Timestamp + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n";
+
     private const string Detect = "\tstage.detect { }\n";
 
     private const string Thread = @"[^\]]+";
@@ -46,9 +49,8 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     public static IReadOnlyList<Case> All { get; } =
     [
         new("raw", (lines, number) => lines.Next(number), ""),
-        new("pipeline", (lines, number) => lines.Next(number),
-            "\tstage.json {\n\t\texpressions = { ts = \"\", level = \"\", app = \"\" }\n\t}\n" + Timestamp
-            + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n"),
+        new("pipeline", (lines, number) => lines.Next(number), Pipeline),
+        new("late", (lines, number) => lines.Next(number, lines.GetTime(number).AddDays(-1)), Pipeline),
         new("five", (lines, number) => lines.Next(number),
             "\tstage.json {\n\t\texpressions = { ts = \"\", level = \"\", app = \"\", id = \"\" }\n\t}\n"
             + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n" + Timestamp
@@ -59,7 +61,8 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
             "\tstage.json {\n\t\texpressions = { id = \"\" }\n\t}\n"
             + "\tstage.labels {\n\t\tvalues = { id = \"\" }\n\t}\n"),
         new("docker", DockerLine, "\tstage.docker { }\n" + Labels),
-        new("cri", (lines, number) => $"{TimeOf(number)} stdout F {lines.Next(number)}", "\tstage.cri { }\n" + Labels),
+        new("cri", (lines, number) => $"{TimeOf(lines, number)} stdout F {lines.Next(number)}",
+            "\tstage.cri { }\n" + Labels),
         new("detect", (lines, number) => lines.Next(number), Detect),
         CreateJava("java", Java, Thread),
         CreateJava("java-regex", JavaParsing, Thread),
@@ -105,9 +108,9 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     private static string DockerLine(LogLines lines, long number)
     {
         var escaped = new StringBuilder(lines.Next(number)).Replace("\"", "\\\"");
-        return $$"""{"log":"{{escaped}}\n","stream":"stdout","time":"{{TimeOf(number)}}"}""";
+        return $$"""{"log":"{{escaped}}\n","stream":"stdout","time":"{{TimeOf(lines, number)}}"}""";
     }
 
-    private static string TimeOf(long number) => new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc)
-        .AddMicroseconds(number * 137).ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
+    private static string TimeOf(LogLines lines, long number) =>
+        lines.GetTime(number).ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
 }

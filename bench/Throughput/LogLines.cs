@@ -4,8 +4,8 @@ using System.Text;
 
 namespace Weir.Bench.Throughput;
 
-/// <summary>JSON log lines of a fixed length as a web service writes them: the same for the same seed. Each has a
-/// random id of 128 bits, so no two are alike.</summary>
+/// <summary>JSON log lines of a fixed length as a web service writes them: the same for the same seed, apart
+/// from their times. Each has a random id of 128 bits, so no two are alike.</summary>
 internal sealed class LogLines(int lineBytes, int seed)
 {
     private static readonly string[] Levels = ["info", "info", "info", "info", "info", "warn", "debug", "error"];
@@ -21,9 +21,13 @@ internal sealed class LogLines(int lineBytes, int seed)
     private readonly Random _random = new(seed);
     private readonly StringBuilder _line = new(512);
 
-    /// <summary>The next line, without its newline, of a time that only the number decides.</summary>
-    public string Next(long number) =>
-        Next(number, new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddMicroseconds(number * 137));
+    // Lines over 30 minutes old would measure the pacing of late streams.
+    private readonly DateTime _start = TimeProvider.System.GetUtcNow().UtcDateTime;
+
+    public DateTime GetTime(long number) => _start.AddMicroseconds(number * 137);
+
+    /// <summary>The next line, without its newline, with a current time.</summary>
+    public string Next(long number) => Next(number, GetTime(number));
 
     /// <summary>The next line, without its newline. It begins with the time: see <see cref="TimeOf"/>.</summary>
     public string Next(long number, DateTime time)
