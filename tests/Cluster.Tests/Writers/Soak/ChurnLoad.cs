@@ -6,7 +6,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Cluster.Tests.Writers.Soak;
 
-/// <summary>Each round adds a container, a file and a label value, and every third round a tenant.
+/// <summary>Each round adds a container, a file, a series and a label value, and every third round a tenant.
 /// One file stays for the whole test, and has lines with all of those tenants and label values. Two more have
 /// late streams and storms.</summary>
 internal sealed class ChurnLoad
@@ -54,6 +54,10 @@ internal sealed class ChurnLoad
     /// <summary>The lines that an endpoint has not received under their tenant.</summary>
     public IEnumerable<string> Missing => _pending.Keys.Select(key => key.Line);
 
+    /// <summary>With ever-new names, Weir's own metrics would fill the table of label sets within 20 minutes. Its
+    /// 10 MB would first pass for a leak, and then hide one when it is emptied.</summary>
+    private string Exporter => NamePeriod == int.MaxValue ? "unix.jobs" : "self.weir";
+
     public string DescribeHost(int revision) => $$"""
         discovery.docker "jobs" { host = "{{_engine.Host}}" }
         loki.source.docker "jobs" {
@@ -85,8 +89,12 @@ internal sealed class ChurnLoad
         }
         loki.write "default" { }
         prometheus.exporter.self "weir" { }
+        prometheus.exporter.unix "jobs" {
+          set_collectors = ["textfile"]
+          textfile { directory = "{{_folder}}" }
+        }
         prometheus.scrape "weir" {
-          targets         = prometheus.exporter.self.weir.targets
+          targets         = prometheus.exporter.{{Exporter}}.targets
           scrape_interval = "2s"
           scrape_timeout  = "2s"
           forward_to      = [prometheus.remote_write.default.receiver]
@@ -105,6 +113,7 @@ internal sealed class ChurnLoad
         await _engine.EventAsync("start", added.Container);
         await File.AppendAllTextAsync($"{_folder}/permanent.log", CreateLine(added));
         await File.AppendAllTextAsync($"{_folder}/late.log", CreateLateLine(round));
+        await File.WriteAllTextAsync($"{_folder}/job.prom", $"job_running{{number=\"{round % NamePeriod}\"}} 1\n");
         var undelivered = _pending.Values.ToHashSet();
         foreach (var job in _jobs.Values)
         {
