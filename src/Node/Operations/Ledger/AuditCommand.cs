@@ -79,8 +79,9 @@ internal static class AuditCommand
             : $"{compared} {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
         if (lacking > 0)
         {
-            screen.WriteLine("Lacking lines include the backlog and dead letters: see `weir ledger` and "
-                + "`weir deadletters`. The endpoint has lost the others after accepting them.");
+            screen.WriteLine("Lacking lines include the backlog, dead letters, and lines that were discarded or "
+                + "dropped from the backlog: see `weir ledger` and `weir deadletters`. The endpoint has lost the "
+                + "others after accepting them.");
         }
     }
 

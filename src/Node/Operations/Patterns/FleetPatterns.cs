@@ -28,8 +28,8 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
         var basis = await CollectAsync(cancel);
         if (_hasBacklog)
         {
-            Notes.Add("Includes the backlog. Of a node that has one, delivered lines count only if they are stored: "
-                + "`weir patterns --live` samples new lines instead.");
+            Notes.Add("Includes the backlog. On a node with a backlog, delivered lines count only if its store has "
+                + "them: `weir patterns --live` samples new lines instead.");
         }
 
         var previousSeconds = HasAllStores ? GetPreviousSeconds() : 0;

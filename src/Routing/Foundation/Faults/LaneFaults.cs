@@ -102,7 +102,7 @@ internal static class LaneFaults
         Meaning = "A service has a large backlog, which waits in a side lane so that it does not delay other services.",
         Cause = "{service} on {node} has {bytes:bytes} (compressed) waiting in {streams:stream}[[, which takes about "
             + "{left:time} at the current rate]]",
-        Remedy = "other services are delivered first[[; to see what it logs: `weir patterns {lines}`]][[; to delete "
+        Remedy = "other streams are delivered first[[; to see what it logs: `weir patterns {lines}`]][[; to delete "
             + "its backlog: `weir lanes discard {subject} --streams {selector}`]][[; to drop its excess lines from now "
             + "on, add this at the end of {process}: {stage}]][[; to drop its excess lines from now on, let {sender} "
             + "forward to a new loki.process that forwards to {destination}, with: {stage}]]",
