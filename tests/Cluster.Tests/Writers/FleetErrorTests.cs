@@ -10,8 +10,8 @@ namespace Weir.Cluster.Tests.Writers;
 [Needs(Need.Namespaces)]
 public sealed class FleetErrorTests(ITestOutputHelper output) : IDisposable
 {
-    /// <summary>Of <see cref="Known"/>, by the rules of 0.5.0.</summary>
-    private const int KnownFamilies = 4;
+    /// <summary>Of <see cref="Known"/>, by the rules of the last release.</summary>
+    private const int KnownFamilies = 3;
 
     private static readonly string[] Trace =
     [
@@ -19,7 +19,7 @@ public sealed class FleetErrorTests(ITestOutputHelper output) : IDisposable
         "2026-01-02 10:00:00,124 INFO Served",
     ];
 
-    /// <summary>Two kinds of one family, and two traces that only this release joins.</summary>
+    /// <summary>Two kinds of one family, and two traces that 0.5.0 did not join.</summary>
     private static readonly string[] Known =
     [
         .. Trace, .. Trace.Select(line => line.Replace("full", "reset by peer", StringComparison.Ordinal)),
