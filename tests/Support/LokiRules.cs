@@ -23,6 +23,7 @@ public sealed partial class LokiRules(TimeProvider time)
 
     private readonly Dictionary<string, (long Highest, ReceivedEntry Last)> _streams = [];
     private readonly LokiStreams _rates = new();
+    private readonly LokiChunks _chunks = new();
     private double _used; // of the burst
     private DateTimeOffset _usedAt;
 
@@ -131,6 +132,14 @@ public sealed partial class LokiRules(TimeProvider time)
             + $"'{UserOf(blocked)}' (policy: 'p') until '2099-01-01T00:00:00Z' with status code '260'");
     }
 
+    /// <summary>Whether a query shows a stored entry now. One that is over 2 h 41 min old is hidden until its chunk is
+    /// flushed: when the chunk spans two hours, has been idle for 30 minutes, or at <see cref="Flush"/>.</summary>
+    public bool IsVisible(ReceivedEntry entry) => _chunks.IsVisible(entry, Time.GetUtcNow());
+
+    /// <summary>Makes all stored entries visible, as <c>POST /flush</c> does. Unlike Loki, the imitation never forgets
+    /// a flushed stream, so its out-of-order window stays.</summary>
+    public void Flush() => _chunks.Flush();
+
     private static PushAnswer? CheckTenant(string tenant)
     {
         if (tenant.Length == 0) return Answer(401, "no org id");
@@ -237,6 +246,7 @@ public sealed partial class LokiRules(TimeProvider time)
             else
             {
                 _streams[stream] = (Math.Max(highest, entry.Timestamp), entry);
+                _chunks.Add(stream, entry, Time.GetUtcNow());
                 store(entry);
             }
         }

@@ -167,7 +167,9 @@ public sealed class LokiSink : IAsyncDisposable
         // What came before the query is in its answer, however slow the machine is today.
         while (Volatile.Read(ref _arriving) > 0) await Task.Delay(5, context.RequestAborted);
         Interlocked.Increment(ref _queries);
-        await context.Response.WriteAsJsonAsync(SinkQuery.Of(context.Request).Answer(_arrivals));
+        var visible = _arrivals.Where(arrival =>
+            Rules?.IsVisible(new(arrival.Tenant, arrival.Stream, arrival.Timestamp, arrival.Line)) ?? true);
+        await context.Response.WriteAsJsonAsync(SinkQuery.Of(context.Request).Answer(visible));
     }
 
     private async Task TakeAsync(HttpContext context)

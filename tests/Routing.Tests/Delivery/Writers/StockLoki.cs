@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Writers;
 
-/// <summary>A Loki with its default limits at some distance. Queries show only the last 2 h 41 min.</summary>
+/// <summary>A Loki with its default limits at some distance. Queries miss old lines until they are flushed.</summary>
 internal sealed class StockLoki
 {
     private readonly TimeProvider _time;
@@ -36,11 +36,7 @@ internal sealed class StockLoki
 
     public EndpointSettings CreateSettings(bool canRead)
     {
-        var query = new ScriptedLogQuery(() =>
-        {
-            var visibleFrom = Ago(minutes: 161);
-            return Held.Where(entry => entry.Timestamp >= visibleFrom);
-        });
+        var query = new ScriptedLogQuery(() => Held.Where(Rules.IsVisible));
         return DeliveryFixture.Endpoint(Client) with
         {
             Lookup = canRead ? new EndpointLookup(query, true, false, _time) : null,
