@@ -8,7 +8,7 @@ namespace Weir.Routing.Pipeline.Connectors;
 /// <summary>What <c>otelcol.connector.spanmetrics</c> has counted.</summary>
 internal sealed class SpanMetrics : ITraceMetrics
 {
-    /// <summary>Series of all resources, whatever the arguments say: about 60 MB with the default buckets.</summary>
+    /// <summary>Series of all resources, whatever the arguments say: about 80 MB with the default buckets.</summary>
     private const int SeriesMax = 100_000;
 
     // Indexes of metrics.
@@ -29,6 +29,9 @@ internal sealed class SpanMetrics : ITraceMetrics
     private readonly MetricRequests _requests;
     private readonly Dictionary<UInt128, ResourceSeries> _resources = [];
     private readonly Dictionary<UInt128, long> _ends = []; // of the last differences, by resource and attributes
+    private readonly ResourceIndexes _indexes = new(SeriesMax);
+    private readonly PointValue _emptyHistogram;
+    private long _reportedAt = long.MinValue;
     private int _count; // of series
 
     public SpanMetrics(SpanMetricsOptions options)
@@ -48,6 +51,7 @@ internal sealed class SpanMetrics : ITraceMetrics
             new(NameOf("duration"), isInSeconds ? "s" : "ms", histogram, _isDelta),
             new(NameOf("events"), "", PointKind.Sum, _isDelta),
         ];
+        _emptyHistogram = CreateValue(Durations);
         _requests = new MetricRequests("spanmetricsconnector", _points);
     }
 
@@ -92,6 +96,8 @@ internal sealed class SpanMetrics : ITraceMetrics
 
         if (_isDelta) BeginAnew();
         else Forget(now);
+        _indexes.Release(now, _reportedAt, _isDelta);
+        _reportedAt = now;
         _count = _resources.Values.Sum(resource => resource.Count);
         return _requests.Take();
     }
@@ -134,12 +140,7 @@ internal sealed class SpanMetrics : ITraceMetrics
             if (isFull) key = OverflowKey;
             if (!isFull || !table.TryGetValue(key, out series))
             {
-                PointValue value = metric != Durations ? new CountValue()
-                    : _options.Histogram.Exponential is { } buckets ? new ExponentialValue(buckets.SizeMax)
-                    : new HistogramValue(_bounds);
-                // A difference goes on where the last one of its series ended.
-                var start = _ends.GetValueOrDefault(resource.Key + key, now);
-                series = new SpanSeries(isFull ? Overflow : _dimensions.Written.ToArray(), value, start);
+                series = CreateSeries(resource, metric, key, isFull ? Overflow : _dimensions.Written, now);
                 table.Add(key, series);
                 _count++;
             }
@@ -148,6 +149,22 @@ internal sealed class SpanMetrics : ITraceMetrics
         series.Add(duration, now);
         if (_options.Exemplars.IsEnabled) series.AddExemplar(span, duration, _options.Exemplars.CountMax);
     }
+
+    private SpanSeries CreateSeries(
+        ResourceSeries resource, int metric, UInt128 key, ReadOnlySpan<byte> attributes, long now)
+    {
+        var indexed = ResourceIndexes.AddIndex(attributes, _indexes.Claim(resource, metric, key, out var isShared));
+        // A difference goes on where the last one of its series ended.
+        if (_isDelta) return new(indexed, CreateValue(metric), _ends.GetValueOrDefault(resource.Key + key, now));
+
+        // The last report may have had a predecessor, and Prometheus keeps one sample of a series per millisecond.
+        var start = Math.Max(now, _reportedAt + UnixNanoseconds.PerMillisecond);
+        return new(indexed, CreateValue(metric), start, isShared ? _emptyHistogram : null);
+    }
+
+    private PointValue CreateValue(int metric) => metric != Durations ? new CountValue()
+        : _options.Histogram.Exponential is { } buckets ? new ExponentialValue(buckets.SizeMax)
+        : new HistogramValue(_bounds);
 
     /// <summary>Finds what a resource has, whatever the order of its attributes.</summary>
     private ResourceSeries Find(ReadOnlySpan<byte> message, long now)
@@ -185,9 +202,9 @@ internal sealed class SpanMetrics : ITraceMetrics
     {
         var resourcesEnd = EndOf(_options.ResourceExpiration);
         var seriesEnd = EndOf(_options.SeriesExpiration);
-        foreach (var (key, resource) in _resources)
+        foreach (var resource in _resources.Values)
         {
-            if (resource.LastSeen <= resourcesEnd) _resources.Remove(key);
+            if (resource.LastSeen <= resourcesEnd || resource.Count == 0) Remove(resource);
             foreach (var table in resource.Metrics)
                 foreach (var (attributes, series) in table)
                     if (series.LastSeen <= seriesEnd) table.Remove(attributes);
@@ -196,16 +213,22 @@ internal sealed class SpanMetrics : ITraceMetrics
         var excess = _resources.Count - _options.ResourcesMax;
         if (excess <= 0) return;
         foreach (var resource in _resources.Values.OrderBy(one => one.LastSeen).Take(excess).ToList())
-            _resources.Remove(resource.Key);
+            Remove(resource);
 
         long EndOf(TimeSpan expiration) =>
             expiration > TimeSpan.Zero ? now - UnixNanoseconds.Of(expiration) : long.MinValue;
     }
 
+    private void Remove(ResourceSeries resource)
+    {
+        _resources.Remove(resource.Key);
+        for (var metric = 0; metric < resource.Metrics.Length; metric++) resource.Metrics[metric] = [];
+    }
+
     /// <summary>Of differences, only their ends are kept.</summary>
     private void BeginAnew()
     {
-        _resources.Clear();
+        foreach (var resource in _resources.Values) Remove(resource);
         var excess = _ends.Count - _options.TimestampsMax;
         if (excess <= 0) return;
         foreach (var (key, _) in _ends.OrderBy(one => one.Value).Take(excess).ToList()) _ends.Remove(key);

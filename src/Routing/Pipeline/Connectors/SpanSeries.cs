@@ -1,11 +1,13 @@
 using Weir.Protocol.Protobuf;
+using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
 /// <summary>The spans of a resource that one data point counts.</summary>
 /// <param name="attributes">Of <see cref="PointAttributes"/>.</param>
 /// <param name="start">Since when it counts, nanoseconds since the Unix epoch.</param>
-internal sealed class SpanSeries(byte[] attributes, PointValue value, long start)
+/// <param name="empty">For a histogram that starts with a zero, as counters do.</param>
+internal sealed class SpanSeries(byte[] attributes, PointValue value, long start, PointValue? empty = null)
 {
     private static readonly CountValue None = new();
 
@@ -36,7 +38,14 @@ internal sealed class SpanSeries(byte[] attributes, PointValue value, long start
     public void Report(MetricPoints points, long now, bool isDelta)
     {
         // Prometheus sees a counter grow only from its first sample on: without a zero it would miss the first spans.
-        if (!_isReported && !isDelta && value is CountValue) points.Add(attributes, None, start, start);
+        var zero = value is CountValue ? None : empty;
+        if (!_isReported && !isDelta && zero is not null)
+        {
+            // In the millisecond of the first value, the zero would displace it.
+            start = Math.Min(start, Math.Max(0, now - UnixNanoseconds.PerMillisecond));
+            points.Add(attributes, zero, start, start);
+        }
+
         points.Add(attributes, value, start, now, _exemplars);
         _isReported = true;
         _exemplars?.Clear();
@@ -49,7 +58,10 @@ internal sealed class ResourceSeries(UInt128 key, byte[] message)
 {
     public UInt128 Key => key;
 
-    public byte[] Message => message;
+    public byte[] Message { get; } = message;
+
+    /// <inheritdoc cref="ResourceIndexes.GetTarget"/>
+    public UInt128 Target { get; } = ResourceIndexes.GetTarget(message);
 
     public long LastSeen { get; set; }
 

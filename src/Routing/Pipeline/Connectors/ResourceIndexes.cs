@@ -1,0 +1,84 @@
+using System.Globalization;
+using System.Text;
+using Weir.Protocol.Otlp;
+using Weir.Protocol.Time;
+
+namespace Weir.Routing.Pipeline.Connectors;
+
+/// <summary>Numbers the resources whose span metrics would be one series in Prometheus or Mimir.</summary>
+/// <remarks>Those keep only <c>job</c> and <c>instance</c> of a resource, so they cannot tell the workers of a service
+/// apart, or a process from its successor.</remarks>
+/// <param name="countMax">Indexes that are kept between two reports of deltas.</param>
+internal sealed class ResourceIndexes(int countMax)
+{
+    /// <summary>After this time without spans, a resource yields its indexes, so restarts do not add up.</summary>
+    private const long IdleMin = 5 * 60 * UnixNanoseconds.PerSecond;
+
+    // The position in a list is the index, and null is a free one.
+    private readonly Dictionary<SeriesKey, List<ResourceSeries?>> _holders = [];
+    private long _idleBefore = long.MinValue;
+
+    /// <summary>Finds the index for a new series. An idle resource that holds it loses its series.</summary>
+    /// <param name="isShared">Another resource has or had the same series.</param>
+    public int Claim(ResourceSeries resource, int metric, UInt128 attributes, out bool isShared)
+    {
+        var key = new SeriesKey(resource.Target, metric, attributes);
+        isShared = _holders.TryGetValue(key, out var holders);
+        if (holders is null) _holders[key] = holders = new(capacity: 1);
+        var index = holders.FindIndex(holder => holder?.Key == resource.Key);
+        if (index < 0) index = holders.FindIndex(holder => holder is null || holder.LastSeen < _idleBefore);
+        if (index < 0)
+        {
+            holders.Add(resource);
+            return holders.Count - 1;
+        }
+
+        holders[index]?.Metrics[metric].Remove(attributes);
+        holders[index] = resource;
+        return index;
+    }
+
+    /// <summary>After a report, frees the indexes of the series that have ended.</summary>
+    /// <param name="reportedBefore">The time of the previous report.</param>
+    /// <param name="isDelta">Series end with each report, but must have the same index in the next.</param>
+    public void Release(long now, long reportedBefore, bool isDelta)
+    {
+        _idleBefore = Math.Min(now - IdleMin, reportedBefore);
+        var kept = 0;
+        foreach (var (key, holders) in _holders)
+        {
+            for (var index = 0; index < holders.Count; index++)
+            {
+                if (holders[index] is not { } holder) continue;
+                var isHeld = isDelta ? holder.LastSeen >= _idleBefore && kept < countMax
+                    : holder.Metrics[key.Metric].ContainsKey(key.Attributes);
+                if (isHeld) kept++;
+                else holders[index] = null;
+            }
+
+            if (holders.TrueForAll(holder => holder is null)) _holders.Remove(key);
+        }
+    }
+
+    /// <summary>Identifies the <c>job</c> and <c>instance</c> of a resource.</summary>
+    public static UInt128 GetTarget(ReadOnlySpan<byte> resource) => GetKey(resource, "service.name"u8)
+        + 3 * GetKey(resource, "service.namespace"u8) + 5 * GetKey(resource, "service.instance.id"u8);
+
+    /// <summary>Index 0 adds no attribute, so a series that only one resource has is not marked.</summary>
+    public static byte[] AddIndex(ReadOnlySpan<byte> attributes, int index)
+    {
+        if (index == 0) return attributes.ToArray();
+        var added = new PointAttributes();
+        added.AddText("resource.index"u8, Encoding.ASCII.GetBytes(index.ToString(CultureInfo.InvariantCulture)));
+        return [.. attributes, .. added.Written];
+    }
+
+    /// <summary>An empty text is the same as none, as for a label.</summary>
+    private static UInt128 GetKey(ReadOnlySpan<byte> resource, ReadOnlySpan<byte> name)
+    {
+        WireAttributes.TryFind(resource, SpanReader.ResourceAttributesField, name, out var value);
+        return WireAttributes.KeyOf(WireAttributes.Content(value, OtlpValue.TextField));
+    }
+
+    private readonly record struct SeriesKey(UInt128 Target, int Metric, UInt128 Attributes);
+}
