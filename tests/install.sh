@@ -50,6 +50,8 @@ if [[ ${1:-all} != fast && ${1:-all} != simulations ]]; then
   need rabbitmq-server rabbitmq-server
   need prometheus-process-exporter prometheus-process-exporter
   need prometheus-node-exporter prometheus-node-exporter
+  need prometheus-blackbox-exporter prometheus-blackbox-exporter
+  need prometheus-pushgateway prometheus-pushgateway
   need promtool prometheus
   need prometheus-alertmanager prometheus-alertmanager
   need /usr/sbin/nginx nginx

@@ -5,6 +5,7 @@ public enum Need
 {
     Root,
     Alertmanager,
+    BlackboxExporter,
     Caddy,
     Chromium,
     Docker,
@@ -28,6 +29,7 @@ public enum Need
     Postgres,
     ProcessExporter,
     Prometheus,
+    Pushgateway,
     RabbitMq,
     Release030,
     Tmux,

@@ -51,6 +51,8 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.NativeBuild => Environment.GetEnvironmentVariable("WEIR_BINARY") is { Length: > 0 }
             ? null : "the native build: WEIR_BINARY names it, and ./test.sh builds it",
         Need.Nginx => Package("nginx", "/usr/sbin/nginx"),
+        Need.BlackboxExporter => Package("prometheus-blackbox-exporter", "prometheus-blackbox-exporter"),
+        Need.Pushgateway => Package("prometheus-pushgateway", "prometheus-pushgateway"),
         Need.NodeExporter => Package("prometheus-node-exporter", "prometheus-node-exporter"),
         Need.Npm => Package("npm", "npm"),
         Need.Podman => FindLacking(Need.Docker) ?? Package("podman", "podman"),

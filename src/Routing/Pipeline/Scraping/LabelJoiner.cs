@@ -18,6 +18,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
 
     private readonly List<Label> _labels = [];
     private readonly List<Label> _last = [];
+    private readonly List<string> _emptyNames = [];
 
     /// <returns>Null when the series cannot be taken; no labels when a rule drops it.</returns>
     public LabelSet? Create(in ExposedSample sample, out string problem)
@@ -25,6 +26,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         _last.Clear();
         _last.AddRange(_labels); // names and values often repeat from series to series
         _labels.Clear();
+        _emptyNames.Clear();
         var reader = new SeriesReader(sample.Series);
         problem = "";
         // Prometheus goes by the last type, also where it is another metric's. Another bound would be another series.
@@ -68,6 +70,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         }
 
         if (label.Value.Length > 0) _labels.Add(label);
+        else _emptyNames.Add(label.Name);
         return "";
     }
 
@@ -102,6 +105,8 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         var exposed = _labels.Count;
         foreach (var label in target.Labels)
         {
+            // A Pushgateway and /federate write instance="" to keep the target's label off a series.
+            if (rules.HonorsLabels && _emptyNames.Contains(label.Name)) continue;
             var at = IndexOf(label.Name);
             if (at < 0 || at >= exposed)
             {

@@ -143,6 +143,8 @@ public sealed class TargetSamplesTests
     [InlineData("a{job=\"x\",exported_job=\"y\"} 1\n", false,
         "{__name__=\"a\", exported_exported_job=\"x\", exported_job=\"y\", instance=\"i\", job=\"j\"}")]
     [InlineData("a{job=\"x\"} 1\n", true, "{__name__=\"a\", instance=\"i\", job=\"x\"}")]
+    [InlineData("a{instance=\"\"} 1\n", true, "{__name__=\"a\", job=\"j\"}")]
+    [InlineData("a{instance=\"\"} 1\n", false, "{__name__=\"a\", instance=\"i\", job=\"j\"}")]
     [InlineData("a{b=\"\",c=\"\\\"\"} 1\n", false, "{__name__=\"a\", c=\"\"\", instance=\"i\", job=\"j\"}")]
     [InlineData("# TYPE a histogram\na_bucket{le=\"1000000\"} 1\n", false,
         "{__name__=\"a_bucket\", instance=\"i\", job=\"j\", le=\"1e+06\"}")]
