@@ -59,6 +59,20 @@ public sealed class ContainerExporterTests(EngineFixture engine, ITestOutputHelp
     ];
 
     [Fact]
+    public async Task A_renamed_container_has_its_new_name_on_the_next_page()
+    {
+        var id = await engine.StartNamedAsync("exporter-blue", "sleep 600");
+        await using var trial = new ExporterTrial("prometheus.exporter.cadvisor", $"docker_host = \"{engine.Host}\"");
+        await trial.UntilAsync("the first name", page => Has(page, "exporter-blue"));
+
+        await engine.RenameAsync(id, "exporter-green");
+
+        var next = await trial.UntilAsync("a name", page => Has(page, "exporter-blue") || Has(page, "exporter-green"));
+        Assert.False(Has(next, "exporter-blue"));
+        await engine.RemoveAsync(id);
+    }
+
+    [Fact]
     public async Task It_writes_what_cadvisor_writes_of_containers_that_work()
     {
         var busy = await engine.StartNamedAsync("exporter-busy", "while :; do :; done", "com.example.tier", "front");

@@ -105,6 +105,8 @@ public sealed class EngineFixture : IAsyncLifetime, IDisposable
     /// <summary>Waits until the container has stopped.</summary>
     public Task WaitAsync(string id) => PostAsync($"containers/{id}/wait");
 
+    public Task RenameAsync(string id, string name) => PostAsync($"containers/{id}/rename?name={name}");
+
     public async Task RemoveAsync(string id)
     {
         using var answer = await _http.DeleteAsync($"containers/{id}?force=1");

@@ -6,7 +6,7 @@ using Weir.Node.Platform.Linux;
 namespace Weir.Node.Metrics.Exporters.Containers;
 
 /// <summary>A running container as the engine knows it.</summary>
-/// <param name="Details">As they were when it started.</param>
+/// <param name="Details">As they were when it started or was renamed.</param>
 internal sealed record EngineContainer(ContainerListResponse Summary, ContainerDetails Details)
 {
     /// <summary>1 healthy, 0 not yet or not, -1 when nothing checks it.</summary>
@@ -28,7 +28,7 @@ internal sealed record EngineContainer(ContainerListResponse Summary, ContainerD
 }
 
 /// <summary>The running containers of an engine: one request a page, and one for each container that started
-/// since.</summary>
+/// or was renamed since.</summary>
 /// <param name="open">Connects to the engine; done for each page, so that nothing is kept open between them.</param>
 /// <param name="proc">Where the kernel's process files are.</param>
 internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
@@ -51,6 +51,7 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
         foreach (var summary in await engine.ListContainersAsync(all: false, NoFilter, cancel))
         {
             var details = _known.TryGetValue(summary.ID, out var known) && IsRunning(known)
+                && (known.Summary.Names ?? []).SequenceEqual(summary.Names ?? [])
                 ? known.Details
                 : await engine.InspectAsync(summary.ID, cancel);
             if (details is not null) running[summary.ID] = new EngineContainer(summary, details);
