@@ -53,7 +53,7 @@ internal sealed class ScrapeLoop(
 
     public SourceProgress ReadProgress() => new([], _scrapers.Max(scraper => scraper.LastSuccess))
     {
-        Faults = [.. _scrapers.Where(one => one.IsHung).Select(one => ScrapeFaults.Hung.Create($"{one.Target.Url}"))],
+        Faults = [.. _scrapers.Where(one => one.IsHung).Select(one => ScrapeFaults.Hung.Create(one.Target.MaskedUrl))],
     };
 
     /// <summary>Takes over other jobs, and their clients. Calls must not overlap.</summary>

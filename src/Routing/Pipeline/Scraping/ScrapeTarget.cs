@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Pipeline.Scraping;
@@ -34,6 +35,11 @@ public sealed record ScrapeTarget(
     string Address, string Path, Uri Url, LabelSet Labels, TimeSpan Interval, TimeSpan Timeout)
 {
     private const string ParameterPrefix = "__param_";
+
+    /// <summary>The URL for logs and the status. A probe's parameter can be a URL with a password.</summary>
+    internal string MaskedUrl => Url.Query.Contains("%40", StringComparison.Ordinal)
+        ? Url.GetLeftPart(UriPartial.Path) + string.Join('&', Url.Query.Split('&').Select(MaskParameter))
+        : Url.ToString();
 
     /// <summary>Reads a target's labels as Prometheus does.</summary>
     /// <returns>Null when it cannot be scraped.</returns>
@@ -90,6 +96,17 @@ public sealed record ScrapeTarget(
     private static string Escape(string path) =>
         (path.StartsWith('/') ? path : "/" + path).Replace("%", "%25", StringComparison.Ordinal)
         .Replace("?", "%3F", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal);
+
+    /// <summary>Hides the credentials in the address of a probe, whose scheme is optional.</summary>
+    internal static string MaskAddress(string address) => address.Contains("://", StringComparison.Ordinal)
+        ? SecretMask.MaskUrl(address) : SecretMask.MaskUrl($"://{address}")["://".Length..];
+
+    private static string MaskParameter(string parameter)
+    {
+        var start = parameter.IndexOf('=', StringComparison.Ordinal) + 1;
+        var masked = Uri.EscapeDataString(MaskAddress(Uri.UnescapeDataString(parameter[start..])));
+        return parameter[..start] + masked.Replace("%2A", "*", StringComparison.Ordinal);
+    }
 
     /// <summary>The arguments' parameters; <c>__param_x</c> replaces the first value of <c>x</c>.</summary>
     private static string QueryOf(IReadOnlyDictionary<string, string> labels, TargetDefaults defaults)

@@ -34,7 +34,7 @@ internal sealed class BlackboxComponent(
     protected override async ValueTask ApplyAsync(BlackboxOptions options, CancellationToken cancel)
     {
         var text = await TextOf(options, cancel);
-        var modules = ProbeModule.ReadAll(text, out var problem);
+        var modules = ProbeModule.ReadAll(text, out var problem, options.UsesModule);
         if (problem.Length > 0)
             throw new ComponentException($"{options.ConfigurationFile}: {YamlCharacters.Explain(text, problem)}");
         if (YamlCharacters.Describe(text) is { } damage)

@@ -40,12 +40,15 @@ public sealed record BlackboxOptions : IValidated
         if (Targets.Count > 0 && Discovered.Count > 0)
             problems.Add("targets", "cannot be combined with target blocks", "concat(…) joins lists of targets");
         if (!isInline) return;
-        _ = ProbeModule.ReadAll(Configuration!.Reveal(), out var problem);
+        _ = ProbeModule.ReadAll(Configuration!.Reveal(), out var problem, UsesModule);
         if (problem.Length > 0) problems.Add("config", problem);
     }
 
     /// <summary>All targets, from wherever they come.</summary>
     public IEnumerable<ProbeTarget> AllTargets() => Targets.Concat(Discovered.Select(ProbeTarget.From));
+
+    internal bool UsesModule(string name) => AllTargets().Any(target => name == (target.Module.Length > 0
+        ? target.Module : target.Labels.GetValueOrDefault("__param_module", BlackboxProber.DefaultModule)));
 }
 
 /// <summary>A target to probe.</summary>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
@@ -30,7 +31,7 @@ internal sealed class BlackboxProber(
     IReadOnlyDictionary<string, ProbeModule> modules, IReadOnlySet<string> known, TimeSpan margin, IcmpSockets icmp,
     TimeProvider time) : IProber
 {
-    private const string DefaultModule = "http_2xx";
+    public const string DefaultModule = "http_2xx";
 
     /// <summary>Targets may come and go; the last of each are shown.</summary>
     private const int StatusesMax = 1000;
@@ -43,7 +44,7 @@ internal sealed class BlackboxProber(
 
     private readonly ConcurrentDictionary<(string, string), ProbeStatus> _last = new();
 
-    public IReadOnlyList<ProbeStatus> Statuses => [.. _last.Values];
+    public IReadOnlyList<ProbeStatus> Statuses => [.. _last.Values.Select(MaskSecrets)];
 
     /// <summary>Continues the results of the targets that a reload has not removed.</summary>
     public void Succeed(BlackboxProber former)
@@ -56,6 +57,7 @@ internal sealed class BlackboxProber(
     {
         var name = query.Module.Length > 0 ? query.Module : DefaultModule;
         if (!modules.TryGetValue(name, out var module)) return $"unknown module {name}";
+        if (module.Mistake is { } mistake) return mistake;
         if (module.Prober == ProbeKind.Grpc) return $"module {name}: the grpc prober is not supported";
         if (query.Target.Length == 0) return "the target parameter is missing";
         if (query.IsForeign && !known.Contains(query.Target)) return "this component has no such target";
@@ -87,6 +89,15 @@ internal sealed class BlackboxProber(
         page.Add(Duration, probe.SecondsSince(started));
         Record(probe, name, isGood);
         return "";
+    }
+
+    private static ProbeStatus MaskSecrets(ProbeStatus status)
+    {
+        var masked = ScrapeTarget.MaskAddress(status.Target);
+        return status with
+        {
+            Target = masked, Problem = status.Problem?.Replace(status.Target, masked, StringComparison.Ordinal),
+        };
     }
 
     private bool IsKnown(string target) => known.Contains(target);

@@ -62,13 +62,15 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
 
         _body = options.BodyFile.Length > 0
             ? await File.ReadAllBytesAsync(options.BodyFile, cancel) : Encoding.UTF8.GetBytes(options.Body);
+        var target = url;
         using var client = CreateClient();
         HttpResponseMessage? answer = null;
         try
         {
             while (true)
             {
-                using var request = RequestFor(url);
+                using var request = RequestFor(UserInfo.Without(url));
+                if (RedirectHandler.IsSameServer(target, url)) Authorize(request, target);
                 _mark = probe.Now;
                 answer?.Dispose();
                 answer = await client.SendAsync(request, cancel);
@@ -159,6 +161,13 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
             request.Headers.TryAddWithoutValidation("User-Agent", HttpClients.UserAgent);
         _proxy?.Authorize(request);
         return request;
+    }
+
+    /// <summary>Sends the user and password of a URL. The credentials of the module take precedence.</summary>
+    private static void Authorize(HttpRequestMessage request, Uri target)
+    {
+        if (UserInfo.Of(target) is not { } user || request.Headers.NonValidated.Contains("Authorization")) return;
+        request.Headers.Authorization = Credentials.Basic(user.UserName, user.Password);
     }
 
     private Uri? NextOf(HttpResponseMessage answer, Uri from)

@@ -1,3 +1,4 @@
+using Weir.Protocol.Batches;
 using Weir.Protocol.Dns;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
@@ -53,6 +54,9 @@ public sealed record ProbeModule : IValidated
     [Argument("grpc")]
     public Value? Grpc { get; init; }
 
+    /// <summary>Why the module cannot be used; null if it can.</summary>
+    internal string? Mistake { get; private init; }
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
@@ -61,7 +65,9 @@ public sealed record ProbeModule : IValidated
 
     /// <summary>Reads the modules of a file.</summary>
     /// <param name="problem">The first mistake; "" otherwise.</param>
-    public static IReadOnlyDictionary<string, ProbeModule> ReadAll(string yaml, out string problem)
+    /// <param name="isUsed">A mistake in any other module only makes that module unusable. Null: all are used.</param>
+    public static IReadOnlyDictionary<string, ProbeModule> ReadAll(
+        string yaml, out string problem, Func<string, bool>? isUsed = null)
     {
         var modules = new Dictionary<string, ProbeModule>(StringComparer.Ordinal);
         if (RecordReader.ParseYaml(yaml, out problem) is not { } file) return modules;
@@ -74,8 +80,11 @@ public sealed record ProbeModule : IValidated
 
         foreach (var (name, fields) in all.Fields)
         {
-            if (RecordReader.Read<ProbeModule>(fields, $"modules.{name}", out problem) is not { } module) break;
-            modules[name] = module;
+            var module = RecordReader.Read<ProbeModule>(fields, $"modules.{name}", out var mistake);
+            modules[name] = module ?? new ProbeModule { Mistake = mistake };
+            if (module is not null || isUsed?.Invoke(name) == false) continue;
+            problem = mistake;
+            break;
         }
 
         return modules;
@@ -221,11 +230,32 @@ public sealed record TalkStep : IValidated
     [Argument("send")]
     public string Answer { get; init; } = "";
 
+    /// <summary>Labels of <c>probe_expect_info</c>.</summary>
+    [Block("labels")]
+    public IReadOnlyList<ExpectLabel> Labels { get; init; } = [];
+
     [Argument("starttls")]
     public bool StartsTls { get; init; }
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems) => ProbeModule.CheckPatterns([Expected], "expect", problems);
+}
+
+/// <summary>A label that is taken from an expected line.</summary>
+public sealed record ExpectLabel : IValidated
+{
+    [Argument("name", Required = true)]
+    public string Name { get; init; } = "";
+
+    /// <summary><c>${1}</c> is a group of what was expected.</summary>
+    [Argument("value")]
+    public string Value { get; init; } = "";
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (!LabelText.IsName(Name)) problems.Add("name", "it is not a valid label name");
+    }
 }
 
 /// <summary>Prober <c>tcp</c>.</summary>

@@ -12,6 +12,8 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
 {
     private const int LineBytesMax = 64 * 1024;
 
+    private static readonly Family ExpectInfo = Family.Gauge("probe_expect_info", "Parts of an expected line");
+
     private readonly TlsFacts _tls = new();
 
     /// <exception cref="IOException">The connection broke, or is refused by TLS.</exception>
@@ -48,7 +50,7 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
     }
 
     /// <returns>Why the talk ends here; "" where it goes on.</returns>
-    private static async ValueTask<string> TakeAsync(Stream stream, TalkStep step, CancellationToken cancel)
+    private async ValueTask<string> TakeAsync(Stream stream, TalkStep step, CancellationToken cancel)
     {
         var answer = step.Answer;
         if (step.Expected.Length > 0)
@@ -58,6 +60,9 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
             do line = await ReadLineAsync(stream, cancel);
             while (line is not null && !expected.TryExpand(line, new GoReplacement(step.Answer), out answer));
             if (line is null) return $"no line matches {step.Expected}";
+            var labels = step.Labels.Select(label =>
+                (label.Name, expected.TryExpand(line, new GoReplacement(label.Value), out var value) ? value : ""));
+            if (step.Labels.Count > 0) probe.Page.Add(ExpectInfo, 1, [.. labels]);
         }
 
         if (answer.Length > 0) await stream.WriteAsync(Encoding.UTF8.GetBytes(answer + "\n"), cancel);

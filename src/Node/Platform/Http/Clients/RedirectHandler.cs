@@ -49,7 +49,7 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
     }
 
     /// <summary>The same host and port; or the same host, which asks for TLS and so has another port.</summary>
-    private static bool IsSameServer(Uri origin, Uri target) =>
+    public static bool IsSameServer(Uri origin, Uri target) =>
         origin.IdnHost.Equals(target.IdnHost, StringComparison.OrdinalIgnoreCase)
         && (origin.Scheme == target.Scheme ? origin.Port == target.Port : target.Scheme == Uri.UriSchemeHttps);
 }

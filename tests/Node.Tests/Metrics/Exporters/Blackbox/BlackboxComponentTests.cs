@@ -1,9 +1,77 @@
+using System.Collections.Concurrent;
 using Weir.Node.Metrics.Exporters.Blackbox;
+using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Tests.Metrics.Exporters.Blackbox;
 
 public sealed class BlackboxComponentTests
 {
+    [Theory]
+    [InlineData("{ prober: websocket }")]
+    [InlineData("{ prober: http, http: { enable_http3: true } }")]
+    [InlineData("{ prober: tcp, tcp: { query_response: [{ send: !!binary AAE= }, { expect_bytes: S }] } }")]
+    public async Task An_unsupported_module_is_rejected_only_when_it_is_used(string module)
+    {
+        await using var server = await LoopbackServer.StartAsync();
+        var modules = $"modules: {{ odd: {module}, http_2xx: {{ prober: http }} }}";
+        var target = new ProbeTarget { Name = "a", Address = $"127.0.0.1:{server.Port}" };
+        await using var rig = new BlackboxRig(modules);
+        await using var other = new BlackboxRig(modules);
+
+        await rig.ApplyAsync(target);
+
+        Assert.Contains("probe_success 1", await rig.ProbeAsync(target.Address, ""));
+        Assert.StartsWith("modules.odd.", Assert.Single(await rig.ProbeAsync(target.Address, "odd")));
+        await Assert.ThrowsAsync<ComponentException>(() => other.ApplyAsync(target with { Module = "odd" }));
+    }
+
+    [Theory]
+    [InlineData("", "Basic dTpwQHNz")]
+    [InlineData("bearer_token: own", "Bearer own")]
+    [InlineData("headers: { Authorization: Own }", "Own")]
+    public async Task The_password_of_a_target_goes_only_to_its_own_server(string http, string expected)
+    {
+        var seen = new ConcurrentQueue<string>();
+        await using var other = await LoopbackServer.StartAsync(context =>
+        {
+            seen.Enqueue(context.Request.Headers.Authorization.ToString());
+            return Task.CompletedTask;
+        });
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            seen.Enqueue(context.Request.Headers.Authorization.ToString());
+            context.Response.Redirect(context.Request.Path == "/" ? "/next" : $"http://127.0.0.1:{other.Port}/");
+            return Task.CompletedTask;
+        });
+        await using var rig = new BlackboxRig($"modules: {{ web: {{ prober: http, http: {{ {http} }} }} }}");
+
+        await rig.ProbeAsync($"http://u:p%40ss@127.0.0.1:{server.Port}/", "web");
+
+        Assert.Equal([expected, expected], seen.Take(2));
+        Assert.DoesNotContain("Basic", seen.ElementAt(2));
+        Assert.DoesNotContain("p%40ss", rig.Status.Target);
+    }
+
+    [Fact]
+    public async Task Parts_of_an_expected_line_become_labels()
+    {
+        await using var server = await LoopbackServer.StartAsync();
+        await using var rig = new BlackboxRig("""
+            modules:
+              banner:
+                prober: tcp
+                tcp:
+                  query_response:
+                  - send: "GET / HTTP/1.0\r\n\r"
+                  - { expect: "^HTTP/([^ ]+)", labels: [{ name: version, value: "v${1}" }] }
+            """);
+
+        var page = await rig.ProbeAsync($"127.0.0.1:{server.Port}", "banner");
+
+        Assert.Contains("probe_expect_info{version=\"v1.1\"} 1", page);
+    }
+
     [Fact]
     public async Task Each_target_is_exported_as_Alloy_exports_it()
     {

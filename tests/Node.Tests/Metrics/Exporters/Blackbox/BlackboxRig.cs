@@ -18,7 +18,9 @@ internal sealed class BlackboxRig(string modules) : IAsyncDisposable
     private BlackboxComponent? _component;
 
     /// <summary>The last probe's problem; null where it succeeded.</summary>
-    public string? Problem => Assert.Single((IReadOnlyList<ProbeStatus>)_component!.Status!).Problem;
+    public string? Problem => Status.Problem;
+
+    public ProbeStatus Status => Assert.Single((IReadOnlyList<ProbeStatus>)_component!.Status!);
 
     public async Task<IReadOnlyList<IReadOnlyDictionary<string, string>>> ApplyAsync(params ProbeTarget[] targets)
     {
