@@ -131,12 +131,12 @@ public sealed class JsonPush
             if (!PassesBadLabels && !LabelText.IsName(name)) return "expected a label name";
 
             reader.Read();
-            if (reader.TokenType != JsonTokenType.String) return "expected a label's value to be a string";
+            var value = ReadLabelValue(ref reader);
             if (!PassesBadLabels && _pairs.Count == LabelText.LabelsMax)
                 return $"more than {LabelText.LabelsMax} labels";
 
             // One too many is enough to have the stream refused.
-            if (_pairs.Count <= LabelText.LabelsMax) _pairs.Add(new Label(name, reader.GetString() ?? ""));
+            if (_pairs.Count <= LabelText.LabelsMax) _pairs.Add(new Label(name, value));
         }
 
         _pairs.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
@@ -148,12 +148,19 @@ public sealed class JsonPush
         return "";
     }
 
+    /// <summary>Loki accepts any JSON value as its text, and pino-loki sends booleans and numbers.</summary>
+    private static string ReadLabelValue(ref Utf8JsonReader reader) => reader.TokenType == JsonTokenType.String
+        ? reader.GetString() ?? "" : JsonElement.ParseValue(ref reader).GetRawText();
+
     private string ReadValues(ref Utf8JsonReader reader)
     {
+        // Loki skips a null in place of the list or of an entry.
+        if (reader.TokenType == JsonTokenType.Null) return "";
         if (reader.TokenType != JsonTokenType.StartArray) return "expected values to be an array";
 
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
+            if (reader.TokenType == JsonTokenType.Null) continue;
             if (reader.TokenType != JsonTokenType.StartArray) return "expected a value to be an array";
             if (!reader.Read() || !TryReadTimestamp(ref reader, out var timestamp))
                 return "expected a timestamp in nanoseconds, as a string";

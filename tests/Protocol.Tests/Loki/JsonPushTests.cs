@@ -15,6 +15,20 @@ public sealed class JsonPushTests
     private readonly JsonPush _push = new();
 
     [Fact]
+    public void Labels_of_any_type_keep_their_text_and_null_entries_are_skipped()
+    {
+        const string Body = """
+            {"streams":[{"stream":{"a":true,"b":1.50,"c":null,"d":[1,{}],"e":"x"},"values":[null,["1","one"]]},
+              {"stream":{"a":"b"},"values":null}]}
+            """;
+
+        Assert.True(Convert(Body, out var request, out var fault), fault);
+
+        string[] expected = ["""{a="true", b="1.50", c="null", d="[1,{}]", e="x"}""", "1 one"];
+        Assert.Equal(expected, Describe(request));
+    }
+
+    [Fact]
     public void Unpaired_surrogates_are_replaced_and_pairs_are_kept()
     {
         const string Body = """
@@ -53,7 +67,6 @@ public sealed class JsonPushTests
     [InlineData("""{"streams":{}}""", "expected streams to be an array")]
     [InlineData("""{"streams":[1]}""", "expected a stream to be an object")]
     [InlineData("""{"streams":[{"stream":[]}]}""", "expected stream to be an object")]
-    [InlineData("""{"streams":[{"stream":{"a":1}}]}""", "expected a label's value to be a string")]
     [InlineData("""{"streams":[{"stream":{"a=\"b\",c":"1"}}]}""", "expected a label name")]
     [InlineData("""{"streams":[{"stream":{"a":"1","a":"2"}}]}""", "label a occurs twice")]
     [InlineData("""{"streams":[{"values":{}}]}""", "expected values to be an array")]
