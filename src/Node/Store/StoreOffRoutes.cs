@@ -6,6 +6,15 @@ namespace Weir.Node.Store;
 /// URL.</summary>
 internal sealed class StoreOffRoutes : IAdminRoutes
 {
-    public void Map(IEndpointRouteBuilder routes) => routes.Map("/loki/api/v1/{**rest}", context =>
-        AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "this Weir node runs without --store.enabled"));
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.Map("/loki/api/v1/{**rest}", context => AdminServer.TextAsync(
+            context, StatusCodes.Status404NotFound, "this Weir node runs without --store.enabled"));
+        MapOtlp(routes);
+    }
+
+    /// <summary>Loki's OTLP endpoint is missing whether the store is on or off.</summary>
+    public static void MapOtlp(IEndpointRouteBuilder routes) => routes.Map("/otlp/{**rest}", context =>
+        AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "this port does not accept OTLP: send it to an "
+            + "otelcol.receiver.otlp, and forward its logs through otelcol.exporter.loki to loki.write"));
 }

@@ -59,6 +59,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         new TailRoutes(_tails, reader, gate, time).Map(routes);
         routes.Map("/loki/{**rest}", context => AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
             $"the embedded store does not support {context.Request.Path}: query Loki for it"));
+        StoreOffRoutes.MapOtlp(routes);
     }
 
     private static Action<Utf8JsonWriter> WriteNone(string what) => json =>

@@ -55,6 +55,7 @@ internal static class AccessTable
         .. Rows(Roles.NodeToken, "GET POST", "/loki/api/v1/", "patterns index/stats index/volume index/volume_range"),
         .. Rows(Roles.NodeToken, "GET POST", "/loki/api/v1/detected_", "labels fields field/{name}/values"),
         .. Rows(Roles.NodeToken, "", "/loki/", "{**rest} api/v1/{**rest}"),
+        .. Rows(Roles.NodeToken, "", "/otlp/", "{**rest}"),
     ];
 
     /// <summary>Leave is last, because it revokes the host.</summary>

@@ -9,6 +9,17 @@ namespace Weir.Node.Tests.Store;
 public sealed class StoreDiscoveryTests
 {
     [Fact]
+    public async Task An_OTLP_sender_is_told_which_component_receives_it()
+    {
+        await using var server = await StartAsync();
+
+        var answer = await server.GetAsync("/otlp/v1/logs");
+
+        Assert.Equal(HttpStatusCode.NotFound, answer.Status);
+        Assert.Contains("otelcol.receiver.otlp", answer.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Labels_values_and_series_can_be_narrowed_by_a_selector()
     {
         await using var server = await StartAsync();
