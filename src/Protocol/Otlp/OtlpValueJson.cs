@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
@@ -11,7 +11,7 @@ namespace Weir.Protocol.Otlp;
 public static class OtlpValueJson
 {
     // What Go leaves as it is: only what breaks a line of JSON is escaped.
-    private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions Options = new() { Encoder = LineJsonEncoder.Instance };
 
     public static string Write(object? value)
     {

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
+using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Expressions.Json;
 
@@ -14,7 +14,7 @@ public enum JmesKind : byte { Null, Boolean, Number, String, Array, Object, Expr
 internal readonly struct JmesValue
 {
     private static readonly JsonWriterOptions Unescaped =
-        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 2 * JmesPath.DocumentDepthMax };
+        new() { Encoder = LineJsonEncoder.Instance, MaxDepth = 2 * JmesPath.DocumentDepthMax };
 
     // Digits of a number at the most that a double keeps.
     private const int DigitsExactMax = 15;

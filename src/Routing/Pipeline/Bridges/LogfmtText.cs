@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Encodings.Web;
+using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
@@ -25,5 +25,5 @@ internal static class LogfmtText
 
     /// <summary>Readable: only what would end the text is escaped.</summary>
     public static string Quote(string value) =>
-        $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(value)}\"";
+        $"\"{LineJsonEncoder.Instance.Encode(value)}\"";
 }

@@ -1,6 +1,6 @@
 using System.Buffers;
-using System.Text.Encodings.Web;
 using System.Text.Json;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
 
@@ -20,7 +20,7 @@ internal sealed class RecordJson : IDisposable
 
     public RecordJson() => _writer = new Utf8JsonWriter(_line, new JsonWriterOptions
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true,
+        Encoder = LineJsonEncoder.Instance, SkipValidation = true,
     });
 
     /// <summary>Of the last record, as the next two.</summary>

@@ -32,6 +32,11 @@ public sealed class RecordLineCaseTests
     [InlineData("""'attributes':[{'key':'n','value':{'intValue':'-7'}}]""", "", """{'attributes':{'n':-7}}""")]
     [InlineData("""'attributes':[{'key':'n'}]""", "", """{'attributes':{'n':null}}""")]
     [InlineData("", "@r=1", """{'resources':{'r':'1'}}""")]
+    // Line filters must find every printable character.
+    [InlineData("'body':{'stringValue':'🔥\u00a0𠮷'}", "@🔥=🚀", "{'body':'🔥\u00a0𠮷','resources':{'🔥':'🚀'}}")]
+    [InlineData("""'body':{'stringValue':'\n🔥\\\'\u0001'}""", "", """{'body':'\n🔥\\\'\u0001'}""")]
+    [InlineData("""'body':{'stringValue':'on 🔥\n'}""", "@loki.format=logfmt", """msg='on 🔥\n'""")]
+    [InlineData("""'body':{'kvlistValue':{'values':[@a=🔥]}}""", "@loki.format=raw", """{'a':'🔥'}""")]
     // Formats.
     [InlineData("""'body':{'stringValue':'plain'}""", "@loki.format=raw,@r=1", "plain")]
     [InlineData("""'body':{'kvlistValue':{'values':[@a=1]}}""", "@loki.format=raw", """{'a':'1'}""")]
