@@ -37,6 +37,7 @@ internal sealed class TelemetryFeature : Feature
             host, node.Delivery, endpoint => OpenClient(node, host.Id, endpoint), node.Writers, node.IsUndefined),
         ["otelcol.processor.attributes"] = host => new ProcessorComponent<AttributesOptions>(host),
         ["otelcol.processor.batch"] = host => new ProcessorComponent<BatchOptions>(host),
+        ["otelcol.processor.deltatocumulative"] = host => new DeltaToCumulativeComponent(host),
         ["otelcol.processor.discovery"] = host => new ProcessorComponent<DiscoveryProcessorOptions>(host),
         ["otelcol.processor.filter"] = host => new ProcessorComponent<FilterOptions>(host),
         ["otelcol.processor.memory_limiter"] = host => new ProcessorComponent<MemoryLimiterOptions>(host),

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Faults of OpenTelemetry load balancing and tail sampling.</summary>
+/// <summary>Faults of OpenTelemetry load balancing, tail sampling and delta metrics.</summary>
 internal static class TelemetryFaults
 {
     public static readonly FaultKind NoBackend = new("telemetry.no_backend", FaultLevel.Error)
@@ -23,5 +23,26 @@ internal static class TelemetryFaults
         Meaning = "Spans that wait for a tail sampling decision have reached their share of the spool.",
         Cause = "spans of undecided traces fill half of the spool, which causes backpressure",
         Remedy = "increase the spool size, or reduce decision_wait",
+    };
+
+    public static readonly FaultKind DeltaDropped = new("telemetry.delta_dropped", FaultLevel.Note)
+    {
+        Meaning = "otelcol.exporter.prometheus receives metrics with delta temporality, and Prometheus needs totals.",
+        Cause = "delta metrics[[ such as {metric}]] are dropped",
+        Remedy = "send them through otelcol.processor.deltatocumulative first",
+    };
+
+    public static readonly FaultKind DeltaOutOfOrder = new("telemetry.delta_out_of_order", FaultLevel.Note)
+    {
+        Meaning = "otelcol.processor.deltatocumulative drops points that are not newer than the total of their stream.",
+        Cause = "repeated or out-of-order points[[ of {metric}]] are dropped",
+        Remedy = "if several processes send this metric, give each its own service.instance.id",
+    };
+
+    public static readonly FaultKind DeltaStreamLimit = new("telemetry.delta_stream_limit", FaultLevel.Warning)
+    {
+        Meaning = "otelcol.processor.deltatocumulative has reached max_streams or its memory limit.",
+        Cause = "new streams[[ of {metric}]] are dropped at the limit of {streams} streams",
+        Remedy = "remove attributes with many values, reduce max_stale, or raise max_streams if it is set",
     };
 }

@@ -15,6 +15,7 @@ namespace Weir.Routing.Pipeline.Bridges;
 /// <seealso href="docs/reference/opentelemetry.md"/>
 internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions options, SampleBatch samples, long now)
 {
+    private const int Delta = 1;
     private const int Cumulative = 2;
     private const string Quantile = "quantile";
     private const string Bound = "le";
@@ -32,6 +33,9 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
 
     /// <summary>Points that have no form in Prometheus.</summary>
     public int Dropped { get; private set; }
+
+    /// <summary>The name of a metric whose points were dropped for their delta temporality.</summary>
+    public string? DeltaMetric { get; private set; }
 
     public void Convert(OtlpMessage request)
     {
@@ -92,6 +96,7 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         if (name.Length == 0 || (kind is Sum or Histogram or ExponentialHistogram && data.Number(2) != Cumulative))
         {
             Dropped += data.Messages(1).Count();
+            if (data.Number(2) == Delta && data.Has(1)) DeltaMetric ??= metric.Text(1);
             return;
         }
 

@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
 
@@ -11,9 +12,12 @@ namespace Weir.Routing.Pipeline.Bridges;
 public sealed class PrometheusExporterComponent(IComponentHost host)
     : Component<PrometheusExporterOptions>(host), ITelemetryReceiver
 {
+    private readonly RecentFaults _faults = new(host);
     private volatile PrometheusExporterOptions _options = new();
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
+
+    public override Task RunAsync(CancellationToken cancel) => _faults.RunAsync(cancel);
 
     protected override ValueTask ApplyAsync(PrometheusExporterOptions options, CancellationToken cancel)
     {
@@ -41,6 +45,8 @@ public sealed class PrometheusExporterComponent(IComponentHost host)
                 owner.Labels, owner._options, samples, UnixNanoseconds.Of(owner.Time.GetUtcNow()));
             points.Convert(batch.Open());
             owner.Events.Ledger.Dropped(batch, owner.Id, "", "delta or unknown points", points.Dropped, 0);
+            if (points.DeltaMetric is { } metric)
+                owner._faults.Add(TelemetryFaults.DeltaDropped.Create().With("metric", metric));
             ((IBatch)batch).HandOver(samples);
             await _next.SendAsync(samples, cancel);
         }
