@@ -16,7 +16,7 @@ public enum TimestampFailureAction
     Skip,
 }
 
-/// <summary>What to do with an entry that has the same time as the one before it in its stream.</summary>
+/// <summary>What to do with an entry that has the same time as an earlier one in its stream.</summary>
 public enum TimestampDuplicateAction
 {
     /// <summary>It stands a nanosecond behind it, so that a destination keeps both.</summary>
@@ -53,7 +53,7 @@ public sealed record TimestampOptions : IStageOptions, IValidated
     [Argument("action_on_failure")]
     public TimestampFailureAction ActionOnFailure { get; init; }
 
-    /// <summary>What happens when the entry has the same time as the one before it in its stream.</summary>
+    /// <summary>What happens when the entry has the same time as an earlier one in its stream.</summary>
     [EmptyIsDefault]
     [Argument("action_on_duplicate_timestamp")]
     public TimestampDuplicateAction ActionOnDuplicate { get; init; }
@@ -98,7 +98,7 @@ internal sealed record TimestampPlan(
     int Slot, bool IsRfc3339, GoTimeLayout[] Layouts, bool FudgesFailures, bool FudgesDuplicates,
     Metric Absent, Metric Unreadable);
 
-/// <summary>Remembers the last time of each stream of its source, where the configuration needs it.</summary>
+/// <summary>Remembers the last times of each stream of its source, where the configuration needs it.</summary>
 internal sealed class TimestampStage(TimestampPlan plan) : Stage
 {
     /// <summary>Streams remembered; at one more all are forgotten, and their next entries
@@ -127,9 +127,9 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
             {
                 if (isTime) target.Timestamp = time;
             }
-            else if (isTime) target.Timestamp = Follow(ClockOf(target.Labels), time);
+            else if (isTime) target.Timestamp = ClockOf(target.Labels).Assign(time, plan.FudgesDuplicates);
             else if (plan.FudgesFailures && ClockOf(target.Labels) is { IsSet: true } clock)
-                target.Timestamp = ++clock.Assigned;
+                target.Timestamp = clock.AssignNext();
         }
 
         if (absent > 0) plan.Absent.Add(absent);
@@ -145,25 +145,5 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
         return false;
     }
 
-    private long Follow(StreamClock clock, long time)
-    {
-        clock.Assigned = plan.FudgesDuplicates && clock.IsSet && clock.Parsed == time ? clock.Assigned + 1 : time;
-        clock.Parsed = time;
-        clock.IsSet = true;
-        return clock.Assigned;
-    }
-
     private StreamClock ClockOf(LabelSet labels) => _clocks.Find(labels) ?? _clocks.Add(labels, new StreamClock());
-
-    private sealed class StreamClock
-    {
-        /// <summary>An entry's time has been read before.</summary>
-        public bool IsSet { get; set; }
-
-        /// <summary>The last time that was read.</summary>
-        public long Parsed { get; set; }
-
-        /// <summary>The last time that was given.</summary>
-        public long Assigned { get; set; }
-    }
 }

@@ -86,6 +86,9 @@ public sealed class TimestampStageTests
     [InlineData("a 5|a 5", "5 6", 1, 0)]
     [InlineData("a 5|a 5|a x", "5 5 now", 1, 1)]
     [InlineData("a 9|a 5|a x", "9 5 6", 0, 0)]
+    [InlineData("a 20|a 20|a 10|a 20|a 10", "20 21 10 22 11", 0, 0)]
+    [InlineData("a 20|a x|a 10|a 20|a x", "20 21 10 22 23", 0, 0)]
+    [InlineData("a 20|a x|a 10|a 20|a x", "20 21 10 20 21", 0, 1)]
     public void Failures_and_duplicates_are_told_apart_a_stream(
         string lines, string times, int onFailure, int onDuplicate)
     {
@@ -102,6 +105,41 @@ public sealed class TimestampStageTests
 
         Assert.Equal(times, string.Join(' ', batch.Entries.ToArray()
             .Select(entry => entry.Timestamp >= StageRig.Now ? "now" : $"{entry.Timestamp}")));
+    }
+
+    [Theory]
+    [InlineData("Unix", 1_000_000_000, 3)]
+    [InlineData("Unix", 1_000_000_000, 600)]
+    [InlineData("UnixMs", 1_000_000, 600)]
+    public void Equal_times_stay_distinct_and_in_order_however_far_apart(string format, long unit, int delayMax)
+    {
+        var rig = new StageRig(
+            new RegexOptions { Expression = "(?P<t>.*)" }, new TimestampOptions { Source = "t", Format = format });
+        var random = new Random(1);
+        var last = new Dictionary<long, long>();
+
+        for (var line = 0; line < 5000; line++)
+        {
+            var time = 1_700_000_000 + line / 20 - random.Next(2) * random.Next(delayMax);
+            var offset = rig.One($"{time}").Timestamp - time * unit;
+
+            Assert.InRange(offset, last.GetValueOrDefault(time, -1) + 1, 999_999);
+            last[time] = offset;
+        }
+    }
+
+    [Theory]
+    [InlineData("Unix", 1_000_000_000, TimestampDuplicateAction.Keep)]
+    [InlineData("UnixUs", 1000, TimestampDuplicateAction.Fudge)]
+    public void Unordered_times_stay_exact_if_they_are_kept_or_precise(
+        string format, long unit, TimestampDuplicateAction action)
+    {
+        var rig = new StageRig(
+            new RegexOptions { Expression = "(?P<t>.*)" },
+            new TimestampOptions { Source = "t", Format = format, ActionOnDuplicate = action });
+
+        foreach (var time in Enumerable.Range(1, 100).Select(line => line * 37 % 101))
+            Assert.Equal(time * unit, rig.One($"{time}").Timestamp);
     }
 
     [Fact]

@@ -1,0 +1,81 @@
+using System.Runtime.CompilerServices;
+using Weir.Protocol.Time;
+
+namespace Weir.Routing.Pipeline.Stages;
+
+/// <summary>Gives distinct timestamps to the entries of a stream that have the same time, even with other times between
+/// them. Loki keeps only one of several entries with the same timestamp and text.</summary>
+internal sealed class StreamClock
+{
+    /// <summary>Distinct times that are remembered, in 256 bytes.</summary>
+    public const int TimesMax = 16;
+
+    // Nanoseconds after a forgotten time: above the numbers that it had at first, and within its millisecond.
+    private const int ResumeOffsetMin = 100_000;
+    private const int ResumeOffsets = 800_000;
+
+    private Times _parsed;
+    private Times _assigned; // the last timestamp that was given out for each time
+    private long _added;
+    private long _entries;
+    private int _current;
+    private long _newest = long.MinValue;
+    private long _forgottenMin = long.MaxValue;
+    private long _forgottenMax = long.MinValue;
+
+    /// <summary>An entry's time has been read before.</summary>
+    public bool IsSet => _added > 0;
+
+    /// <param name="isDistinct">False: the entry keeps its time.</param>
+    public long Assign(long time, bool isDistinct)
+    {
+        var known = isDistinct ? Find(time) : -1;
+        if (known >= 0)
+        {
+            _current = known;
+            return AssignNext();
+        }
+
+        // No time can have used more numbers than the stream has had entries, so that count is a free one.
+        var offset = isDistinct && MayBeForgotten(time) ? ResumeOffsetMin + _entries % ResumeOffsets : 0;
+        Add(time);
+        _entries++;
+        return _assigned[_current] = time + offset;
+    }
+
+    /// <summary>A nanosecond after the previous entry.</summary>
+    public long AssignNext()
+    {
+        _entries++;
+        return ++_assigned[_current];
+    }
+
+    private int Find(long time)
+    {
+        if (time > _newest || !IsSet) return -1;
+        return _parsed[_current] == time ? _current : _parsed[..(int)Math.Min(_added, TimesMax)].IndexOf(time);
+    }
+
+    /// <summary>Times that are finer than a millisecond hardly repeat, and an offset would reorder them.</summary>
+    private bool MayBeForgotten(long time) =>
+        time <= _forgottenMax && time >= _forgottenMin && time % UnixNanoseconds.PerMillisecond == 0;
+
+    private void Add(long time)
+    {
+        _current = (int)(_added % TimesMax);
+        if (_added++ >= TimesMax)
+        {
+            _forgottenMin = Math.Min(_forgottenMin, _parsed[_current]);
+            _forgottenMax = Math.Max(_forgottenMax, _parsed[_current]);
+        }
+
+        _parsed[_current] = time;
+        _newest = Math.Max(_newest, time);
+    }
+
+    [InlineArray(TimesMax)]
+    private struct Times
+    {
+        private long _first;
+    }
+}
