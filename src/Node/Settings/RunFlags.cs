@@ -8,10 +8,10 @@ using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Spool;
 using Weir.Node.Store;
+using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.LogQl;
-using Weir.Routing.Expressions.Time;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Settings;
@@ -234,7 +234,7 @@ internal sealed class RunFlags
         }
 
         var interval = parsed.GetValue(_pollFrequency)!;
-        if (!GoDuration.TryParse(interval, out var every, out problem) || every < TimeSpan.FromSeconds(1))
+        if (!DurationFlag.TryParse(interval, out var every, out problem) || every < TimeSpan.FromSeconds(1))
         {
             problem = $"--config.poll-frequency {interval}: expected a duration of at least 1s, such as 1m";
             return false;

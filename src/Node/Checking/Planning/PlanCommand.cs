@@ -7,7 +7,6 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Expressions.Time;
 using Weir.Routing.Fleet;
 
 namespace Weir.Node.Checking.Planning;
@@ -44,7 +43,7 @@ internal static class PlanCommand
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
-            var misuse = GoDuration.TryParse(parsed.GetValue(sample)!, out var duration, out var problem)
+            var misuse = DurationFlag.TryParse(parsed.GetValue(sample)!, out var duration, out var problem)
                 ? PlanLimits.Check(duration.TotalSeconds, parsed.GetValue(hosts)) : $"--sample: {problem}";
             if (misuse is not null)
             {

@@ -3,7 +3,6 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Expressions.Time;
 
 namespace Weir.Node.Cluster.Commands;
 
@@ -100,8 +99,8 @@ internal static class ClusterTokenCommands
     };
 
     public static TimeSpan LifeOf(string text) =>
-        GoDuration.TryParse(text, out var life, out _) && life > TimeSpan.Zero
-        ? life : throw new EnrolmentException($"--expires {text} is not a duration: use a value such as 30m or 720h");
+        DurationFlag.TryParse(text, out var life, out _) && life > TimeSpan.Zero
+        ? life : throw new EnrolmentException($"--expires {text} is not a duration: use a value such as 30m or 30d");
 
     private static Task SaveAsync(string path, string token)
     {

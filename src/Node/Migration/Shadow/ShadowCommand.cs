@@ -6,7 +6,6 @@ using Weir.Node.Settings;
 using Weir.Node.Spool;
 using Weir.Node.Terminal;
 using Weir.Routing.Delivery.Auditing;
-using Weir.Routing.Expressions.Time;
 
 namespace Weir.Node.Migration.Shadow;
 
@@ -46,7 +45,8 @@ internal static class ShadowCommand
         command.SetAction(async (parsed, cancel) =>
         {
             var errors = parsed.InvocationConfiguration.Error;
-            if (!GoDuration.TryParse(parsed.GetValue(duration)!, out var time, out var problem) || time < DurationMin)
+            if (!DurationFlag.TryParse(parsed.GetValue(duration)!, out var time, out var problem)
+                || time < DurationMin)
             {
                 errors.WriteLine($"weir: --for {parsed.GetValue(duration)}: {(problem.Length > 0 ? problem
                     : $"must be at least {DurationMin.TotalSeconds}s")}");

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Weir.Routing.Expressions.Time;
+using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Requests;
 
@@ -14,7 +14,7 @@ internal static class SinceParameter
     {
         var ago = Default;
         since = now;
-        if (text.Length > 0 && !GoDuration.TryParse(text, out ago, out _) && !DateTimeOffset.TryParse(
+        if (text.Length > 0 && !DurationFlag.TryParse(text, out ago, out _) && !DateTimeOffset.TryParse(
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out since)) return false;
         if (since == now) since = ago >= TimeSpan.Zero && ago < now - DateTimeOffset.UnixEpoch ? now - ago : now;
         since = HourOf(since);

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Expressions.Time;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Text;
 
@@ -86,7 +85,7 @@ internal sealed class ApplyCommand(ConfigCommand.Review review)
     {
         try
         {
-            if (!GoDuration.TryParse(parsed.GetValue(_trial)!, out var duration, out _)
+            if (!DurationFlag.TryParse(parsed.GetValue(_trial)!, out var duration, out _)
                 || duration.TotalSeconds is < 0 or > ConfigChange.TrialSecondsMax)
                 throw new InvalidDataException($"--trial {parsed.GetValue(_trial)}: expected a duration from 0s to 1h");
             var change = new ConfigChange(

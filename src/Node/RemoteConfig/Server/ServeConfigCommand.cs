@@ -5,7 +5,6 @@ using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
-using Weir.Routing.Expressions.Time;
 
 namespace Weir.Node.RemoteConfig.Server;
 
@@ -104,7 +103,7 @@ internal static class ServeConfigCommand
             settings = null;
             var (address, settles) = (parsed.GetValue(_address)!, parsed.GetValue(_settles)!);
             var (certificate, key) = (parsed.GetValue(_certificate)!, parsed.GetValue(_key)!);
-            var isDuration = GoDuration.TryParse(settles, out var settleTime, out _) && settleTime >= TimeSpan.Zero;
+            var isDuration = DurationFlag.TryParse(settles, out var settleTime, out _) && settleTime >= TimeSpan.Zero;
             problem = !ListenEndpoint.TryParse(address, IPAddress.Any, out var endpoint)
                     ? $"{_address.Name} {address} is not an address: use the form 127.0.0.1:12347"
                 : !isDuration
