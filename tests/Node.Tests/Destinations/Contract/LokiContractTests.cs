@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.Protocol.Fragments;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
@@ -143,6 +144,50 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
     public Task Loki_hides_the_error_of_a_shard() => AssertShardingHidesAnErrorAsync(
         body => loki.PushAsync(body, "sharding"), () => Task.Delay(500),
         part => loki.QueryAsync("sharding", part));
+
+    [Fact]
+    public Task The_imitation_hides_old_lines_until_a_flush()
+    {
+        var rules = new LokiRules(TimeProvider.System);
+        var stored = new List<ReceivedEntry>();
+        return AssertOldLinesAreHiddenAsync(
+            body => Task.FromResult(rules.Take(ScriptedPushClient.Decode(body, "t"), 0, stored.Add)),
+            () => Task.Run(rules.Flush),
+            () => Task.FromResult(stored.Where(rules.IsVisible).Select(entry => entry.Line)));
+    }
+
+    [Fact]
+    [Needs(Need.Loki)]
+    public async Task Loki_hides_old_lines_until_a_flush()
+    {
+        using var own = new RealLoki(); // a flush affects all tenants
+        await own.ConnectAsync();
+
+        await AssertOldLinesAreHiddenAsync(body => own.PushAsync(body, "t"), own.FlushAsync, () => own.QueryAsync("t"));
+    }
+
+    private static async Task AssertOldLinesAreHiddenAsync(
+        Func<byte[], Task<PushAnswer>> push, Func<Task> flush, Func<Task<IEnumerable<string>>> query)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        CaseLine[] lines =
+        [
+            "a1", new("b1") { Age = TimeSpan.FromMinutes(159) }, new("c1") { Age = TimeSpan.FromMinutes(162) },
+            new("d1") { Age = TimeSpan.FromDays(3) },
+        ];
+        var shown = lines.Where(line => !LokiVisibility.MayBeHidden(UnixNanoseconds.Of(now - line.Age), now, now));
+
+        Assert.Equal(204, (await push(LokiCase.Encode(lines, now).Body.ToArray())).Status);
+        Assert.Equal(shown.Select(line => line.Id), (await query()).Order(StringComparer.Ordinal));
+        await flush();
+
+        using var deadline = new CancellationTokenSource(Signals.Patience);
+        while ((await query()).Count() < lines.Length)
+        {
+            Assert.False(deadline.IsCancellationRequested, "the flushed lines are still hidden");
+            await Task.Delay(100);
+        }
+    }
 
     /// <summary>Fresh lines create a few shards. A larger push of late lines also gets new shards, which accept their
     /// part. Loki takes turns at which shard is the last, so this can take several streams.</summary>

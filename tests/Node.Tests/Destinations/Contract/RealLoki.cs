@@ -67,6 +67,13 @@ public sealed class RealLoki : IDisposable
             .SelectMany(stream => stream!["values"]!.AsArray(), (_, value) => (string)value![1]!);
     }
 
+    /// <summary>Starts a flush of all chunks, and does not wait for it.</summary>
+    public async Task FlushAsync()
+    {
+        using var response = await _http.PostAsync(new Uri("flush", UriKind.Relative), null);
+        response.EnsureSuccessStatusCode();
+    }
+
     public void Dispose()
     {
         _process?.Kill();
