@@ -31,7 +31,8 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
         try
         {
             using var response = await _server.SendAsync(request, either.Token);
-            return await ReadAsync(response, query.AnswerBytesMax, either.Token);
+            var answer = await ReadAsync(response, query.AnswerBytesMax, either.Token);
+            return answer with { ShowsAllStored = response.Headers.Contains(PushAnswer.AllStreamsHeader) };
         }
         catch (HttpRequestException fault)
         {

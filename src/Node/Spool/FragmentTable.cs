@@ -5,7 +5,7 @@ namespace Weir.Node.Spool;
 
 /// <param name="Owed">Number of lanes that need it.</param>
 internal readonly record struct FragmentRow(
-    long Id, Route Route, int Length, long Entries, long Owed, long Account, long LineBytes);
+    long Id, Route Route, int Length, long Entries, long Owed, long Account, long LineBytes, long StoredAtMs);
 
 /// <summary>The rows of fragments, and which lanes need each. Use it within a transaction of the index.</summary>
 internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, LedgerTable ledger)
@@ -19,8 +19,8 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
     private readonly SqliteStatement _insert =
         database.Prepare("INSERT INTO fragments VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)");
 
-    private readonly SqliteStatement _find =
-        database.Prepare("SELECT route, length, entries, owed, account, line_bytes FROM fragments WHERE id = ?1");
+    private readonly SqliteStatement _find = database.Prepare(
+        "SELECT route, length, entries, owed, account, line_bytes, stored_at FROM fragments WHERE id = ?1");
 
     private readonly SqliteStatement _deleteOwed =
         database.Prepare("DELETE FROM owed WHERE lane = ?1 AND fragment = ?2");
@@ -48,6 +48,7 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
     {
         if (!TryFind(done.FragmentId, out var row) || !TryRelease(row, done.Endpoint, change)) return; // a repetition
         ledger.Settle(row.Account, row.Route.Lanes[done.Endpoint].Key, done, row.Entries, row.LineBytes);
+        if (done.Outcome is null) ledger.Late.AddDelivered(row.Route.Key, row.StoredAtMs);
         if (row.Owed > 1)
             _copies.Set(row.Id, row.Route, done.Endpoint, done.Outcome is null ? CopyState.Acknowledged : default);
         SetOwed(row, row.Owed - 1, change);
@@ -99,7 +100,9 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
     {
         row = default;
         if (!_find.Bind(1, id).Step()) return false;
-        row = new(id, routes[_find.Long(0)], _find.Int(1), _find.Long(2), _find.Long(3), _find.Long(4), _find.Long(5));
+        row = new(
+            id, routes[_find.Long(0)], _find.Int(1), _find.Long(2), _find.Long(3), _find.Long(4), _find.Long(5),
+            _find.Long(6));
         _find.Reset();
         return true;
     }

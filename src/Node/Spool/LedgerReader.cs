@@ -80,7 +80,7 @@ internal sealed class LedgerReader(string path) : IDisposable
         }
     }
 
-    /// <param name="since">The first hour.</param>
+    /// <param name="since">The first hour. Earlier ones are included if lines of them were sent since.</param>
     public StreamCounts CountStreams(int since)
     {
         lock (_reading)
@@ -88,9 +88,15 @@ internal sealed class LedgerReader(string path) : IDisposable
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             using var database = SqliteDatabase.Open(path);
             database.Execute("BEGIN");
+            var sinceMs = since * TimeSpan.MillisecondsPerHour;
+            var late = LateHourTable.Read(database, sinceMs);
+            var lateHours = late.Keys.Select(key => key.Hour).Where(hour => hour < since).ToHashSet();
             var counts = new Dictionary<StreamHour, (long Entries, long Hash)>();
             using (var row = database.Query(
-                $"SELECT stream, hour, entries, hash FROM stream_hours WHERE hour >= {since}"))
+                $"""
+                SELECT stream, hour, entries, hash FROM stream_hours
+                WHERE hour >= {since} OR hour IN ({string.Join(',', lateHours)})
+                """))
             {
                 while (row.Step()) counts[new StreamHour(row.Int(0), row.Int(1))] = (row.Long(2), row.Long(3));
             }
@@ -101,15 +107,22 @@ internal sealed class LedgerReader(string path) : IDisposable
                 counts[at] = (entries + count.Entries, StreamCount.Add(hash, count.Hash));
             }
 
-            var hours = counts.Where(count => count.Key.Hour >= since && count.Value.Entries > 0)
+            var hours = counts.Where(count => count.Value.Entries > 0)
+                .Where(count => count.Key.Hour >= since || lateHours.Contains(count.Key.Hour))
                 .ToLookup(count => count.Key.Stream);
             var streams = new List<CountedStream>();
             using var name = database.Query("SELECT id, destination, tenant, labels FROM streams ORDER BY id");
             while (name.Step())
             {
+                var destination = name.Text(1);
+                var tenant = name.Text(2);
                 CountedHour[] own = [.. hours[name.Int(0)].OrderBy(count => count.Key.Hour)
-                    .Select(count => new CountedHour(count.Key.Hour, count.Value.Entries, count.Value.Hash))];
-                if (own.Length > 0) streams.Add(new CountedStream(name.Text(1), name.Text(2), name.Text(3), own));
+                    .Select(count => new CountedHour(count.Key.Hour, count.Value.Entries, count.Value.Hash)
+                    {
+                        Late = LateHourTable.Find(late, count.Key, destination, tenant),
+                    })
+                    .Where(hour => hour.Hour >= since || hour.Late?.SentMs >= sinceMs)];
+                if (own.Length > 0) streams.Add(new CountedStream(destination, tenant, name.Text(3), own));
             }
 
             return new StreamCounts(streams, hours[StreamTable.Others].Sum(count => count.Value.Entries));

@@ -50,6 +50,8 @@ internal sealed class LedgerTable
             """);
     }
 
+    public LateHourTable Late => _streams.Late;
+
     public LossTable RecentLosses { get; }
 
     /// <summary>Lines that this node has pushed without proof. Older releases would take them for losses.</summary>
@@ -58,6 +60,7 @@ internal sealed class LedgerTable
     /// <summary>Starts the ledger's part of a transaction.</summary>
     public void Begin(DateTimeOffset now)
     {
+        Late.Begin(now);
         var hour = HourOf(now);
         if (hour == _hour) return;
         _accounts.Clear();

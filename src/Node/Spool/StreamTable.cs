@@ -46,6 +46,7 @@ internal sealed class StreamTable
     public StreamTable(SqliteDatabase database)
     {
         _database = database;
+        Late = new LateHourTable(database);
         _findStream = database.Prepare("SELECT id FROM streams WHERE destination = ?1 AND tenant = ?2 AND labels = ?3");
         _insertStream = database.Prepare("INSERT INTO streams VALUES (NULL, ?1, ?2, ?3)");
         _insertChange = database.Prepare("INSERT INTO stream_changes VALUES (NULL, ?1)");
@@ -57,14 +58,19 @@ internal sealed class StreamTable
         foreach (var (at, count) in StreamChange.ReadAll(database, out _changes)) Sum(_pending, at, count);
     }
 
+    public LateHourTable Late { get; }
+
     /// <summary>Counts a fragment that is stored for the first time.</summary>
     public void Add(Fragment fragment)
     {
         foreach (var count in fragment.Streams)
         {
-            var stream = StreamOf(fragment.Key, count.Labels);
-            Sum(_current, new StreamHour(stream, count.Hour), (count.Entries, count.Hash));
+            var at = new StreamHour(StreamOf(fragment.Key, count.Labels), count.Hour);
+            Sum(_current, at, (count.Entries, count.Hash));
+            Late.AddRead(at, fragment.Facts.TimestampMin);
         }
+
+        if (fragment.Streams.Count == 0 && fragment.Account != 0) Late.AddResent(fragment);
     }
 
     /// <summary>Removes the counts of entries that have moved to another tenant.</summary>
@@ -105,6 +111,7 @@ internal sealed class StreamTable
     /// <summary>The transaction failed.</summary>
     public void Forget()
     {
+        Late.Forget();
         _current.Clear();
         _streams.Clear();
         _isAddedUp = false;
@@ -159,7 +166,12 @@ internal sealed class StreamTable
     /// that have been silent for longest.</summary>
     private void Prune(long hour)
     {
-        _database.Execute($"DELETE FROM stream_hours WHERE hour <= {hour - LedgerTable.HoursMax}");
+        Late.Prune();
+        _database.Execute(
+            $"""
+            DELETE FROM stream_hours WHERE hour <= {hour - LedgerTable.HoursMax} AND NOT EXISTS (
+                SELECT 1 FROM late_hours WHERE late_hours.hour = stream_hours.hour)
+            """);
         var rows = _database.Number("SELECT count(*) FROM stream_hours");
         if (rows > RowsMax)
         {

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Store;
 
@@ -44,6 +45,7 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
 
     private async Task AnswerAsync(HttpContext context, bool isRange)
     {
+        context.Response.Headers[PushAnswer.AllStreamsHeader] = "1";
         var request = await QueryRequest.ReadAsync(context, time, isRange ? HourNanoseconds : 0);
         if (!request.TryCheck(LimitDefault, LimitMax, out var fault))
         {

@@ -15,6 +15,7 @@ using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
 
@@ -23,9 +24,11 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Lines">Those that were compared, once for each endpoint.</param>
 /// <param name="Problems">What could not be compared, and why.</param>
 /// <param name="DepartedLines">Delivered by departed hosts, in any stream. They cannot be compared.</param>
+/// <param name="HiddenLines">Not found, but too old for Loki to show them before it has flushed them.</param>
+/// <param name="AskAgainAt">When all of those are visible; null if there are none.</param>
 internal sealed record AuditAnswer(
     DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
-    IReadOnlyList<string> Problems, long DepartedLines = 0);
+    IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null);
 
 /// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
@@ -35,6 +38,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     private const int LooksMax = 4;
 
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>Loki rejects timestamps that are further ahead (<c>creation_grace_period</c>).</summary>
+    private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
 
     /// <summary>The writers of the fleet, including former ones; null unless this node is one of them.</summary>
     public KnownWriters? Writers { get; init; }
@@ -76,7 +82,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         string selector, DateTimeOffset since, DateTimeOffset now, bool readsAll, CancellationToken cancel)
     {
         var from = (int)(since - DateTimeOffset.UnixEpoch).TotalHours;
-        var to = StreamCount.HourOf(UnixNanoseconds.Of(now));
+        var to = StreamCount.HourOf(UnixNanoseconds.Of(now + AheadMax));
         var problems = new List<string>();
         var counts = await CountAsync(selector, from, problems, cancel);
         var (streams, doubts, periods) = (Sum(counts), new AuditDoubts(counts), delivery.History.GetPeriods());
@@ -92,10 +98,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
                 };
                 var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant)
                 {
-                    Coverage = coverage, DepartedLines = departed,
+                    Coverage = coverage, DepartedLines = departed, Time = time,
                 };
                 var (result, unknown) = doubts.Separate(
-                    await CompareAsync(audit, [.. lane], (from, to), readsAll, cancel), lane.Key.Tenant, coverage);
+                    await CompareAsync(audit, [.. lane], to, readsAll, cancel), lane.Key.Tenant, coverage);
                 findings.AddRange(result.Findings);
                 lines += result.Lines;
                 var tenant = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(lane.Key.Tenant)}\"";
@@ -106,9 +112,29 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
         if (streams.Count == 0 && problems.Count == 0)
             problems.Add($"no running node has sent lines that match {selector} since {since:u}");
-        return new AuditAnswer(since, now, streams.Count, lines,
+        var leftOut = streams.SelectMany(stream => stream.Hours).Where(hour => hour.Hour < 0 || hour.Hour > to)
+            .Sum(hour => hour.Entries);
+        if (leftOut > 0)
+            problems.Add($"{leftOut} lines are not compared, because they are dated in the future or before 1970");
+        return SeparateHidden(new AuditAnswer(since, now, streams.Count, lines,
             [.. findings.OrderBy(one => one.Hour).ThenBy(one => one.Labels, StringComparer.Ordinal)],
-            [.. problems.Distinct()], departed);
+            [.. problems.Distinct()], departed));
+    }
+
+    private static AuditAnswer SeparateHidden(AuditAnswer answer)
+    {
+        var askAgainAt = answer.Findings.Max(finding => finding.HiddenUntil);
+        if (askAgainAt is null) return answer;
+        var hidden = answer.Findings.Where(finding => finding.HiddenUntil is not null).Sum(finding => finding.Lacking);
+        var problem = $"{hidden} lines cannot be checked yet, because Loki shows lines with old timestamps only after "
+            + $"it has flushed them. Run the audit again after {askAgainAt:u} "
+            + $"(in {Amount.Time(askAgainAt.Value - answer.Until)}), with --since {answer.Since:s}Z";
+        return answer with
+        {
+            Findings = [.. answer.Findings.Where(finding => finding.HiddenUntil is null)],
+            Problems = [.. answer.Problems, problem],
+            Lines = answer.Lines - hidden, HiddenLines = hidden, AskAgainAt = askAgainAt,
+        };
     }
 
     private async Task<long> CountDepartedAsync(DateTimeOffset since, CancellationToken cancel)
@@ -121,17 +147,19 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     }
 
     private async ValueTask<AuditResult> CompareAsync(
-        EndpointAudit audit, IReadOnlyList<CountedStream> streams, (int From, int To) hours, bool readsAll,
-        CancellationToken cancel)
+        EndpointAudit audit, IReadOnlyList<CountedStream> streams, int to, bool readsAll, CancellationToken cancel)
     {
-        var result = await audit.CompareAsync(streams, hours.From, hours.To, readsAll, cancel);
-        var running = UnixNanoseconds.ToTime((hours.To - 1) * StreamCount.HourNanoseconds);
+        var recent = StreamCount.HourOf(UnixNanoseconds.Of(time.GetUtcNow())) - 1;
+
+        // The nodes have chosen the hours: those of the period, and earlier ones of which they sent lines in it.
+        var result = await audit.CompareAsync(streams, from: 0, to, readsAll, cancel);
+        var running = UnixNanoseconds.ToTime(recent * StreamCount.HourNanoseconds);
         for (var look = 1; look < LooksMax && result.Findings.Any(IsUnderWay); look++)
         {
             await Task.Delay(LookAgainAfter, time, cancel);
             var late = result.Findings.Where(IsUnderWay).Select(finding => finding.Labels).ToHashSet();
             var again = await audit.CompareAsync(
-                [.. streams.Where(stream => late.Contains(stream.Labels))], hours.To - 1, hours.To, readsAll, cancel);
+                [.. streams.Where(stream => late.Contains(stream.Labels))], recent, to, readsAll, cancel);
             result = result with { Findings = [.. result.Findings.Where(one => !IsUnderWay(one)), .. again.Findings] };
         }
 
@@ -158,7 +186,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             [
                 .. same.SelectMany(one => one.Hours).GroupBy(hour => hour.Hour).Select(hour => new CountedHour(
                     hour.Key, hour.Sum(one => one.Entries),
-                    hour.Aggregate(0L, (sum, one) => StreamCount.Add(sum, one.Hash)))),
+                    hour.Aggregate(0L, (sum, one) => StreamCount.Add(sum, one.Hash)))
+                {
+                    Late = hour.Select(part => part.Late).Aggregate(LateDelivery.Merge),
+                }),
             ])),
     ];
 
@@ -175,7 +206,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         foreach (var endpoint in endpoints.Where(one => one.Lookup is null))
         {
             problems.Add($"endpoint {endpoint.Host} is not queried: reconcile is off, or its url is not Loki's "
-                + "push API; add a reconcile block with the url of query_range");
+                + "push API; in Alloy syntax, add a reconcile block with the url of query_range");
         }
 
         return endpoints.Where(one => one.Lookup is not null);
@@ -184,8 +215,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     /// <summary>Credentials are left to writers.</summary>
     private string WhereToAsk(string destination)
     {
-        var writer = cluster.Members.All.FirstOrDefault(member => member.IsLive
+        var writer = cluster.Members.All.FirstOrDefault(member => member.IsLive && member.Id != cluster.Self.Id
             && member.State.Destinations.Any(one => one.Id == destination && one.Endpoints.Count > 0));
+        if (writer is null && cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer))
+            return $"the writers have the endpoints of {destination}: run `weir audit` on a writer";
         return writer is null
             ? $"no node has an endpoint for {destination} now"
             : $"this node has no endpoint for {destination}: ask node {writer.State.Name}, "

@@ -32,14 +32,15 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
     private async Task<ServicesAnswer> ReadAsync(CancellationToken cancel)
     {
         var since = SinceParameter.HourOf(time.GetUtcNow() - Recent);
-        var (counts, _) = await NodeAnswers.CountStreamsAsync(
-            cluster, "{}", (int)(since - DateTimeOffset.UnixEpoch).TotalHours, cancel);
+        var from = (int)(since - DateTimeOffset.UnixEpoch).TotalHours;
+        var (counts, _) = await NodeAnswers.CountStreamsAsync(cluster, "{}", from, cancel);
+        long CountRecent(CountedStream stream) => stream.Hours.Sum(hour => hour.Hour >= from ? hour.Entries : 0);
         var labelSets = new LabelSets();
         var services = counts
             .SelectMany(count => count.Streams
                 // What goes to several destinations was written once.
                 .GroupBy(stream => stream.Labels)
-                .Select(copies => (Labels: copies.Key, Lines: copies.Max(copy => copy.Hours.Sum(one => one.Entries)))))
+                .Select(copies => (Labels: copies.Key, Lines: copies.Max(CountRecent))))
             .Select(stream => Read(stream.Labels, stream.Lines, labelSets)).OfType<ServiceVolume>()
             .GroupBy(part => (part.Name, part.Label))
             .Select(parts => new ServiceVolume(

@@ -12,6 +12,9 @@ public sealed record AuditFinding(
 {
     /// <summary>The lacking lines may be stored under a former tenant, which could not be read.</summary>
     internal bool IsFormerTenantUnread { get; init; }
+
+    /// <summary>The lacking lines may be stored, but invisible to queries until this time.</summary>
+    internal DateTimeOffset? HiddenUntil { get; init; }
 }
 
 /// <summary>What came of asking one endpoint for the streams of a tenant.</summary>

@@ -30,6 +30,9 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     private const int HourSeconds = 3600;
 
     private readonly string _tenant = tenant.Length > 0 ? tenant : endpoint.TenantId;
+    private bool _showsAllStored;
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Lacking lines are also looked for under its former tenants; null: there are none.</summary>
     internal EndpointCoverage? Coverage { get; init; }
@@ -116,7 +119,14 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
                 EndOf(from), EndOf(to), Limit: 0, AnswerBytesMax) { Step = TimeSpan.FromHours(1) },
             _tenant, cancel);
         if (answer.Outcome == QueryOutcome.Failed)
-            return $"{answer.Detail}; if Loki is slow, raise the endpoint's remote_timeout";
+            return $"{answer.Detail}; if Loki is slow, raise the endpoint's remote_timeout (Promtail: timeout)";
+        if (answer.Status is 401 or 403)
+        {
+            return $"the endpoint returned {answer.Status}: {answer.Detail.Trim()}; the audit needs permission to read "
+                + "logs (in Grafana Cloud, the scope logs:read): grant it to the endpoint's credentials or, in Alloy "
+                + "syntax, put others in the endpoint's reconcile block";
+        }
+
         if (answer is not { Outcome: QueryOutcome.Answered, Status: 200 })
         {
             return answer.Outcome == QueryOutcome.Answered
@@ -124,6 +134,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         }
 
         if (StoredCounts.Read(answer.Body) is not { } series) return "the response is not a Loki query result";
+        _showsAllStored = answer.ShowsAllStored;
         var known = streams.ToDictionary(stream => KeyOf(stream.Labels));
         foreach (var (labels, values) in series)
         {
@@ -160,10 +171,14 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
 
         if (lacking + doubled == 0) return null;
         var beginning = UnixNanoseconds.ToTime(hour.Hour * StreamCount.HourNanoseconds);
+        var hiddenUntil = lacking == 0 || _showsAllStored ? null : hour.Late?.FindHiddenUntil(Time.GetUtcNow());
+
+        // Lines that were counted, and hidden before they were read, look like duplicates.
+        if (hiddenUntil is not null) doubled = 0;
         return new AuditFinding(
             destination, endpoint.Host, _tenant, stream.Labels, beginning, hour.Entries, lacking, doubled)
         {
-            IsFormerTenantUnread = isUnread,
+            IsFormerTenantUnread = isUnread, HiddenUntil = hiddenUntil,
         };
     }
 

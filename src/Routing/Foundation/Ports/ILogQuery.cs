@@ -39,6 +39,9 @@ public readonly record struct QueryAnswer(QueryOutcome Outcome, int Status, stri
 {
     /// <summary>Why there was no response; null if there was one, or if the client does not know.</summary>
     internal FaultKind? Failure { get; init; }
+
+    /// <summary>The endpoint is Weir's own store, to which <see cref="LokiVisibility"/> does not apply.</summary>
+    internal bool ShowsAllStored { get; init; }
 }
 
 /// <summary>Asks one Loki endpoint what it has stored (<c>query_range</c>), with credentials, TLS and

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 
@@ -32,7 +33,29 @@ public sealed record CountedStream(
 
 /// <param name="Hour">As <see cref="StreamCount.HourOf"/> gives it.</param>
 /// <param name="Hash">As in <see cref="StreamCount"/>.</param>
-public readonly record struct CountedHour(int Hour, long Entries, long Hash);
+public readonly record struct CountedHour(int Hour, long Entries, long Hash)
+{
+    /// <summary>Null if the lines were sent while they were current, and from a node of 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LateDelivery? Late { get; init; }
+}
+
+/// <summary>Lines that were sent long after their timestamps. Times are Unix milliseconds.</summary>
+/// <param name="OldestMs">No timestamp of these lines is older.</param>
+/// <param name="SentMs">The minute in which the last of them was sent.</param>
+public sealed record LateDelivery(long OldestMs, long SentMs)
+{
+    internal static LateDelivery? Merge(LateDelivery? first, LateDelivery? second) => first is null || second is null
+        ? first ?? second : new(Math.Min(first.OldestMs, second.OldestMs), Math.Max(first.SentMs, second.SentMs));
+
+    /// <returns>The time from which Loki shows all of these lines; null if it does now.</returns>
+    internal DateTimeOffset? FindHiddenUntil(DateTimeOffset now)
+    {
+        var oldest = OldestMs * UnixNanoseconds.PerMillisecond;
+        var sentAt = UnixNanoseconds.ToTime(SentMs * UnixNanoseconds.PerMillisecond).AddMinutes(1);
+        return LokiVisibility.MayBeHidden(oldest, sentAt, now) ? LokiVisibility.GetVisibleAt(oldest, sentAt) : null;
+    }
+}
 
 /// <summary>The counts of a node.</summary>
 /// <param name="Others">Entries of streams that were too many to count each.</param>

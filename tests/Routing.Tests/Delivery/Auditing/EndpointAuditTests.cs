@@ -98,7 +98,7 @@ public sealed class EndpointAuditTests
 
         var result = await AuditAsync();
 
-        Assert.Equal("the endpoint returned 401: no", result.Problem);
+        Assert.Matches("^the endpoint returned 401: no; .*logs:read", result.Problem);
         Assert.Empty(result.Findings);
     }
 
