@@ -116,7 +116,13 @@ internal sealed class NodeDescription(
             .ThenByDescending(lane => lane.LastError.Length > 0).ToList();
         foreach (var lane in lanes.Take(lanesMax)) state.Lanes.Add(Describe(lane, tenants));
         for (var i = 0; i < Math.Min(state.Lanes.Count, StormDescription.LanesMax); i++)
-            state.Lanes[i].Storms.Add(lanes[i].Storms.Select(storm => Describe(storm, lanes[i].Lane.Destination)));
+        {
+            var lane = lanes[i];
+            state.Lanes[i].Storms.Add(lane.Storms.Select(storm => Describe(storm, lane.Lane.Destination)));
+            if (lane.Storms.Count == 0 && lane.OldestAge >= LagTracker.TroubledLagMax && !lane.Lane.IsSetAside)
+                state.Lanes[i].LargestService = Cut(delivery.SideLanes.FindLargestService(lane.Lane));
+        }
+
         state.LanesOmitted = lanes.Count - state.Lanes.Count;
         return lanes;
     }

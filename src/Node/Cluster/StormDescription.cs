@@ -26,6 +26,8 @@ internal static class StormDescription
             Streams = storm.Streams.Count,
             BacklogBytes = storm.BacklogBytes,
             BytesPerSecond = (long)storm.BytesPerSecond,
+            IsRise = storm.IsRise,
+            SecondsLeft = storm.SecondsLeft,
             Selector = StormSelector.Create(storm.Streams, storm.Others, []),
             StageSelector = StormSelector.Create(storm.Streams, storm.Others, [.. settings?.ExternalLabels ?? []]),
             Sender = path?.Sender ?? storm.Source,

@@ -91,6 +91,9 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <summary>Somebody waits until it is durable. Fragments with its lines are sealed early.</summary>
     public bool IsAwaited { get; set; }
 
+    /// <summary>Its lines existed before the source began to follow them, whatever their timestamps say.</summary>
+    internal bool HasOldLines { get; set; }
+
     /// <summary>The <see cref="Entry.Resume"/> of offset 0. Above 0 where stages went on from one file to the next:
     /// lines of the file before have less.</summary>
     public long ResumeBase { get; set; }
@@ -201,6 +204,7 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     {
         var checkpoint = ledger.Begin(next);
         (checkpoint.IsAwaited, checkpoint.ResumeBase, checkpoint.Earlier) = (IsAwaited, ResumeBase, earlier);
+        checkpoint.HasOldLines = HasOldLines;
         return checkpoint;
     }
 }

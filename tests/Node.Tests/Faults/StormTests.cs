@@ -68,7 +68,21 @@ public sealed partial class StormTests : FaultTrial
             Assert.Equal(1, await AskAsync("lanes", "discard", lane, "--streams", selector, "-y"));
     }
 
-    private async Task StartStormAsync()
+    [Fact]
+    [Trait("Kind", "Wording")]
+    public async Task A_first_read_is_named_without_advice_to_drop_it()
+    {
+        await StartStormAsync(linesBeforeStart: StormLines);
+        Step = TimeSpan.FromSeconds(10);
+
+        await UntilAsync("a problem", async () => await CheckAsync() == 1);
+        await AskAsync("status");
+
+        Assert.Contains($"varlogs on {Host} has", Output.ToString());
+        Assert.DoesNotMatch(@"lane\.storm|--streams|stage\.limit", Output.ToString());
+    }
+
+    private async Task StartStormAsync(int linesBeforeStart = 1)
     {
         Step = TimeSpan.FromMilliseconds(20);
         Loki = new ScriptedPushClient((push, _) =>
@@ -77,13 +91,21 @@ public sealed partial class StormTests : FaultTrial
             lock (_stored) _stored.AddRange(push.Entries.Select(entry => entry.Line[..7]));
             return new(ScriptedPushClient.Accepted);
         });
-        Append("loud's", "attempt failed, the pool is exhausted " + new string('x', 600), StormLines);
+        var line = "attempt failed, the pool is exhausted " + new string('x', 600);
+        Append("loud's", line, linesBeforeStart);
         Append("quiet", "payment", 1);
         await StartAsync(Configure(""));
+        await AwaitReadAsync();
+        Append("loud's", line, StormLines - linesBeforeStart);
+        await AwaitReadAsync();
+        Step = TimeSpan.FromMilliseconds(200);
+    }
+
+    private async Task AwaitReadAsync()
+    {
         var bytes = Folder.GetFiles("*.log").Sum(file => file.Length);
         await UntilAsync("the files to be read",
             () => Running.Delivery.Positions.List("loki.source.file.all").Sum(one => one.Offset) >= bytes);
-        Step = TimeSpan.FromMilliseconds(200);
     }
 
     private string Configure(string stage) => $$"""

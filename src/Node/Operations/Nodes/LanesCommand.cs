@@ -92,7 +92,7 @@ internal static class LanesCommand
     }
 
     private static IEnumerable<string> DescribeStorms(LaneView lane, NodeNames names) =>
-        (lane.Storms ?? []).Select(storm => StormAdvice.Create(lane, storm, names).Cause);
+        (lane.Storms ?? []).Select(storm => StormAdvice.Describe(lane, storm, names).Cause);
 
     /// <summary>Nodes say how their largest lanes are, and how many more they have.</summary>
     private static void PrintOmitted(ClusterAnswer cluster, Screen screen)

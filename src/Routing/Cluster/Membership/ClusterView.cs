@@ -183,6 +183,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             DroppedEntries = lane.DroppedEntries,
             SetAsideStream = lane.SetAsideStream,
             Storms = [.. lane.Storms.Select(StormView.Create)],
+            LargestService = lane.LargestService,
             SpoolFullInSeconds = member.State.Spool is { FullInMs: > 0 and var left } ? Seconds(left) : null,
             Key = new LaneKey(
                 lane.Destination, lane.SpooledAs is "" ? lane.Endpoint : lane.SpooledAs, lane.Tenant, lane.Partition),

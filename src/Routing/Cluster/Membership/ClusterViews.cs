@@ -91,6 +91,9 @@ public sealed record LaneView(
     /// <summary>The services that wait in its side lanes. Null from a node of 0.5.0.</summary>
     public IReadOnlyList<StormView>? Storms { get; init; }
 
+    /// <summary>Of a delayed lane without side lanes; otherwise "".</summary>
+    internal string LargestService { get; init; } = "";
+
     /// <summary>As the spool of its node has it.</summary>
     internal LaneKey Key { get; init; }
 }
@@ -100,11 +103,22 @@ public sealed record LaneView(
 /// <param name="Selector">Matches the streams; "" if it would be too long.</param>
 public sealed record StormView(string Service, int Streams, long BacklogBytes, long BytesPerSecond, string Selector)
 {
+    /// <summary>False if an outage or a first read has caused the backlog. Null from a node of 0.6.0.</summary>
+    public bool? IsRise { get; init; }
+
+    /// <summary>Until all side lanes of the lane have caught up. Only its largest service has an estimate.</summary>
+    public long? SecondsLeft { get; init; }
+
     /// <summary>Null after the view was read from JSON.</summary>
     internal Protocol.Cluster.StormState? State { get; init; }
 
     internal static StormView Create(Protocol.Cluster.StormState storm) =>
-        new(storm.Service, storm.Streams, storm.BacklogBytes, storm.BytesPerSecond, storm.Selector) { State = storm };
+        new(storm.Service, storm.Streams, storm.BacklogBytes, storm.BytesPerSecond, storm.Selector)
+        {
+            State = storm,
+            IsRise = storm.HasIsRise ? storm.IsRise : null,
+            SecondsLeft = storm.SecondsLeft > 0 ? storm.SecondsLeft : null,
+        };
 }
 
 public sealed record TenantView(

@@ -33,6 +33,9 @@ internal static class BacklogAdvice
 
         if (parts.Sum(part => part.DroppedEntries) is > 0 and var dropped)
             return fault.With("dropped", Counted.Of(dropped, [lane.Destination]));
+
+        // The forecast of the spool looks back five minutes, so it can still show a growth that has ended.
+        if (lane.Storms?.Count > 0 && StormAdvice.EstimateSeconds(facts, lane.Id) is not null) return fault;
         return lane.KnownState != LaneState.Orphaned && parts.Min(part => part.SpoolFullInSeconds) is { } seconds
             ? fault.With("full_in", (long)seconds) : fault;
     }

@@ -6,7 +6,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Names the services that wait in side lanes: in the problem of their lane, or else in a note.</summary>
+/// <summary>Names the largest service in the problem of a lane, and other storms in notes.</summary>
 internal static class StormAdvice
 {
     // `weir patterns` covers one hour by default.
@@ -16,35 +16,55 @@ internal static class StormAdvice
     public static IEnumerable<Problem> FindNotes(ClusterFacts facts, List<Problem> problems)
     {
         var troubled = problems.Where(problem => problem.NamesStorm).Select(problem => problem.Link).ToHashSet();
+        var estimated = troubled.ToHashSet();
         foreach (var (lane, storm) in List(facts.Lanes))
         {
             var link = $"lanes/{lane.Id}";
-            if (troubled.Remove(link)) continue;
+            if (troubled.Remove(link) || !IsRise(lane, storm)) continue;
+            var left = estimated.Add(link) ? EstimateSeconds(facts, lane.Id) : null;
             yield return Problem.Create(
-                Create(lane, storm, facts.Names), facts.Names.Of(lane.Node), $"log storm in {lane.Destination}", link,
+                Create(facts, lane, storm, left), facts.Names.Of(lane.Node), $"log storm in {lane.Destination}", link,
                 since: null);
         }
     }
 
-    /// <summary>Adds the largest storm of a lane to its problem.</summary>
+    /// <summary>Adds the largest service of a lane to its problem, with remedies only if it has a storm.</summary>
     public static Problem AddTo(Problem problem, ClusterFacts facts, LaneView[] parts)
     {
-        if (!parts.Any(part => part.Storms?.Count > 0)) return problem;
-        var (lane, storm) = List(facts.Lanes.Where(one => one.Id == parts[0].Id)).First();
-        var fault = Create(lane, storm, facts.Names);
-        return problem.WithRemedy(problem.RemedyParts!.Append($"; {fault.Remedy}")) with
+        if (!parts.Any(part => part.Storms?.Count > 0))
         {
-            Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true,
-        };
+            var service = parts.MaxBy(part => part.BacklogBytes)!.LargestService;
+            return service is "" ? problem : problem with { Cause = $"{problem.Cause}; {service} logs the most" };
+        }
+
+        var (lane, storm) = List(facts.Lanes.Where(one => one.Id == parts[0].Id)).First();
+        var fault = Create(facts, lane, storm, EstimateSeconds(facts, lane.Id));
+        if (IsRise(lane, storm)) problem = problem.WithRemedy(problem.RemedyParts!.Append($"; {fault.Remedy}"));
+        return problem with { Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true };
     }
 
-    public static Fault Create(LaneView lane, StormView storm, NodeNames names)
+    /// <returns>When the last node will have caught up on a lane; null unless all of them are catching up.</returns>
+    public static long? EstimateSeconds(ClusterFacts facts, string laneId)
     {
-        var node = names.Of(lane.Node);
-        var fault = LaneFaults.Storm.Create(lane.Id).With("service", storm.Service).With("node", node)
-            .With("bytes", storm.BacklogBytes).With("streams", storm.Streams);
-        if (storm.BytesPerSecond > 0 && !lane.IsPaused && lane.KnownState is LaneState.Sending or LaneState.Throttled)
-            fault = fault.With("left", storm.BacklogBytes / storm.BytesPerSecond + 1);
+        var estimates = facts.Lanes.Where(lane => lane.Id == laneId && lane.Storms?.Count > 0)
+            .Select(lane => lane.IsPaused ? null : lane.Storms![0].SecondsLeft).ToList();
+        return estimates.Contains(null) ? null : estimates.Max();
+    }
+
+    /// <summary>A fault with only the facts of its cause.</summary>
+    public static Fault Describe(LaneView lane, StormView storm, NodeNames names) =>
+        LaneFaults.Storm.Create(lane.Id).With("service", storm.Service).With("node", names.Of(lane.Node))
+            .With("bytes", storm.BacklogBytes).With("streams", storm.Streams)
+            .WithPositive("left", storm.SecondsLeft ?? 0);
+
+    /// <summary>Nodes of 0.6.0 report every backlog in a side lane, so only their outages can be told apart.</summary>
+    private static bool IsRise(LaneView lane, StormView storm) =>
+        storm.IsRise ?? (!lane.IsPaused && lane.KnownState is LaneState.Sending or LaneState.Throttled);
+
+    private static Fault Create(ClusterFacts facts, LaneView lane, StormView storm, long? secondsLeft)
+    {
+        var node = facts.Names.Of(lane.Node);
+        var fault = Describe(lane, storm with { SecondsLeft = secondsLeft }, facts.Names);
 
         // Selectors may be longer than other facts, and must not be cut.
         List<Fact> commands = [];

@@ -126,6 +126,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             if (route.Place < 0)
             {
                 route.Place = _streams.Count;
+                route.Timestamp = entry.Timestamp;
                 _streams.Add(route);
             }
 
@@ -147,7 +148,9 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         if (destination.SideLanes is not { } sideLanes) return;
 
         var mayWait = settings.BlockOnOverflow && batch.Losses is null;
-        foreach (var stream in _streams) stream.Count(sideLanes);
+        var now = sideLanes.Now;
+        var oldBefore = batch.Checkpoint?.HasOldLines == true ? long.MaxValue : sideLanes.GetOldBefore(now);
+        foreach (var stream in _streams) stream.Count(sideLanes, now, oldBefore);
         foreach (var stream in _streams) await stream.ChooseBuilderAsync(destination, mayWait, cancel);
     }
 

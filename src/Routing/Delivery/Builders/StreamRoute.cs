@@ -13,6 +13,8 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     private TenantStreams? _streams;
     private SideLane? _side; // of the builder
     private SideLane? _entered;
+    private string? _service;
+    private StreamInput _input;
 
     public LabelSet Labels => labels;
 
@@ -36,12 +38,18 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <summary>Of its lines in the current batch.</summary>
     public long Bytes { get; set; }
 
-    public void Count(SideLanes sideLanes)
+    /// <summary>Of its first line in the current batch.</summary>
+    public long Timestamp { get; set; }
+
+    /// <param name="oldBefore">Lines with an earlier timestamp are old.</param>
+    public void Count(SideLanes sideLanes, double now, long oldBefore)
     {
         var key = _shared!.Key;
         if (_streams is null || _streams.IsRetired)
             _streams = sideLanes.GetOrAdd(key.Fragments.Destination, key.Fragments.Tenant);
-        _streams.Count(labels, key.Source, Bytes);
+        _service ??= MeteredStream.GetService(labels);
+        _input = new StreamInput(_service, Bytes, IsOld: Timestamp < oldBefore, now);
+        _streams.Count(labels, key.Source, _input);
     }
 
     /// <summary>Sets <see cref="Builder"/> for the current batch. Call it after <see cref="Count"/>.</summary>
@@ -49,7 +57,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     public async ValueTask ChooseBuilderAsync(Destination destination, bool mayWait, CancellationToken cancel)
     {
         SideLane? side;
-        while (!_streams!.TryEnter(labels, Bytes, destination.Gate, out side))
+        while (!_streams!.TryEnter(labels, _input, destination.Gate, out side))
         {
             if (mayWait) await _streams.AwaitOpenAsync(cancel);
             else _streams.EndClosing(isEmpty: false);

@@ -16,7 +16,7 @@ internal static class LaneFolding
             // A storm can span the shards. The shard with the largest backlog reports it.
             List<LaneStatus> shards = [.. whole.GroupBy(GetShownKey).Select(Sum)];
             var largest = shards.IndexOf(shards.MaxBy(shard => shard.BacklogBytes)!);
-            shards[largest] = shards[largest] with { Storms = findStorms([.. whole.Where(one => one.Lane.Side > 0)]) };
+            shards[largest] = shards[largest] with { Storms = findStorms([.. whole]) };
             folded.AddRange(shards);
         }
 

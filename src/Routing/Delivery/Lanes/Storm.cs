@@ -8,4 +8,14 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <param name="BacklogBytes">Compressed, like the rate.</param>
 internal sealed record Storm(
     string Service, string Source, IReadOnlyList<LabelSet> Streams, IReadOnlyList<LabelSet> Others, long BacklogBytes,
-    double BytesPerSecond);
+    double BytesPerSecond)
+{
+    /// <summary>The service writes far more than before, or than a working endpoint accepts. Otherwise, an outage or a
+    /// first read has caused the backlog, and users are not told of a storm.</summary>
+    public bool IsRise { get; init; }
+
+    public double InputBytesPerSecond { get; init; }
+
+    /// <summary>Until all side lanes of the lane have caught up. Only the largest service has it; 0: unknown.</summary>
+    public long SecondsLeft { get; init; }
+}

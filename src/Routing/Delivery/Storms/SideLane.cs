@@ -2,9 +2,11 @@ namespace Weir.Routing.Delivery.Storms;
 
 /// <summary>The streams of a tenant that share a side lane. The lock of its <see cref="TenantStreams"/> protects
 /// it.</summary>
-internal sealed class SideLane(int number)
+internal sealed class SideLane(int number, BacklogGrowth growth)
 {
     public int Number => number;
+
+    public BacklogGrowth Growth { get; set; } = growth;
 
     /// <summary>Never empty. They are of one service, unless all side lanes were in use.</summary>
     public List<MeteredStream> Streams { get; } = [];

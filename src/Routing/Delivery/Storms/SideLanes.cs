@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
@@ -26,12 +27,21 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
     private const int NamedPart = 4;
     private const int NamedMax = 3;
 
+    private const double OldAfterSeconds = 60;
+
+    // If the input is closer to the delivery rate, their difference is mostly noise.
+    private const double InputShareMax = 0.9;
+
     private static readonly TimeSpan NamedAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ClosingTimeMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ClosingPoll = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Destination, string Tenant), TenantStreams> _tenants = [];
+    private readonly long _startedAt = time.GetTimestamp();
+
+    /// <summary>Seconds since the node started.</summary>
+    public double Now => time.GetElapsedTime(_startedAt).TotalSeconds;
 
     public LaneSet Lanes => lanes;
 
@@ -69,19 +79,31 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
         }
     }
 
-    public void NoteStored(Fragment fragment)
-    {
-        var (destination, tenant, partition) = fragment.Key;
-        if (PartitionNumber.GetSide(partition) == 0) Find(destination, tenant)?.NoteStored(fragment.Facts.LineBytes);
-    }
+    public void NoteStored(Fragment fragment) =>
+        Find(fragment.Key.Destination, fragment.Key.Tenant)?.NoteStored(fragment);
 
-    /// <param name="sides">The side lanes of one endpoint and tenant.</param>
-    public IReadOnlyList<Storm> FindStorms(List<LaneStatus> sides)
+    /// <summary>Lines with an earlier timestamp say nothing about how fast their service writes now.</summary>
+    public long GetOldBefore(double now) =>
+        UnixNanoseconds.Of(time.GetUtcNow().AddSeconds(-Math.Min(now + 1, OldAfterSeconds)));
+
+    /// <inheritdoc cref="TenantStreams.FindLargestService"/>
+    public string FindLargestService(LaneKey lane) => Find(lane.Destination, lane.Tenant)?.FindLargestService() ?? "";
+
+    /// <summary>Also takes the samples that tell a storm from an outage, each time the node reports its state.
+    /// </summary>
+    /// <param name="parts">The shared lanes and side lanes of one endpoint and tenant.</param>
+    public IReadOnlyList<Storm> FindStorms(List<LaneStatus> parts)
     {
-        if (!sides.Exists(side => side.OldestAge >= NamedAfter || side.DroppedEntries > 0)) return [];
-        var found = Find(sides[0].Lane.Destination, sides[0].Lane.Tenant)?.Describe(sides) ?? [];
+        var sides = parts.FindAll(part => part.Lane.Side > 0);
+        if (sides.Count == 0) return [];
+        var condition = GetCondition(parts);
+        var isDelayed = sides.Exists(side => side.OldestAge >= NamedAfter || side.DroppedEntries > 0);
+        if (!isDelayed && condition != EndpointCondition.Stopped) return [];
+        var found = Find(sides[0].Lane.Destination, sides[0].Lane.Tenant)?.Observe(sides, condition) ?? [];
+        if (!isDelayed || found.Count == 0) return [];
         var storms = found.GroupBy(storm => storm.Service).Select(Merge)
             .OrderByDescending(storm => storm.BacklogBytes).Take(NamedMax).ToList();
+        if (condition == EndpointCondition.Working) storms[0] = storms[0] with { SecondsLeft = EstimateSeconds(found) };
         return storms.FindAll(storm => storm.BacklogBytes >= storms[0].BacklogBytes / NamedPart);
     }
 
@@ -96,8 +118,35 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
             tenants = [.. _tenants.Values];
         }
 
+        var backlogged = lanes.ListBacklogged().Select(lane => (lane.Destination, lane.Tenant)).ToHashSet();
         foreach (var streams in tenants)
+        {
+            streams.Expire(NamedAfter, backlogged.Contains((streams.Destination, streams.Tenant)));
             foreach (var side in streams.TakeCalm(CalmBytesMax)) await CloseAsync(streams, side, cancel);
+        }
+    }
+
+    private static EndpointCondition GetCondition(List<LaneStatus> parts)
+    {
+        var condition = EndpointCondition.Unknown;
+        foreach (var part in parts.Where(part => !part.Lane.IsSetAside))
+        {
+            if (part.State is LaneState.Retrying or LaneState.Misconfigured or LaneState.Orphaned or LaneState.Paused)
+                return EndpointCondition.Stopped;
+            var delivers = part.Lane.Side > 0 && (part.EarlyBytesPerSecond ?? part.BytesPerSecond) > 0;
+            if (delivers || part.State == LaneState.Throttled) condition = EndpointCondition.Working;
+        }
+
+        return condition;
+    }
+
+    /// <summary>Side lanes inherit the rate of those that finish, so only their sum has a meaningful time.</summary>
+    /// <returns>0 if the backlog does not shrink.</returns>
+    private static long EstimateSeconds(List<Storm> sides)
+    {
+        var output = sides.Sum(side => side.BytesPerSecond);
+        var input = sides.Sum(side => side.InputBytesPerSecond);
+        return input < output * InputShareMax ? (long)(sides.Sum(side => side.BacklogBytes) / (output - input)) + 1 : 0;
     }
 
     /// <summary>Joins the side lanes of a service. After an outage, its ordinary streams may have one too.</summary>
@@ -113,6 +162,7 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
             Others = [.. largest.Others, .. all.Except(heavy).SelectMany(part => part.Streams)],
             BacklogBytes = heavy.Sum(part => part.BacklogBytes),
             BytesPerSecond = heavy.Sum(part => part.BytesPerSecond),
+            IsRise = heavy.Exists(part => part.IsRise),
         };
     }
 

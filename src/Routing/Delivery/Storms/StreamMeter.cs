@@ -6,11 +6,13 @@ namespace Weir.Routing.Delivery.Storms;
 /// <param name="Source">The component that reads the stream.</param>
 internal sealed record MeteredStream(LabelSet Labels, string Source)
 {
-    /// <summary>In the journal, each unit is a service.</summary>
-    public string Service { get; } =
-        ServiceName.FindUnit(Labels)?.Value ?? ServiceName.FindSwarmService(Labels) ?? ServiceName.Of(Labels);
+    public string Service { get; } = GetService(Labels);
 
     public long Bytes { get; set; }
+
+    /// <summary>In the journal, each unit is a service.</summary>
+    public static string GetService(LabelSet labels) =>
+        ServiceName.FindUnit(labels)?.Value ?? ServiceName.FindSwarmService(labels) ?? ServiceName.Of(labels);
 }
 
 /// <summary>Counts what each stream has recently added to a backlog, and finds the heavy ones. Not

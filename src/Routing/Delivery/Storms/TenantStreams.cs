@@ -14,6 +14,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 {
     private const int StreamsMax = 4096;
     private const int QuietStreamsMax = 256;
+    private const int ServicesMax = 1024;
 
     // Parts of the threshold: the input between two reviews, and the least that a heavy stream has waiting.
     private const int ReviewPart = 16;
@@ -30,6 +31,7 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 
     private readonly Lock _gate = new();
     private readonly StreamMeter _meter = new();
+    private readonly Dictionary<string, ServiceRate> _rates = [];
     private readonly List<SideLane> _sides = [];
     private readonly Dictionary<LabelSet, SideLane> _assigned = [];
     private readonly HashSet<LabelSet> _quiet = []; // seen in the shared lane during a backlog
@@ -51,11 +53,15 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     public bool IsRetired => _isRetired;
 
     /// <summary>Counts a stream's part of a batch. Count all parts before <see cref="TryEnter"/>.</summary>
-    public void Count(LabelSet stream, string source, long bytes)
+    public void Count(LabelSet stream, string source, in StreamInput input)
     {
+        var bytes = input.Bytes;
         lock (_gate)
         {
             _wasUsed = true;
+            if (!_rates.TryGetValue(input.Service, out var rate) && _rates.Count < ServicesMax)
+                _rates[input.Service] = rate = new ServiceRate(input.At);
+            rate?.Add(input);
             if (_isRetired || _assigned.ContainsKey(stream)) return;
             if (_sides.Count > 0 && bytes >= BurstBytes && TryJoin(new MeteredStream(stream, source))) return;
             _newBytes += bytes;
@@ -69,20 +75,21 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     /// <param name="intake">Measures the batches that wait for the destination's builders.</param>
     /// <param name="side">Null for the shared lane. Otherwise, call <see cref="Leave"/> after posting the part.</param>
     /// <returns>False while the stream's side lane is closing: call <see cref="AwaitOpenAsync"/>.</returns>
-    public bool TryEnter(LabelSet stream, long bytes, ByteGate intake, out SideLane? side)
+    public bool TryEnter(LabelSet stream, in StreamInput input, ByteGate intake, out SideLane? side)
     {
         lock (_gate)
         {
             if (_newBytes >= _threshold / ReviewPart && !_isRetired) Review(intake);
             if (!_assigned.TryGetValue(stream, out side))
             {
-                _unstoredBytes += bytes;
+                _unstoredBytes += input.Bytes;
                 return true;
             }
 
             if (side == _closing) return false;
             side.Users++;
-            side.Bytes += bytes;
+            side.Bytes += input.Bytes;
+            side.Growth.Add(input);
             return true;
         }
     }
@@ -94,15 +101,52 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
 
     public ValueTask AwaitOpenAsync(CancellationToken cancel) => _open.PassAsync(cancel);
 
-    /// <summary>The shared lane now counts these bytes itself.</summary>
-    public void NoteStored(long bytes)
+    /// <summary>The fragment's lane now counts its bytes itself.</summary>
+    public void NoteStored(Fragment fragment)
     {
-        lock (_gate) _unstoredBytes = Math.Max(_unstoredBytes - bytes, 0);
+        var number = PartitionNumber.GetSide(fragment.Key.Partition);
+        lock (_gate)
+        {
+            if (number == 0) _unstoredBytes = Math.Max(_unstoredBytes - fragment.Facts.LineBytes, 0);
+            else FindSide(number)?.Growth.NoteStored(fragment.Facts.LineBytes, fragment.Body.Length, node.Now);
+        }
     }
 
     public void Restore(SideLaneRecord record)
     {
-        lock (_gate) Add(record.Stream, _sides.Find(side => side.Number == record.Side) ?? new SideLane(record.Side));
+        var growth = new BacklogGrowth(record.Stream.Service, node.Now, earlierRate: null, isRestored: true);
+        lock (_gate) Add(record.Stream, FindSide(record.Side) ?? new SideLane(record.Side, growth));
+    }
+
+    /// <summary>Forgets silent services, and the causes of backlogs that have been delivered.</summary>
+    /// <param name="ageMax">A side lane keeps up if its oldest data is younger.</param>
+    /// <param name="hasBacklog">Some lane of the tenant has data waiting.</param>
+    public void Expire(TimeSpan ageMax, bool hasBacklog)
+    {
+        var now = node.Now;
+        lock (_gate)
+        {
+            foreach (var (service, rate) in _rates)
+            {
+                if (!hasBacklog) rate.RecentBytes /= 2;
+                if (now - rate.OpenedAt > ServiceRate.MemorySeconds) _rates.Remove(service);
+            }
+
+            foreach (var side in _sides)
+            {
+                var readsOldLines = now - side.Growth.OldLinesAt < 2 * ageMax.TotalSeconds;
+                var hasJustBegun = now - side.Growth.BeganAt < 2 * ageMax.TotalSeconds;
+                if (!readsOldLines && !hasJustBegun && !IsBehind(side.Number)) side.Growth = BeginGrowth(side.Service);
+            }
+        }
+
+        bool IsBehind(int side) => node.Lanes.FindSideAge(destination, tenant, side) >= ageMax;
+    }
+
+    /// <returns>The service that has added the most to the current backlog; "" if unknown.</returns>
+    public string FindLargestService()
+    {
+        lock (_gate) return _rates.Count == 0 ? "" : _rates.MaxBy(rate => rate.Value.RecentBytes).Key;
     }
 
     /// <returns>The side lanes that got at most this many bytes since the last call.</returns>
@@ -170,9 +214,12 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     }
 
     /// <param name="lanes">Side lanes of one endpoint.</param>
-    /// <returns>One storm for each side lane that has a backlog.</returns>
-    public List<Storm> Describe(List<LaneStatus> lanes)
+    /// <returns>One element for each side lane that has a backlog.</returns>
+    public List<Storm> Observe(List<LaneStatus> lanes, EndpointCondition condition)
     {
+        var endpoint = lanes[0].Lane.Endpoint;
+        var bytesMin = node.GetThreshold(destination);
+        var now = node.Now;
         var storms = new List<Storm>();
         lock (_gate)
         {
@@ -181,11 +228,16 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
             {
                 var parts = lanes.FindAll(lane => lane.Lane.Side == side.Number && lane.BacklogBytes > 0);
                 if (parts.Count == 0) continue;
+                var backlogBytes = parts.Sum(part => part.BacklogBytes);
+                side.Growth.Observe(endpoint, condition, backlogBytes, bytesMin);
                 storms.Add(new Storm(
                     side.Service, side.Streams[0].Source,
                     [.. side.Streams.Where(one => one.Service == side.Service).Select(one => one.Labels)], quiet,
-                    parts.Sum(part => part.BacklogBytes),
-                    parts.Sum(part => part.EarlyBytesPerSecond ?? part.BytesPerSecond)));
+                    backlogBytes, parts.Sum(part => part.EarlyBytesPerSecond ?? part.BytesPerSecond))
+                {
+                    IsRise = side.Growth.IsStorm(endpoint, bytesMin, now),
+                    InputBytesPerSecond = side.Growth.MeasureInput(now),
+                });
             }
         }
 
@@ -195,6 +247,8 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
     // The methods below require the lock.
 
     private bool MayAssign => _assigned.Count < StreamsMax && !_isForgetting;
+
+    private SideLane? FindSide(int number) => _sides.Find(side => side.Number == number);
 
     private void Review(ByteGate intake)
     {
@@ -224,8 +278,11 @@ internal sealed class TenantStreams(string destination, string tenant, SideLanes
         var number = 1;
         while (_sides.Exists(side => side.Number == number)) number++;
         var isForMany = heavy.Count > 1 || _sides.Count(side => side.Service == service) >= SingleLanesMax;
-        return new SideLane(number) { GrownAt = isForMany ? node.Time.GetTimestamp() : null };
+        return new SideLane(number, BeginGrowth(service)) { GrownAt = isForMany ? node.Time.GetTimestamp() : null };
     }
+
+    private BacklogGrowth BeginGrowth(string service) =>
+        new(service, node.Now, _rates.GetValueOrDefault(service)?.BytesPerSecond);
 
     private SideLane? FindSpreading(string service) => _sides.Find(side =>
         side.Service == service && side.GrownAt is { } at && node.Time.GetElapsedTime(at) < SpreadTime);

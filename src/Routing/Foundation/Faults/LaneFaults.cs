@@ -99,9 +99,10 @@ internal static class LaneFaults
 
     public static readonly FaultKind Storm = new("lane.storm", FaultLevel.Note)
     {
-        Meaning = "A service has a large backlog, which waits in a side lane so that it does not delay other services.",
-        Cause = "{service} on {node} has {bytes:bytes} (compressed) waiting in {streams:stream}[[, which takes about "
-            + "{left:time} at the current rate]]",
+        Meaning = "A service writes several times its earlier rate, or more than a working endpoint accepts. Its "
+            + "backlog waits in a side lane, so that it does not delay other services.",
+        Cause = "{service} on {node} has {bytes:bytes} (compressed) waiting in {streams:stream}[[, and the lane "
+            + "catches up in about {left:time}]]",
         Remedy = "other streams are delivered first[[; to see what it logs: `weir patterns {lines}`]][[; to delete "
             + "its backlog: `weir lanes discard {subject} --streams {selector}`]][[; to drop its excess lines from now "
             + "on, add this at the end of {process}: {stage}]][[; to drop its excess lines from now on, let {sender} "

@@ -37,6 +37,9 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public OpenedFile File => Cursor.File;
 
+    /// <summary>The size of the file when it was opened.</summary>
+    public long InitialSize { get; } = file.Facts.Size;
+
     public FileIdentity Identity => File.Identity;
 
     public ILogsInlet Inlet { get; private set; } = inlet;

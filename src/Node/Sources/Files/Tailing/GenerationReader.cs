@@ -222,6 +222,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         {
             path.ShowUnread(files.MeasureUnread(file, from));
             batch.Checkpoint = checkpoint = file.CreateCheckpoint();
+            checkpoint.HasOldLines = from < file.InitialSize || file.File.IsCompressed;
         }
         catch (Exception failed) when (failed is PositionLostException or IOException)
         {

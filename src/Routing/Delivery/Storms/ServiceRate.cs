@@ -1,0 +1,54 @@
+namespace Weir.Routing.Delivery.Storms;
+
+/// <summary>The lines of one stream in a batch.</summary>
+/// <param name="IsOld">They were written well before they were read, as in a first read.</param>
+/// <param name="At">Seconds since the node started.</param>
+internal readonly record struct StreamInput(string Service, long Bytes, bool IsOld, double At);
+
+/// <summary>The rate at which a service has written over about the last hour. Times are as in
+/// <see cref="StreamInput.At"/>. Not thread-safe.</summary>
+internal sealed class ServiceRate(double firstAt)
+{
+    public const double MemorySeconds = 3600;
+
+    // The open interval does not count, so the start of a storm hardly raises the rate that it is compared with.
+    private const double IntervalSeconds = 5;
+    private const double KnownAfterSeconds = 10;
+
+    private double _bytes;
+    private double _seconds;
+    private long _openBytes;
+    private bool _hasOld;
+
+    /// <summary>The start of the open interval.</summary>
+    public double OpenedAt { get; private set; } = firstAt;
+
+    /// <summary>Null while too little is known.</summary>
+    public double? BytesPerSecond => _seconds < KnownAfterSeconds ? null : _bytes / _seconds;
+
+    /// <summary>Of old and new lines. It fades while the tenant has no backlog.</summary>
+    public long RecentBytes { get; set; }
+
+    public void Add(in StreamInput input)
+    {
+        var elapsed = input.At - OpenedAt;
+        if (elapsed >= IntervalSeconds)
+        {
+            // While old lines are read, the new ones wait at the source and cannot be measured.
+            if (!_hasOld)
+            {
+                var weight = Math.Exp(-elapsed / MemorySeconds);
+                _bytes = _bytes * weight + _openBytes;
+                _seconds = _seconds * weight + elapsed;
+            }
+
+            OpenedAt = input.At;
+            _openBytes = 0;
+            _hasOld = false;
+        }
+
+        _openBytes += input.Bytes;
+        _hasOld |= input.IsOld;
+        RecentBytes += input.Bytes;
+    }
+}
