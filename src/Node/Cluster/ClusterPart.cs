@@ -37,7 +37,7 @@ internal sealed class ClusterPart
     public ClusterPart(
         NodeIdentity identity, ClusterLinks ties, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
         ISpool spool, NodeEvents events, TimeProvider time, Func<Uri> address, Action stop,
-        IEnumerable<Feature> features, OpenSearches? searches = null)
+        IEnumerable<Feature> features, OpenSearches? searches = null, Func<bool>? isPromtail = null)
     {
         _ties = ties;
         _delivery = delivery;
@@ -47,7 +47,10 @@ internal sealed class ClusterPart
         var self = new NodeSelf(ties.Id ?? identity.Id, ties.Name, ties.Roles, NodeVersion.Text, time.GetUtcNow());
         var description = new NodeDescription(
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
-            new TrafficMeter(events.Metrics, time), new SpoolForecast(time));
+            new TrafficMeter(events.Metrics, time), new SpoolForecast(time))
+        {
+            IsPromtail = isPromtail ?? (() => false),
+        };
         Service = new NodeService(
             self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, ListWriters, Drain,
             searches) { ListLanes = description.ListLanes };

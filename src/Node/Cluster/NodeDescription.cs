@@ -25,6 +25,8 @@ internal sealed class NodeDescription(
     /// <summary>With an error of 300 characters each, they still fit into one message of 8 MiB.</summary>
     private const int ListedLanesMax = 12_000;
 
+    public Func<bool> IsPromtail { get; init; } = () => false;
+
     public NodeState Describe()
     {
         var components = running();
@@ -39,6 +41,7 @@ internal sealed class NodeDescription(
             AppliesPolicies = true,
             MovesTenants = true,
             DiscardsStreams = true,
+            IsPromtail = IsPromtail(),
             Spool = new SpoolState
             {
                 Bytes = spool.Bytes,

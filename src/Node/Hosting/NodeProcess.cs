@@ -140,6 +140,7 @@ internal sealed class NodeProcess(
                 ? new CopySettings(age, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
             Access = access,
             ExpectsPeers = settings.ExpectsPeers,
+            IsPromtail = () => reader.IsPromtail,
             Ties = new()
             {
                 Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new(), IsBuiltIn = IsBuiltIn,

@@ -55,6 +55,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>The operator expects other nodes to share the work of clustered components.</summary>
     public bool ExpectsPeers { get; init; }
 
+    /// <summary>Whether the configuration is a Promtail file.</summary>
+    public Func<bool> IsPromtail { get; init; } = () => false;
+
     /// <summary>Called after each commit of the spool.</summary>
     public Action? Committed { get; init; }
 
@@ -78,14 +81,14 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
-        Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
+        Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part()).Select(FitRemedies)];
         var search = CreateSearch(spool, delivery, running);
         await using var searches = new OpenSearches(search, Events.Metrics, time);
         AlertService? alerts = null;
         var ties = Ties with { GetAlerts = () => alerts, StoragePath = Spool.Directory, MeasureStore = MeasureStore };
         var cluster = new ClusterPart(
             identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(ties),
-            searches) { Exits = new UncleanExits(Spool.Directory, Log, time) };
+            searches, IsPromtail) { Exits = new UncleanExits(Spool.Directory, Log, time) };
         await using var alerting = alerts = Ties.IsTrial ? null : new AlertService(
             new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff)
                 { Traces = FollowContainers(delivery, search.Coverage, isWriter: links.HasSingleton is not null) },
@@ -118,6 +121,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         shown.AddRange(() => node.FailedTasks, () => alerts?.Shown ?? [], () => ListStoreNotes(copy));
         return await cluster.Exits.WatchAsync(() => use(node));
     }
+
+    private ComponentState FitRemedies(ComponentState component) =>
+        IsPromtail() ? component with { Health = component.Health.FitToPromtail() } : component;
 
     private NodeSearch CreateSearch(
         SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list) =>

@@ -12,6 +12,7 @@ using Weir.Node.Tests.Sources.Files;
 using Weir.Node.Wiring;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Promtail;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -20,7 +21,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>Runs configuration text in a whole node with a skipping clock, and checks <c>weir status --check</c>. The
-/// destination <c>loki.write.out</c> is added to the text.</summary>
+/// destination <c>loki.write.out</c> is added to text in Alloy syntax.</summary>
 public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
 {
     private const string Destination =
@@ -75,6 +76,7 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
         var builder = new NodeBuilder(log, new NodeEvents(Log, metrics), new SpoolOptions { Directory = SpoolPath })
         {
             Time = Time,
+            IsPromtail = () => _reader.IsPromtail,
             Ties = new() { FileSystem = FileSystem, Machine = Machine },
             OpenEndpoint = (id, _) => OpenEndpoint(id),
         };
@@ -109,7 +111,9 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
 
     protected async Task ReloadAsync(string configuration)
     {
-        var read = _reader.Read([new SourceFile("main.alloy", configuration + Destination)]);
+        var file = new SourceFile("main.alloy", configuration);
+        var read = _reader.ReadFiles(
+            [PromtailFile.IsLikely(file) ? file : new SourceFile(file.Name, configuration + Destination)]);
         var errors = read.Plans is null ? read.Errors : await Running.Graph.LoadAsync(read.Plan, default);
         Assert.True(errors.Count == 0, string.Join('\n', errors));
     }

@@ -14,6 +14,7 @@ internal static class ProblemPage
         `weir status` prints a code with each problem. Codes are stable across releases, and the wording is not.
         [Health](../health.md) explains the levels. In the remedies below, words in upper case stand for values, and
         parts in square brackets are printed only where they apply.
+        With a Promtail file, they name its settings instead.
 
         """;
 

@@ -13,7 +13,12 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
     private const double ComparedShareMin = 0.1;
 
     private readonly PatternTable _table = new();
-    private readonly StagePlaces _places = new();
+    private readonly StagePlaces _places = new()
+    {
+        HasPromtail = cluster.Members.All.Any(member => member.IsLive && member.State.IsPromtail),
+        HasAlloy = cluster.Members.All.Any(member => member.IsLive && !member.State.IsPromtail),
+    };
+
     private bool _hasBacklog;
 
     /// <summary>Of the stage, if the request has one.</summary>

@@ -78,7 +78,7 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
         return new StageAnswer(
             stage.ToAlloy(), stage.Reason, effect,
             [.. others.Take(LimitDefault).Select(pattern => Describe(pattern, effect.Bytes))], warnings, basis,
-            Places.Find(_patterns.Find(pattern => pattern.Id == stage.Id)));
+            Places.Find(_patterns.Find(pattern => pattern.Id == stage.Id), stage));
     }
 
     private (long Lines, long Bytes) Total(IEnumerable<Pattern> patterns) => patterns.Aggregate(

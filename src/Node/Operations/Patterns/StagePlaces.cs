@@ -17,6 +17,11 @@ internal sealed class StagePlaces
     /// <summary>The services of each path. The key has none.</summary>
     private readonly Dictionary<LinePath, HashSet<string>> _services = [];
 
+    /// <summary>Some node runs a Promtail file.</summary>
+    public bool HasPromtail { get; init; }
+
+    public bool HasAlloy { get; init; }
+
     public void Add(IEnumerable<LinePath> paths)
     {
         foreach (var path in paths)
@@ -25,6 +30,14 @@ internal sealed class StagePlaces
             if (_services.Count < LinePaths.PathsMax) _services.TryAdd(key, []);
             _services.GetValueOrDefault(key)?.UnionWith(path.Services);
         }
+    }
+
+    /// <summary>Also gives the stage in YAML if a node needs that.</summary>
+    public List<StagePlace> Find(Pattern? pattern, ReductionStage stage)
+    {
+        if (!HasPromtail) return Find(pattern);
+        var advice = "In a Promtail file, add this instead, at the end of the job's pipeline_stages: ";
+        return [.. HasAlloy ? Find(pattern) : [], new StagePlace([], "", advice + stage.ToPromtail())];
     }
 
     /// <param name="pattern">Null if no line of it was seen.</param>

@@ -14,6 +14,8 @@ internal sealed record ReductionStage(string Id, string Expression, double Keep)
     // Alloy needs a label matcher. This one also accepts streams without the label.
     private string Selector => $"{{job=~\".*\"}} |~ {Quote(Expression)}";
 
+    private string Rate => Keep.ToString("0.###############", CultureInfo.InvariantCulture);
+
     public IStageOptions ToOptions() => Keep == 0
         ? new DropOptions { Expression = Expression, Reason = Reason }
         : new MatchOptions { Selector = Selector, Stages = [new SamplingOptions { Rate = Keep, Reason = Reason }] };
@@ -30,11 +32,19 @@ internal sealed record ReductionStage(string Id, string Expression, double Keep)
               selector = {{QuoteRaw(Selector)}}
 
               stage.sampling {
-                rate                = {{Keep.ToString("0.###############", CultureInfo.InvariantCulture)}}
+                rate                = {{Rate}}
                 drop_counter_reason = "{{Reason}}"
               }
             }
             """;
+
+    /// <summary>An element of <c>pipeline_stages</c>, on one line.</summary>
+    public string ToPromtail() => Keep == 0
+        ? $"- drop: {{expression: {QuoteYaml(Expression)}, drop_counter_reason: {Reason}}}"
+        : $"- match: {{selector: {QuoteYaml(Selector)}, stages: [sampling: {{rate: {Rate}, "
+            + $"drop_counter_reason: {Reason}}}]}}";
+
+    private static string QuoteYaml(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
     private static string QuoteRaw(string text) => text.Contains('`') ? Quote(text) : $"`{text}`";
 

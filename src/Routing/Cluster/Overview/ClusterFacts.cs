@@ -70,6 +70,17 @@ internal sealed class ClusterFacts
 
     public bool HasBrokerTrouble(string node) => _withBrokerTrouble.Contains(node);
 
+    public bool RunsPromtailFile(string node) => Members.Any(member => member.Id == node && member.State.IsPromtail);
+
+    /// <summary>The lane's endpoint is configured in a Promtail file. That of a host is configured on the writers.
+    /// </summary>
+    public bool HasPromtailClient(LaneView lane)
+    {
+        var writers = Shown.Where(member => member.IsWriter).ToList();
+        var writer = writers.Find(member => member.Id == lane.Node) ?? writers.FirstOrDefault();
+        return writer?.State.IsPromtail ?? (!lane.IsWriterError && RunsPromtailFile(lane.Node));
+    }
+
     private IEnumerable<ComponentFault> ReadFaults(Member member)
     {
         var state = member.State;

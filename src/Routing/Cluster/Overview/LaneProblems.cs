@@ -70,11 +70,12 @@ internal sealed class LaneProblems : IProblemKind
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var fault = Judge(lane, parts.Any(IsStuck), parts.Sum(part => part.RefusedLately)) with { Subject = lane.Id };
         if (parts.Any(IsFarBehind)) fault = fault with { Level = FaultLevel.Error };
+        fault = fault.With(Fault.Promtail, facts.HasPromtailClient(lane));
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
         var problem = Problem.Create(
             fault, facts.Names.Of(lane.Node), NameOf(lane), $"lanes/{lane.Id}",
             oldest > TimeSpan.Zero ? facts.Now - oldest : null);
-        var remedy = RemedyText.Create(fault.Kind.Remedy + LaneFaults.Alternatives, fault);
+        var remedy = RemedyText.Create(fault.RemedyTemplate + LaneFaults.Alternatives, fault);
         return problem.WithRemedy(remedy with { ReloadsWriters = lane.IsWriterError }) with
         {
             Cause = problem.Cause + FaultText.Render(LaneFaults.Consequences, fault),

@@ -13,8 +13,9 @@ internal sealed class LookupProblems : IProblemKind
         .Where(lane => lane.LookupsOffForSeconds > 0 && lane.KnownState != LaneState.Misconfigured)
         .DistinctBy(lane => (lane.Destination, lane.Endpoint))
         .Select(lane => Problem.Create(
-            EndpointFaults.QueriesRejected.Create(lane.Id), facts.Names.Of(lane.Node),
-            $"{lane.Destination} → {lane.Endpoint.Split('#')[0]}", $"lanes/{lane.Id}", null));
+            EndpointFaults.QueriesRejected.Create(lane.Id).With(Fault.Promtail, facts.HasPromtailClient(lane)),
+            facts.Names.Of(lane.Node), $"{lane.Destination} → {lane.Endpoint.Split('#')[0]}",
+            $"lanes/{lane.Id}", null));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         $"{Amount.Of(found.Count, "endpoint rejects", "endpoints reject")} queries";

@@ -44,7 +44,7 @@ public sealed record Problem(
         {
             Code = fault.Code,
             Fault = fault,
-            RemedyParts = RemedyText.Create(fault.Kind.Remedy, fault),
+            RemedyParts = RemedyText.Create(fault.RemedyTemplate, fault),
         };
 
     /// <summary>The source of <see cref="Remedy"/>; null after the problem was read from JSON.</summary>

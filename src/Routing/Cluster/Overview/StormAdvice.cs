@@ -64,7 +64,9 @@ internal static class StormAdvice
     private static Fault Create(ClusterFacts facts, LaneView lane, StormView storm, long? secondsLeft)
     {
         var node = facts.Names.Of(lane.Node);
-        var fault = Describe(lane, storm with { SecondsLeft = secondsLeft }, facts.Names);
+        var isPromtail = facts.RunsPromtailFile(lane.Node);
+        var fault = Describe(lane, storm with { SecondsLeft = secondsLeft }, facts.Names)
+            .With(Fault.Promtail, isPromtail);
 
         // Selectors may be longer than other facts, and must not be cut.
         List<Fact> commands = [];
@@ -80,7 +82,8 @@ internal static class StormAdvice
         {
             commands.Add(new Fact(state.IsSenderProcess ? "process" : "sender", state.Sender));
             commands.Add(new Fact("destination", lane.Destination));
-            commands.Add(new Fact("stage", CreateStage(state.StageSelector)));
+            var stage = isPromtail ? CreatePromtailStage(state.StageSelector) : CreateStage(state.StageSelector);
+            commands.Add(new Fact("stage", stage));
         }
 
         return fault with { Facts = [.. fault.Facts, .. commands] };
@@ -100,6 +103,14 @@ internal static class StormAdvice
             drop  = true
           }
         }`
+        """;
+
+    private static string CreatePromtailStage(string selector) => $$"""
+        `
+        - match:
+            selector: '{{selector.Replace("'", "''", StringComparison.Ordinal)}}'
+            stages:
+              - limit: {rate: 100, burst: 1000, drop: true}`
         """;
 
     /// <summary>The text comes from another node, and must not end the command that it is printed in.</summary>

@@ -106,7 +106,8 @@ internal sealed partial class Section(
         {
             if (_known.Exists(field => string.Equals(field, entry.Key.Text, Comparison))) continue;
             if (diagnostics.Items.Count > PromtailConverter.DiagnosticsMax) return; // no more of them are shown
-            var hint = Suggestion.DidYouMean(entry.Key.Text, _known);
+            var hint = entry.Key.Text == "time_sharding"
+                ? TimeShardingComment.Hint : Suggestion.DidYouMean(entry.Key.Text, _known);
             if (isLoose)
                 diagnostics.Warning(entry.Key.Place,
                     $"stage {name} has no field \"{entry.Key.Text}\"; Promtail ignores it", hint ?? "remove it");

@@ -34,6 +34,7 @@ internal static partial class LaneErrors
         return (DestinationFaults.LaneFailing.Create(lane.Lane.Endpoint) with { Level = level })
             .With("tenant", lane.Lane.Tenant)
             .With("code", fault?.Code).With("cause", fault?[Answer] is "" ? fault.Cause : lane.LastError)
+            .With("promtail_remedy", fault?.Kind.PromtailRemedy is null ? "" : fault.With(Fault.Promtail, true).Remedy)
             .With("remedy", fault?.Remedy).With("is_kept", lane is { RefusedLately: 0, DroppedEntries: 0 });
     }
 

@@ -23,6 +23,7 @@ internal static class DestinationFaults
         Meaning = "A lane of the destination has a problem, which `weir status` lists instead.",
         Cause = "{subject}[[, tenant {tenant}]]: {cause}",
         Remedy = "{remedy}[[{is_kept:if}; nothing is lost]]",
+        PromtailRemedy = "{promtail_remedy}[[{promtail_remedy:unless}{remedy}]][[{is_kept:if}; nothing is lost]]",
         IsConsequence = true,
         Runbook = "WeirDeliveryLate",
     };
@@ -69,6 +70,7 @@ internal static class DestinationFaults
         Cause = "max_tenants is reached: entries of additional tenants go to the default tenant, or become dead "
             + "letters if tenant entries or tenant_label are used",
         Remedy = "check stage.tenant and tenant_label, or raise max_tenants",
+        PromtailRemedy = "check the tenant stages, or " + FaultText.Convert + "raise max_tenants",
     };
 
     public static readonly FaultKind TooManyHeaders = new("destination.too_many_headers", FaultLevel.Warning)
@@ -83,6 +85,7 @@ internal static class DestinationFaults
         Meaning = "A label exceeds the budget of `cardinality_guard`, whose action is to warn.",
         Cause = "the label {subject} has more than {limit} values, and each creates new streams",
         Remedy = "move it to structured metadata: action = \"demote\" in cardinality_guard",
+        PromtailRemedy = "move it to structured metadata with a structured_metadata stage",
     };
 
     public static readonly FaultKind SeriesDropped = new("destination.series_dropped", FaultLevel.Error)
@@ -123,6 +126,8 @@ internal static class DestinationFaults
         Meaning = "A host sets a tenant in its endpoint block, where it has no effect.",
         Cause = "a host ignores its endpoint's tenant \"{subject}\", so the writers' default tenant is used",
         Remedy = "to keep it, set tenant_id = \"{subject}\" on the component, outside the endpoint block",
+        PromtailRemedy = "to keep it, add a tenant stage with the value {subject} at the start of each job's "
+            + "pipeline_stages",
     };
 
     public static readonly FaultKind IgnoredOnHost = new("destination.ignored_on_host", FaultLevel.Warning)
@@ -131,6 +136,8 @@ internal static class DestinationFaults
         Cause = "a host ignores its endpoint's {subject}",
         Remedy = "configure the endpoint on the writers, and remove [[{is_needed:if}these "
             + "settings]][[{is_unneeded:if}the endpoint block]] here once its backlog is delivered",
+        PromtailRemedy = "configure the client on the writers; a Promtail file needs a client, so "
+            + FaultText.Convert + "remove the endpoint block here once its backlog is delivered",
     };
 
     public static readonly FaultKind IgnoredOnWriter = new("destination.ignored_on_writer", FaultLevel.Warning)

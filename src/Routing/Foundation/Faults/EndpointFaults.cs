@@ -50,6 +50,9 @@ internal static class EndpointFaults
         Cause = "{answer}",
         Remedy = "check for a slow or congested uplink, an overloaded server, or a firewall that drops the traffic; "
             + "Weir sends smaller requests after timeouts, and remote_timeout allows more time",
+        PromtailRemedy = "check for a slow or congested uplink, an overloaded server, or a firewall that drops the "
+            + "traffic; Weir sends smaller requests after timeouts, and the client's timeout allows more "
+            + "time",
         Runbook = Late,
     };
 
@@ -101,6 +104,7 @@ internal static class EndpointFaults
         Meaning = "A rate limit of the endpoint, or `tenant_limits`, has delayed the lane by more than a minute.",
         Cause = "rate limited: {answer}",
         Remedy = "raise this tenant's rate limit, or send less (stage.drop, stage.sampling)",
+        PromtailRemedy = "raise this tenant's rate limit, or send less with a drop or sampling stage",
         Runbook = Late,
     };
 
@@ -162,6 +166,7 @@ internal static class EndpointFaults
         Cause = "{answer}",
         Remedy = "Weir will soon resend the push without checking for duplicates; the reconcile block of loki.write "
             + "configures that check",
+        PromtailRemedy = "Weir will soon resend the push without checking for duplicates",
         Runbook = Late,
     };
 
@@ -171,6 +176,8 @@ internal static class EndpointFaults
         Cause = "the endpoint rejects queries, so pushes with an unknown outcome are resent and may be duplicated",
         Remedy = "add credentials with read access to the endpoint's reconcile block, or set its url if queries use "
             + "another address; the node's log has the response",
+        PromtailRemedy = "give the client's credentials read access; for other credentials or another address, "
+            + FaultText.Convert + "add a reconcile block; the node's log has the response",
         Runbook = "An endpoint has lines twice",
     };
 }

@@ -12,6 +12,9 @@ internal sealed record Fault(FaultKind Kind, string Subject)
     /// <summary>Longer facts are cut. They are usually error texts of other systems.</summary>
     public const int FactLengthMax = 600;
 
+    /// <summary>The fact which says that the configuration to change is a Promtail file.</summary>
+    public const string Promtail = "is_promtail";
+
     public string Code => Kind.Code;
 
     /// <summary>Differs from the kind's only where the effect varies, as with an outage that has just begun.</summary>
@@ -34,7 +37,9 @@ internal sealed record Fault(FaultKind Kind, string Subject)
 
     public string Cause => FaultText.Render(Kind.Cause, this) + (More > 0 ? $" (and {More} more)" : "");
 
-    public string Remedy => FaultText.Render(Kind.Remedy, this);
+    public string Remedy => FaultText.Render(RemedyTemplate, this);
+
+    public string RemedyTemplate => this[Promtail].Length > 0 ? Kind.PromtailRemedy ?? Kind.Remedy : Kind.Remedy;
 
     /// <summary>For logs and health messages. Nodes of 0.3.0 split it at the first semicolon.</summary>
     public string Message => Remedy is { Length: > 0 } remedy ? $"{Cause}; {remedy}" : Cause;

@@ -39,6 +39,9 @@ internal sealed class FaultKind(string code, FaultLevel level)
 
     public required string Remedy { get; init; }
 
+    /// <summary>Replaces a remedy that names settings which a Promtail file spells differently or lacks.</summary>
+    public string? PromtailRemedy { get; init; }
+
     /// <summary>A heading of <c>docs/runbook.md</c>.</summary>
     public string Runbook { get; init; } = "WeirComponentUnhealthy";
 

@@ -13,6 +13,9 @@ namespace Weir.Routing.Foundation.Faults;
 /// </remarks>
 internal static partial class FaultText
 {
+    /// <summary>Precedes a setting that a Promtail file cannot have.</summary>
+    public const string Convert = "switch to Alloy syntax with `weir convert FILE`, and ";
+
     public static string Render(string template, Fault fault) => Render(template, name => Find(fault, name));
 
     /// <returns>The template with only those optional parts whose facts the fault has.</returns>

@@ -75,6 +75,7 @@ internal static class FileFaults
         Meaning = "At its first start, the service cannot see the previous agent's positions in /tmp or /var/tmp.",
         Cause = "PrivateTmp hides legacy_positions_file, so lines may be sent again",
         Remedy = "remove the argument",
+        PromtailRemedy = "set filename under positions to a path outside /tmp and /var/tmp",
     };
 
     public static readonly FaultKind IsDirectory = new("file.is_directory", FaultLevel.Error)
@@ -82,6 +83,7 @@ internal static class FileFaults
         Meaning = "A target names a directory.",
         Cause = "[[{subject}: ]]it is a directory",
         Remedy = "select the files in it with a glob in local.file_match",
+        PromtailRemedy = "select the files in it with a glob in __path__",
         Summary = Unread,
     };
 

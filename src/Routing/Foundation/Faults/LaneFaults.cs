@@ -107,6 +107,9 @@ internal static class LaneFaults
             + "its backlog: `weir lanes discard {subject} --streams {selector}`]][[; to drop its excess lines from now "
             + "on, add this at the end of {process}: {stage}]][[; to drop its excess lines from now on, let {sender} "
             + "forward to a new loki.process that forwards to {destination}, with: {stage}]]",
+        PromtailRemedy = "other streams are delivered first[[; to see what it logs: `weir patterns {lines}`]][[; to "
+            + "delete its backlog: `weir lanes discard {subject} --streams {selector}`]][[; to drop its "
+            + "excess lines from now on, add this at the end of its job's pipeline_stages: {stage}]]",
         Runbook = Late,
     };
 

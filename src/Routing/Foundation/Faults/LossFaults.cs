@@ -106,6 +106,8 @@ internal static class LossFaults
         Remedy = "[[{queue_is_full:if}set block_on_overflow = true; ]][[{too_old:if}raise sample_age_limit; "
             + "]][[{stream_limited:if}raise max_streams; ]][[{no_labels:if}give every stream a label; "
             + "]][[{no_endpoint:if}give the destination an endpoint; ]]`weir ledger` shows the sources",
+        PromtailRemedy = "[[{stream_limited:if}raise max_streams in limits_config; ]][[{no_labels:if}give every "
+            + "stream a label; ]]`weir ledger` shows the sources",
         Runbook = Section,
     };
 

@@ -22,6 +22,8 @@ internal static class RejectionFaults
         Meaning = "The data has more active tenants than `max_tenants` allows.",
         Cause = Rejected,
         Remedy = "check stage.tenant and tenant_label, or raise max_tenants; `weir deadletters` shows the entries",
+        PromtailRemedy = "check the tenant stages, or " + FaultText.Convert
+            + "raise max_tenants; `weir deadletters` shows the entries",
         Runbook = Section,
     };
 
@@ -30,6 +32,7 @@ internal static class RejectionFaults
         Meaning = "The pipeline sets a tenant id that cannot be sent, or that the endpoint rejects.",
         Cause = Rejected,
         Remedy = "change the tenant id where it is set, such as in stage.tenant: use ASCII letters, digits, - and _",
+        PromtailRemedy = "change the tenant id in tenant_id or the tenant stage: use ASCII letters, digits, - and _",
         Runbook = Section,
     };
 
@@ -47,6 +50,8 @@ internal static class RejectionFaults
         Cause = Rejected,
         Remedy = "labels create too many streams: move those with many values to structured metadata "
             + "(cardinality_guard { action = \"demote\" } in loki.write)[[{rejected:if}; " + Resend + "]]",
+        PromtailRemedy = "labels create too many streams: move those with many values to a structured_metadata "
+            + "stage[[{rejected:if}; then `weir deadletters resend --all`]]",
         Runbook = Section,
     };
 
@@ -72,6 +77,9 @@ internal static class RejectionFaults
         Cause = Rejected,
         Remedy = "set time_sharding = true in the endpoint block, run `weir reload`, " + Resend + "; if several "
             + "hosts or replicas send this stream, add a label that tells them apart, such as host",
+        PromtailRemedy = "add the comment line \"# weir: time_sharding: true\" to the Promtail file, run `weir "
+            + "reload`, then `weir deadletters resend --all`; if several hosts or replicas send this "
+            + "stream, add a label that tells them apart, such as host",
         Runbook = Section,
     };
 

@@ -77,5 +77,6 @@ internal static class SpoolFaults
         Cause = "{count:line} of {subject} cannot leave the spool: {held_by}, which held them, is no longer "
             + "configured, and their source has no pipeline",
         Remedy = "add {held_by}, or {subject} with a forward_to, to the configuration again, then `weir reload`",
+        PromtailRemedy = "restore the job of {subject} with its former job_name and stages, then `weir reload`",
     };
 }

@@ -55,6 +55,14 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
         return new Health(state, worst.Message, worst.Since ?? now) { Faults = all };
     }
 
+    /// <summary>The same, with the remedies for a node that runs a Promtail file.</summary>
+    internal Health FitToPromtail()
+    {
+        if (Faults.All(fault => fault.Kind.PromtailRemedy is null)) return this;
+        var faults = Faults.Select(fault => fault.With(Fault.Promtail, true));
+        return (this with { Faults = [] }).Add(faults, Since) with { State = State, Since = Since };
+    }
+
     public bool Equals(Health? other) =>
         other is not null && State == other.State && Message == other.Message && Since == other.Since;
 
