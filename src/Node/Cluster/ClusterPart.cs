@@ -1,5 +1,6 @@
 using Weir.Node.Features;
 using Weir.Node.Operations;
+using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Series;
 using Weir.Node.Platform.Http.Server;
@@ -56,6 +57,8 @@ internal sealed class ClusterPart
             searches) { ListLanes = description.ListLanes };
         Service.Extensions[Protocol.Cluster.Request.WhatOneofCase.ObserveSeries] = new SeriesService(
             self, running, delivery.SeriesTaps, isStandalone: !ties.IsLinked && ties.Broker is null, time);
+        Service.Extensions[Protocol.Cluster.Request.WhatOneofCase.ConfirmDelivery] =
+            new AuditConfirmation(spool, events.Ledger, time);
         Participation = new Participation(
             new ParticipationParts(
                 self, ties.Messages, Describe, Service, delivery.Pauses, delivery.Taps)
@@ -82,7 +85,7 @@ internal sealed class ClusterPart
         Protocol.Cluster.NodeState Describe()
         {
             var state = description.Describe();
-            SpoolReport.AddTo(state.Spool, spool, events);
+            SpoolReport.AddTo(state.Spool, spool, events, time.GetUtcNow());
             ties.Amend?.Invoke(state);
             (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
             state.UncleanRestarts = Exits?.Count ?? 0;

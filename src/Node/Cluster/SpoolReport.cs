@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -8,11 +9,12 @@ namespace Weir.Node.Cluster;
 /// <summary>Adds the faults and the recent losses of a node's spool to its state.</summary>
 internal static class SpoolReport
 {
-    public static void AddTo(SpoolState state, ISpool spool, NodeEvents events)
+    public static void AddTo(SpoolState state, ISpool spool, NodeEvents events, DateTimeOffset now)
     {
         var stranded = events.HeldSources.Stranded.Values.OrderBy(fault => fault.Subject, StringComparer.Ordinal);
         foreach (var fault in Fault.Merge(stranded).Prepend(events.SpoolFault ?? events.HeldSources.ReserveFault))
             if (fault is not null) state.Faults.Add(FaultMessages.Write(fault));
-        state.Losses.Add(spool.ListLosses().Select(loss => FaultMessages.Write(loss)));
+        var losses = spool.ListLosses().Concat(events.LateClocks.Review(UnixNanoseconds.Of(now)));
+        state.Losses.Add(losses.Select(loss => FaultMessages.Write(loss)));
     }
 }

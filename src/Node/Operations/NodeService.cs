@@ -123,6 +123,7 @@ internal sealed class NodeService(
         {
             TopologySinceMs = delivery.History.TopologySinceMs,
             HasEarlierLines = delivery.History.HasEarlierLines,
+            CoversLateLines = true,
             Streams = [.. counts.Streams.Where(stream =>
                 LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
                 && selector.MatchesLabels(sets.Of(CollectionsMarshal.AsSpan(labels))))],

@@ -95,7 +95,12 @@ internal sealed class LedgerTable
     public void Add(long account, string destination, string tenant, string outcome, long lines, long bytes)
     {
         if (Losses.FindReason(destination, outcome) is { } reason) RecentLosses.Add(destination, reason, lines);
-        if (Losses.IsUnverified(outcome)) RecentUnverified.Add(destination, outcome, lines);
+        if (Losses.IsUnverified(outcome))
+        {
+            if (lines < 0) RecentUnverified.Subtract(destination, outcome, -lines);
+            else RecentUnverified.Add(destination, outcome, lines);
+        }
+
         if (account == 0 || (lines == 0 && outcome != LedgerOutcome.Unverified)) return;
         ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(
             _changes, (account, destination, tenant, outcome), out _);

@@ -42,6 +42,10 @@ internal sealed class LossTable
         if (count > 0) _added[(component, reason)] = _added.GetValueOrDefault((component, reason)) + count;
     }
 
+    /// <summary>Takes back lines that have turned out not to be lost.</summary>
+    public void Subtract(string component, string reason, long count) =>
+        _added[(component, reason)] = _added.GetValueOrDefault((component, reason)) - count;
+
     /// <summary>Call it in the transaction. Losses that are less than an hour apart add up.</summary>
     public void Write(DateTimeOffset now)
     {
@@ -54,7 +58,7 @@ internal sealed class LossTable
                 ? row with { Count = row.Count + count, LastMs = at } : new(key.Component, key.Reason, count, at, at);
         }
 
-        _written = [.. rows.Values.OrderByDescending(row => row.LastMs).Take(RowsMax)];
+        _written = [.. rows.Values.Where(row => row.Count > 0).OrderByDescending(row => row.LastMs).Take(RowsMax)];
         _database.Execute(
             $"""
             CREATE TABLE IF NOT EXISTS {_table} (

@@ -56,6 +56,8 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
 
     private protected BuiltNode Running { get; private set; } = null!;
 
+    protected NodeEvents Events { get; private set; } = null!;
+
     private protected AdminRig Admin { get; private set; } = null!;
 
     /// <summary>Of all components, with the notes.</summary>
@@ -73,7 +75,8 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var (log, metrics) = (new ProcessLog(TextWriter.Null, Time), new MetricRegistry());
         var stop = (_stop = new()).Token;
-        var builder = new NodeBuilder(log, new NodeEvents(Log, metrics), new SpoolOptions { Directory = SpoolPath })
+        Events = new NodeEvents(Log, metrics);
+        var builder = new NodeBuilder(log, Events, new SpoolOptions { Directory = SpoolPath })
         {
             Time = Time,
             IsPromtail = () => _reader.IsPromtail,

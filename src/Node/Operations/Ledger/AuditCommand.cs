@@ -72,6 +72,8 @@ internal static class AuditCommand
                 + "delivered. They can hide differences in streams that several hosts share.");
         }
 
+        if (answer.OlderNodes > 0)
+            screen.WriteLine($"Not audited: any lines dated before {answer.Since:u} from nodes of 0.6.0 or earlier.");
         if (answer.Lines == 0) return;
         var (lacking, doubled) = (answer.Findings.Sum(one => one.Lacking), answer.Findings.Sum(one => one.Doubled));
         var compared = $"of {Readable.Count(answer.Lines)} lines in {answer.Streams} streams";

@@ -26,9 +26,11 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="DepartedLines">Delivered by departed hosts, in any stream. They cannot be compared.</param>
 /// <param name="HiddenLines">Not found, but too old for Loki to show them before it has flushed them.</param>
 /// <param name="AskAgainAt">When all of those are visible; null if there are none.</param>
+/// <param name="OlderNodes">Nodes whose lines are left out if they are dated before the period.</param>
 internal sealed record AuditAnswer(
     DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
-    IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null);
+    IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
+    int OlderNodes = 0);
 
 /// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
@@ -74,6 +76,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         context.Response.ContentType = "application/json";
         await context.Response.StartAsync(context.RequestAborted); // who asks sees that it takes a while
         var answer = await AuditAsync(selector, since, now, readsAll, context.RequestAborted);
+        var isComplete = selector == "{}" && answer is { Problems: [], DepartedLines: 0, OlderNodes: 0 };
+        if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
+            await AuditConfirmation.SendAsync(cluster, answer, time.GetUtcNow(), context.RequestAborted);
         await JsonSerializer.SerializeAsync(
             context.Response.Body, answer, JsonText.TypeOf<AuditAnswer>(), context.RequestAborted);
     }
@@ -118,7 +123,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             problems.Add($"{leftOut} lines are not compared, because they are dated in the future or before 1970");
         return SeparateHidden(new AuditAnswer(since, now, streams.Count, lines,
             [.. findings.OrderBy(one => one.Hour).ThenBy(one => one.Labels, StringComparer.Ordinal)],
-            [.. problems.Distinct()], departed));
+            [.. problems.Distinct()], departed, OlderNodes: counts.Count(node => !node.CoversLateLines)));
     }
 
     private static AuditAnswer SeparateHidden(AuditAnswer answer)

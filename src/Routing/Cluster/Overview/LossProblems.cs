@@ -16,7 +16,7 @@ internal sealed class LossProblems : IProblemKind
     private static IEnumerable<Problem> Find(ClusterFacts facts, bool areNotes) =>
         from loss in ReadStates(facts).Concat(ReadLedger(facts))
         where (loss.Fault.Level == FaultLevel.Note) == areNotes
-        group loss by (loss.Fault.Code, loss.Fault.Subject, loss.Fault["reason"]) into alike
+        group loss by (loss.Fault.Code, loss.Fault.Subject, loss.Fault["reason"], loss.Fault["stream"]) into alike
         let fault = Sum([.. alike.Select(one => one.Fault)])
         let nodes = alike.Select(one => facts.Names.Of(one.Node)).ToList()
         select Problem.Create(

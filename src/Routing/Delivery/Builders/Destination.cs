@@ -93,6 +93,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     public SealBarrier Barrier => context.Barrier;
 
+    public LateClocks LateClocks => context.Events.LateClocks;
+
     public LineTaps Taps => context.Taps;
 
     public SeriesTaps SeriesTaps => context.SeriesTaps;

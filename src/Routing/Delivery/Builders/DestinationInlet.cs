@@ -2,9 +2,11 @@ using System.Buffers;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -126,7 +128,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             if (route.Place < 0)
             {
                 route.Place = _streams.Count;
-                route.Timestamp = entry.Timestamp;
+                route.WrittenAt = entry.Timestamp;
                 _streams.Add(route);
             }
 
@@ -145,13 +147,26 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var settings = _settings!;
         if (_layout != settings.Layout) await destination.SealOtherLayoutsAsync(settings.Layout, cancel);
         _layout = settings.Layout;
+        var clock = UnixNanoseconds.Of(destination.Time.GetUtcNow());
+        var hasOldLines = batch.Checkpoint?.HasOldLines == true;
+        if (!hasOldLines) ObserveClocks(clock);
         if (destination.SideLanes is not { } sideLanes) return;
 
         var mayWait = settings.BlockOnOverflow && batch.Losses is null;
         var now = sideLanes.Now;
-        var oldBefore = batch.Checkpoint?.HasOldLines == true ? long.MaxValue : sideLanes.GetOldBefore(now);
+        var oldBefore = hasOldLines ? long.MaxValue : SideLanes.GetOldBefore(clock, now);
         foreach (var stream in _streams) stream.Count(sideLanes, now, oldBefore);
         foreach (var stream in _streams) await stream.ChooseBuilderAsync(destination, mayWait, cancel);
+    }
+
+    private void ObserveClocks(long clock)
+    {
+        foreach (var stream in _streams)
+        {
+            var lag = clock - stream.WrittenAt;
+            if (lag >= LateClocks.LagMin && destination.LateClocks.Observe(_source, stream.Labels, lag, clock))
+                stream.WrittenAt = clock;
+        }
     }
 
     private void AssignTargets(int entries)

@@ -38,8 +38,8 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
     /// <summary>Of its lines in the current batch.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>Of its first line in the current batch.</summary>
-    public long Timestamp { get; set; }
+    /// <summary>When its first line in the current batch was written, in Unix nanoseconds.</summary>
+    public long WrittenAt { get; set; }
 
     /// <param name="oldBefore">Lines with an earlier timestamp are old.</param>
     public void Count(SideLanes sideLanes, double now, long oldBefore)
@@ -48,7 +48,7 @@ internal sealed class StreamRoute(LabelSet labels, LaneBuilder? shared)
         if (_streams is null || _streams.IsRetired)
             _streams = sideLanes.GetOrAdd(key.Fragments.Destination, key.Fragments.Tenant);
         _service ??= MeteredStream.GetService(labels);
-        _input = new StreamInput(_service, Bytes, IsOld: Timestamp < oldBefore, now);
+        _input = new StreamInput(_service, Bytes, IsOld: WrittenAt < oldBefore, now);
         _streams.Count(labels, key.Source, _input);
     }
 

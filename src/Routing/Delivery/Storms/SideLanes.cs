@@ -83,8 +83,10 @@ internal sealed class SideLanes(ISpool spool, Committer committer, LaneSet lanes
         Find(fragment.Key.Destination, fragment.Key.Tenant)?.NoteStored(fragment);
 
     /// <summary>Lines with an earlier timestamp say nothing about how fast their service writes now.</summary>
-    public long GetOldBefore(double now) =>
-        UnixNanoseconds.Of(time.GetUtcNow().AddSeconds(-Math.Min(now + 1, OldAfterSeconds)));
+    /// <param name="clock">Unix nanoseconds.</param>
+    /// <param name="now">See <see cref="Now"/>.</param>
+    public static long GetOldBefore(long clock, double now) =>
+        clock - (long)(Math.Min(now + 1, OldAfterSeconds) * UnixNanoseconds.PerSecond);
 
     /// <inheritdoc cref="TenantStreams.FindLargestService"/>
     public string FindLargestService(LaneKey lane) => Find(lane.Destination, lane.Tenant)?.FindLargestService() ?? "";

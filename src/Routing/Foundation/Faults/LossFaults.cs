@@ -26,6 +26,16 @@ internal static class LossFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind TimestampsBehind = new("source.timestamps_behind", FaultLevel.Note)
+    {
+        Meaning = "The lines of a stream are always equally old when they are read, by 25 minutes or more. The note "
+            + "ends 15 minutes after the last such line.",
+        Cause = "the timestamps of {stream}[[ and {others:more stream}]] are {lag:time} behind",
+        Remedy = "correct the sender's time zone or clock; if a timestamp stage reads local times, set its location; "
+            + "to use the time of arrival instead, remove that stage or use_incoming_timestamp",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind Unverified = new("delivery.unverified", FaultLevel.Note)
     {
         Meaning = "Loki accepted late or fast streams in requests whose response can hide a rejection.",
@@ -39,7 +49,7 @@ internal static class LossFaults
         Meaning = "Lines are unverified, and Loki has rejected late or fast streams of their tenant within an hour.",
         Cause = "Loki accepted {count:line} without proof of storage, while it rejected late or fast streams",
         Remedy = "`weir audit` shows whether Loki lacks lines; correct the time zone of streams that are always late; "
-            + "this warning ends an hour after the last such line",
+            + "this warning ends when an audit finds all lines, or an hour after the last such line",
         Summary = "{count:line} may be missing in Loki",
         Runbook = Section,
     };

@@ -47,6 +47,8 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
     /// <summary>Sources that wait for an endpoint.</summary>
     public HeldSources HeldSources { get; } = new();
 
+    internal LateClocks LateClocks { get; } = new();
+
     /// <summary>While there are any, <c>series_guard</c> keeps places for them.</summary>
     internal UnscrapedTargets UnscrapedTargets { get; } = new();
 

@@ -67,4 +67,7 @@ public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Oth
 
     /// <summary>Whether the counts include lines from before <see cref="TopologySinceMs"/>.</summary>
     public bool HasEarlierLines { get; init; }
+
+    /// <summary>False from a node of 0.6.0, which selects hours only by the timestamps of their lines.</summary>
+    public bool CoversLateLines { get; init; }
 }

@@ -2,7 +2,9 @@ using System.Text.Json;
 using Weir.Node.Destinations;
 using Weir.Node.Tests.Faults;
 using Weir.Node.Tests.Store;
+using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -73,6 +75,26 @@ public sealed class LateAuditTests : FaultTrial
         Time.Skip(TimeSpan.FromMinutes(minutesLater));
 
         Assert.Equal(1, await AuditAsync(_query));
+    }
+
+    [Fact]
+    public async Task Only_a_complete_audit_that_finds_unverified_lines_ends_their_warning()
+    {
+        await ReadAsync(hoursOld: 72);
+        await ExpectLedgerAsync("delivered");
+        Events.Ledger.Add(new LedgerNote("", "loki.write.out", "", Losses.NoProofAmidRejections, 3, 0));
+        Events.Ledger.RequestCommit!();
+        await ExpectProblemsAsync("delivery.possibly_lost");
+
+        Assert.Equal(2, await AuditAsync(_query));
+        _rules.Flush();
+        Assert.Equal(0, await AuditAsync(_query, "job=app"));
+        await StopAsync();
+        await StartAsync("");
+        await ExpectProblemsAsync("delivery.possibly_lost");
+        Assert.Equal(0, await AuditAsync(_query));
+
+        await ExpectHealthyAsync();
     }
 
     [Fact]

@@ -1,0 +1,46 @@
+using System.Globalization;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary>Ends the status's report of unverified lines once an audit has found them.</summary>
+internal sealed class AuditConfirmation(ISpool spool, LedgerNotes ledger, TimeProvider time) : INodeService
+{
+    /// <summary>Tells the nodes that push. The report of one that does not answer expires by itself.</summary>
+    public static Task SendAsync(
+        Participation cluster, AuditAnswer audit, DateTimeOffset now, CancellationToken cancel)
+    {
+        var period = new ConfirmDelivery
+        {
+            StartAgeMs = (long)(now - audit.Since).TotalMilliseconds,
+            EndAgeMs = (long)(now - audit.Until).TotalMilliseconds,
+        };
+        return Task.WhenAll(cluster.Members.All.Where(member => member.IsLive && member.IsWriter).Select(async writer =>
+            await cluster.Requests.AskAsync(writer.Id, new Request { ConfirmDelivery = period }, cancel)));
+    }
+
+    public ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
+    {
+        var period = request.ConfirmDelivery;
+        var now = time.GetUtcNow();
+        foreach (var fault in spool.ListLosses().Where(fault => Losses.IsUnverified(fault["reason"])))
+        {
+            var lastAt = DateTimeOffset.FromUnixTimeMilliseconds(Parse(fault["until_ms"])) - SpoolLosses.ShownFor;
+            var isCovered = (now - fault.Since)?.TotalMilliseconds <= period.StartAgeMs
+                && (now - lastAt).TotalMilliseconds >= period.EndAgeMs;
+            if (!isCovered) continue;
+            ledger.Add(new LedgerNote(Source: "", fault.Subject, "", fault["reason"], -Parse(fault["count"]), 0));
+            ledger.RequestCommit?.Invoke();
+        }
+
+        return new(new NodeAnswer("", default));
+
+        static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,77 @@
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Foundation.Metrics;
+
+/// <summary>Finds streams whose lines are always equally old when they are read, as with a wrong time zone. In a first
+/// read, their age falls. Times are Unix nanoseconds. Thread-safe.</summary>
+internal sealed class LateClocks
+{
+    /// <summary>Time zones differ by half an hour or more, give or take a clock's drift.</summary>
+    public const long LagMin = 25 * Minute;
+
+    private const int StreamsMax = 4096;
+    private const int NotesMax = 3;
+
+    private const long Minute = 60 * UnixNanoseconds.PerSecond;
+    private const long Tolerance = 4 * UnixNanoseconds.PerSecond;
+    private const long SteadyAfter = 10 * UnixNanoseconds.PerSecond;
+    private const long ShownFor = 15 * Minute;
+
+    private readonly Dictionary<(string Source, LabelSet Stream), Clock> _clocks = [];
+
+    /// <param name="lag">At least <see cref="LagMin"/>.</param>
+    /// <returns>Whether the stream has kept this lag, so that its lines are new in spite of their timestamps.</returns>
+    public bool Observe(string source, LabelSet stream, long lag, long now)
+    {
+        lock (_clocks)
+        {
+            if (!_clocks.TryGetValue((source, stream), out var clock))
+            {
+                if (_clocks.Count >= StreamsMax) return false;
+                _clocks[(source, stream)] = clock = new Clock();
+            }
+
+            // Once the lag is known, a line that is read some seconds late does not disprove it.
+            if (Math.Abs(lag - clock.Lag) > (clock.IsSteady ? Minute : Tolerance))
+            {
+                clock.Lag = lag;
+                clock.Since = now;
+            }
+
+            clock.SeenAt = now;
+            return clock.IsSteady;
+        }
+    }
+
+    /// <summary>Forgets the streams that have had no late line lately, and reports the others.</summary>
+    /// <returns>One note for each source and lag, to the nearest quarter of an hour.</returns>
+    public List<Fault> Review(long now)
+    {
+        lock (_clocks)
+        {
+            foreach (var (key, clock) in _clocks)
+                if (Math.Abs(now - clock.SeenAt) > ShownFor) _clocks.Remove(key);
+            return
+            [
+                .. _clocks.Where(stream => stream.Value.IsSteady)
+                    .GroupBy(stream => $"{stream.Key.Source} {Math.Round(stream.Value.Lag / (15.0 * Minute))}")
+                    .Take(NotesMax).Select(alike => LossFaults.TimestampsBehind.Create(alike.First().Key.Source)
+                        .With("stream", alike.First().Key.Stream.ToString()).WithPositive("others", alike.Count() - 1)
+                        .With("lag", alike.First().Value.Lag / UnixNanoseconds.PerSecond)),
+            ];
+        }
+    }
+
+    private sealed class Clock
+    {
+        public long Lag { get; set; }
+
+        public long Since { get; set; }
+
+        public long SeenAt { get; set; }
+
+        public bool IsSteady => SeenAt - Since >= SteadyAfter;
+    }
+}
