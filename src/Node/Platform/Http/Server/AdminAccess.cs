@@ -178,6 +178,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
             OriginVerdict.Unproven => $"cross-origin request from {request.Headers.Origin} to {request.Host.Value}: "
                 + "if the first is your reverse proxy, set it as external_url in the alerting block, or give the node "
                 + "a token with --server.http.token-file",
+            OriginVerdict.Unmarked => "another site may have sent this request: use POST, or run `weir reload`",
             _ => "cross-origin request",
         };
 

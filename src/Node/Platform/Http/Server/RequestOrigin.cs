@@ -11,6 +11,9 @@ internal enum OriginVerdict
 
     /// <summary>It differs from <c>Host</c>, and browsers send no <c>Sec-Fetch-Site</c> over plain HTTP.</summary>
     Unproven,
+
+    /// <summary>A browser's GET over plain HTTP has neither header, so any page may have caused it.</summary>
+    Unmarked,
 }
 
 /// <summary>Tells requests that a web page of another origin has a browser send.</summary>
@@ -25,6 +28,8 @@ internal static class RequestOrigin
         var site = request.Headers["Sec-Fetch-Site"];
         var isOtherSite = site.Count > 0 && site != "same-origin" && site != "none";
         if (origins.Count > 1 || (isOtherSite && (changesState || !IsLink(request)))) return OriginVerdict.Foreign;
+        var isUnmarked = origins.Count == 0 && site.Count == 0 && HttpMethods.IsGet(request.Method);
+        if (changesState && isUnmarked && IsBrowser(request)) return OriginVerdict.Unmarked;
         if (origins.Count == 0 || IsOwn(origins.ToString(), request.Host)) return OriginVerdict.Own;
 
         // A proxy can change Host: nginx sends the upstream's address, or with proxy_params the name without its port.
@@ -34,6 +39,14 @@ internal static class RequestOrigin
             && origin.Port == externalUrl.Port) return OriginVerdict.Own;
         if (site != "same-origin") return OriginVerdict.Unproven;
         return hosts.Contains(new HostString(origin.Host), local: null) ? OriginVerdict.Own : OriginVerdict.UnknownHost;
+    }
+
+    /// <summary>A page can change the user agent only in a request that has an <c>Origin</c>.</summary>
+    private static bool IsBrowser(HttpRequest request)
+    {
+        var agent = request.Headers.UserAgent.ToString();
+        return agent.StartsWith("Mozilla/", StringComparison.Ordinal)
+            && !agent.Contains("PowerShell/", StringComparison.Ordinal);
     }
 
     /// <summary>The scheme may differ: a proxy in front may speak TLS.</summary>

@@ -122,6 +122,10 @@ public sealed class RequestOriginTests
     [InlineData("POST", "Origin: http://127.0.0.1:PORT\r\nSec-Fetch-Site: same-origin\r\n")]
     [InlineData("GET", "")]
     [InlineData("GET", "Sec-Fetch-Site: none\r\nSec-Fetch-Mode: navigate\r\nSec-Fetch-Dest: document\r\n")]
+    [InlineData("GET", "User-Agent: curl/7.88.1\r\n")]
+    [InlineData("GET", "User-Agent: Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4.0\r\n")]
+    [InlineData("GET", "User-Agent: Mozilla/5.0\r\nSec-Fetch-Site: none\r\n")]
+    [InlineData("POST", "User-Agent: Mozilla/5.0\r\nOrigin: http://127.0.0.1:PORT\r\n")]
     public async Task A_program_or_a_page_of_this_origin_reloads(string method, string headers)
     {
         await using var rig = await AdminRig.StartAsync(Access(), Parts());
@@ -130,6 +134,18 @@ public sealed class RequestOriginTests
             rig, $"{method} /-/reload HTTP/1.1", $"Host: 127.0.0.1:PORT\r\nContent-Length: 0\r\n{headers}");
 
         Assert.Equal((200, 1), (status, _reloads));
+    }
+
+    [Fact]
+    public async Task A_browser_over_plain_HTTP_reads_but_cannot_reload_with_GET()
+    {
+        await using var rig = await AdminRig.StartAsync(Access(), Parts());
+        const string headers = "Host: 127.0.0.1:PORT\r\nUser-Agent: Mozilla/5.0 (X11; Linux x86_64) Firefox/128.0\r\n";
+
+        var (reload, _) = await AskAsync(rig, "GET /-/reload HTTP/1.1", headers);
+        var (read, _) = await AskAsync(rig, "GET /-/ready HTTP/1.1", headers);
+
+        Assert.Equal((403, 200, 0), (reload, read, _reloads));
     }
 
     [Fact]
