@@ -28,8 +28,9 @@ internal static partial class AdminAddress
     /// <exception cref="UriFormatException">It is no address.</exception>
     public static Uri Url(string address, string path)
     {
-        var node = Parse(Redact(address)).GetLeftPart(UriPartial.Path);
-        return new Uri(node.TrimEnd('/') + path);
+        var node = Parse(Redact(address));
+        var prefix = OwnRoute().Replace(node.AbsolutePath.TrimEnd('/'), "");
+        return new Uri(node.GetLeftPart(UriPartial.Authority) + prefix + path);
     }
 
     /// <returns>Null unless the address has a user name and password.</returns>
@@ -45,4 +46,8 @@ internal static partial class AdminAddress
 
     [GeneratedRegex(@"^(\w+://)?.*@")]
     private static partial Regex UserInfo();
+
+    /// <summary>The URL of a probe or of the store names the node too. Any other path is a proxy's prefix.</summary>
+    [GeneratedRegex("(/-/(ready|healthy|reload)|/ready|/loki/api/v1/push)$")]
+    private static partial Regex OwnRoute();
 }
