@@ -111,6 +111,36 @@ public sealed class CauseTests : SinkTrial
             (await WeirCommand.RunAsync("errors", "--seconds=1", "--addr", Address)).ExitCode;
     }
 
+    [Theory]
+    [InlineData("loki.write.store", 0)]
+    [InlineData("loki.process.filter", 2)]
+    public async Task Another_service_name_elsewhere_makes_errors_partial_only_if_the_store_can_miss_lines(
+        string towardsStore, int exitCode)
+    {
+        var configuration = DescribeFiles().Replace("loki.write.sink.receiver]", "loki.process.fork.receiver]") + $$"""
+
+            loki.process "fork" {
+              stage.drop { expression = "DEBUG" }
+              forward_to = [loki.process.rename.receiver, {{towardsStore}}.receiver]
+            }
+            loki.process "rename" {
+              stage.static_labels { values = { service_name = "archive" } }
+              forward_to = [loki.write.sink.receiver]
+            }
+            loki.process "filter" {
+              stage.drop { expression = "audit" }
+              forward_to = [loki.write.store.receiver]
+            }
+            loki.write "store" { endpoint { url = "http://{{Address}}/loki/api/v1/push" } }
+            """;
+        await using var weir = await RunAsync(configuration, "--store.enabled");
+        await WriteAsync("shop", "ERROR payment refused", "ERROR audit failed");
+
+        await Eventually.SeeAsync(
+            "the stored error", () => WeirCommand.RunAsync("errors", "--seconds=1", "--addr", Address),
+            result => result.ExitCode == exitCode && result.Output.Contains("refused", StringComparison.Ordinal));
+    }
+
     private async Task<WeirProcess> RunAsync(string configuration, params string[] flags)
     {
         await WriteAsync("mailer");

@@ -48,7 +48,7 @@ internal static class LinePaths
         return paths;
     }
 
-    private static bool IsDestination(string name) =>
+    public static bool IsDestination(string name) =>
         name is "loki.write" or "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp"
             or "otelcol.exporter.loadbalancing";
 }

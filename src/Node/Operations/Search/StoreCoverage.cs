@@ -1,7 +1,13 @@
+using Weir.Node.Operations.Monitoring;
 using Weir.Node.Store;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Process;
+using Weir.Routing.Pipeline.Relabeling;
+using Weir.Routing.Pipeline.Secrets;
+using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Node.Operations.Search;
 
@@ -38,12 +44,50 @@ internal sealed class StoreCoverage(
     private bool IsBypassed(HashSet<string> stored)
     {
         var sent = delivery.Taps.Sources.List();
-        var sources = LinePaths.Find(listComponents(), sent).GroupBy(path => path.Source, path => path.Destination);
+        var components = listComponents();
+        var sources = LinePaths.Find(components, sent).GroupBy(path => path.Source, path => path.Destination);
         if (sources.Any(destinations => !stored.Overlaps(destinations))) return true;
         // A source with a path to the store can still lose whole services to the rules on that path.
         var services = store.Tenants.SelectMany(store.Streams).Select(stream => ServiceName.Of(stream.Labels));
-        return sent.SelectMany(ofSource => ofSource).Except(services).Any();
+        var forking = FindForking(components, stored);
+        return sent.Where(source => forking.Contains(source.Key)).SelectMany(source => source).Except(services).Any();
     }
+
+    /// <summary>Finds the components whose lines can reach another destination without reaching the store. For the
+    /// others, a service that the store lacks has only been renamed.</summary>
+    private static HashSet<string> FindForking(IReadOnlyList<ComponentState> components, HashSet<string> stored)
+    {
+        var senders = ComponentEdges.List(components).Where(edge => edge.Signal == SignalNames.Lines)
+            .ToLookup(edge => edge.To, edge => edge.From);
+        var lossless = components.Where(KeepsServices).Select(component => component.Id).Concat(stored).ToHashSet();
+        var complete = ListUpstream(stored, id => lossless.Contains(id) ? senders[id] : []);
+        var others = components.Where(component => LinePaths.IsDestination(component.Name))
+            .Select(component => component.Id).Except(stored);
+        return ListUpstream(others, id => senders[id].Except(complete));
+    }
+
+    private static HashSet<string> ListUpstream(IEnumerable<string> ids, Func<string, IEnumerable<string>> listSenders)
+    {
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        for (var pending = new Queue<string>(ids); pending.TryDequeue(out var id);)
+        {
+            if (!found.Add(id)) continue;
+            foreach (var sender in listSenders(id)) pending.Enqueue(sender);
+        }
+
+        return found;
+    }
+
+    private static bool KeepsServices(ComponentState component) => component.Options switch
+    {
+        ProcessOptions process => !process.Stages.Any(Drops),
+        LokiRelabelOptions relabel => !relabel.Rules.Any(rule => rule.Action
+            is RelabelAction.Keep or RelabelAction.Drop or RelabelAction.KeepEqual or RelabelAction.DropEqual),
+        _ => component.Options is SecretFilterOptions,
+    };
+
+    private static bool Drops(IStageOptions stage) => stage is DropOptions or SamplingOptions
+        || (stage is MatchOptions match && (match.Action == MatchAction.Drop || match.Stages.Any(Drops)));
 
     /// <summary>A container often pushes to itself by the name of its service, which the node cannot recognise.
     /// </summary>
