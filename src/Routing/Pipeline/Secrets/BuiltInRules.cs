@@ -43,7 +43,7 @@ internal static class BuiltInRules
         Rule("sendgrid-key", @"\b(SG\.[A-Za-z0-9_-]{22}\.[A-Za-z0-9_-]{43})", ["sg."]),
         Rule("twilio-key", @"\b(SK[0-9a-f]{32})\b", ["sk"], RandomText),
         Rule("mailgun-key", @"\b(key-[0-9a-f]{32})\b", ["key-"], RandomText),
-        Rule("telegram-token", @"\b(\d{8,10}:AA[A-Za-z0-9_-]{33})\b", [":aa"]),
+        Rule("telegram-token", @"\b(?:bot)?(\d{8,10}:AA[A-Za-z0-9_-]{32}(?:-|\w\b))", [":aa"]),
         Rule("digitalocean-token", @"\b(do[opr]_v1_[a-f0-9]{64})\b", ["doo_v1_", "dop_v1_", "dor_v1_"]),
         Rule("vault-token", @"\b(hv[sbr]\.[A-Za-z0-9_-]{24,})", ["hvs.", "hvb.", "hvr."], RandomText),
         Rule("terraform-token", @"\b([A-Za-z0-9]{14}\.atlasv1\.[A-Za-z0-9_=-]{60,})", [".atlasv1."]),

@@ -23,6 +23,38 @@ internal static class SecretMask
 
     private const string Bare = @"[^\s&;""'\\]";
 
+    /// <summary>Between two arguments of a command line, or of a printed list.</summary>
+    private const string Gap = @"(?:\\?[""'],)? *[ ""'\\]+";
+
+    /// <summary>From the name of a program to one of its short options, whose meaning depends on the program.</summary>
+    private const string Arguments = @"\b[^\n|;&]*?[ ""']";
+
+    private const string Argument = @"[^\s""'\\]+";
+
+    /// <summary>A cause can stand in the place of these values: <c>cannot read password: EOF</c>.</summary>
+    private static readonly string[] AmbiguousPatterns =
+    [
+        $@"(?:{CertainName})(?:: *| = )([^\s&;""'\\\[]{Bare}*)",
+        $@"(?:token|secret): *({Bare}*\d{Bare}*)",
+        $@"--[\w-]*{Name} +({Bare}+)",
+        .. Header.Split('|').Select(header => $@"{header}[:=] *\[?([^\s""'\\\[>][^\n""'\]]*)"),
+    ];
+
+    /// <summary>The usual beginnings of a cause, and the values that only say whether there is a secret.</summary>
+    private static readonly GoRegex CauseStart = GoRegex.Compile(
+        @"(?i)^(?:(?:bearer|token|header|flag|option) )*(?:(?:yes|no|true|false|null|nil|none|undefined|empty|EOF"
+        + "|is|has|must|not|cannot|can't|could|unable|failed|error|invalid|missing|required|expired|denied|malformed"
+        + "|unauthorized|forbidden|unexpected|unknown|permission|connection|context|timeout|dial|rpc|too|oauth2|x509"
+        + @")[,.:;)""']*(?:\s|\z)|[45]\d\d (?-i:[A-Z][a-z])|(?:open|read|get|post) \\?(?:/|""|tcp))");
+
+    /// <summary>Go and others put a colon between what has failed and why.</summary>
+    private static readonly GoRegex FailedAction = GoRegex.Compile(
+        @"(?i)(?:(?:failed|unable) to|cannot|can't|could not) [a-z]+ (?:the |a )?[\w-]+: \z");
+
+    private static readonly GoRegex Sentence = GoRegex.Compile(@"^[a-z/]+(?:: | [a-z]+ )[a-z]+(?:[ :,]|\z)");
+
+    private static readonly GoRegex Scheme = GoRegex.Compile("^(?:basic|bearer|token) ");
+
     private static readonly string[] Patterns =
     [
         $@"{Name}{Sign}""((?:[^""\\\n]|\\.)+)",
@@ -30,19 +62,46 @@ internal static class SecretMask
         $@"{Name}{Sign}'([^'\n]+)",
         $@"{Name}[""']: *(\d+)",
         $@"(?:{Name}\]?|[?&](?:key|sig|code))(?:=|%3D)([^\s&;""'\\>]+)",
-        $@"(?:{CertainName})(?:: *| = )([^\s&;""'\\\[]{Bare}*)",
-        $@"(?:token|secret): *({Bare}*\d{Bare}*)",
-        $@"--[\w-]*{Name} +({Bare}+)",
-        $@"(?:{Header})[:=] *\[?([^\s""'\\\[>][^\n""'\]]*)",
         @"\bbearer +([\w.~+/=-]*[\d._-][\w.~+/=-]{4,}|\w{16,})",
         @":\\?/\\?/[^\s/:""']*:([^\s/""']+)@",
         // A cut can remove the @ after a password.
         @"://[^\s/:@""'\[]*:(\d*[a-z][^\s/@""'…]*)(?:…|\z)",
+
+        // Command lines and SQL.
+        $@"(?:--[\w-]*{Name}|[ ""']-{Name})(?:\\?[""'], *| +)\\?[""']([^-""'\\\n][^""'\\\n]*)",
+        $@"[ ""'](?:-(?:storepass|keypass|password)|--requirepass){Gap}({Argument})",
+        $@"\b(?:mysql\w*|mariadb|7z\w?|sshpass){Arguments}(?-i:-p)(?:\\?[""'])?([^\s""'\\,\]][^\s""'\\]*)",
+        $@"\b(?:sshpass|mongo\w*|login){Arguments}(?-i:-p){Gap}({Argument})",
+        $@"\b(?:redis|valkey)-cli{Arguments}-a{Gap}({Argument})",
+        $@"\b(?:sqlcmd|bcp|ipmitool|mosquitto_\w+|(?:un)?zip){Arguments}(?-i:-P){Gap}({Argument})",
+        $@"\bldap\w+{Arguments}(?-i:-w){Gap}({Argument})",
+        $@"\b(?:curl|smbclient){Arguments}(?:-[a-z]*u|--(?:proxy-)?user)(?:=|{Gap})?[\w.@+-]*[:%]({Argument})",
+        $@"-pass(?:in|out)?{Gap}pass:({Argument})",
+        @"(?:identified (?:with \w+ )?by|\bpassword) \\?'([^'\\\n]+)",
+
+        // Data source names without a scheme, as in Go and Oracle, and with a key in the place of the user.
+        @"\w:([^\s""']+)@(?:(?:tcp[46]?|unix)?\(|/\w)",
+        @"(?:^|[\s""'=])[\w.-]+:([^\s""'/]+)@[\w.-]+:\d{2,5}\b",
+        @"(?:jdbc:oracle:\w+:|\b(?:sqlplus|expdp|impdp) (?:-\w+ )*)\w+/([^\s@""']+)",
+        @"://(\w{20,})@",
+
+        // Paths that are the credential. Some clients print a path without its host.
+        @"/(?:services|workflows|triggers)/(?-i:T[A-Z0-9]{8,})/([\w/]+)",
+        @"/bot\d+(?::|%3A)([\w-]+)",
+        @"/webhooks/\d{15,}/([\w-]+)",
+        @"(?:/IncomingWebhook|/with/key|hc-ping\.com|/hooks/catch)/([\w/-]+)",
     ];
+
+    /// <summary>A long segment after <c>/hooks/</c>, unless it consists of words.</summary>
+    private static readonly SecretRule HookPath = new(
+        "hook", GoRegex.Compile(@"/(?:web)?hooks?/(?:[\w-]+/)*?([\w-]{20,})"), 1, [], 0,
+        [new(ExceptionTarget.Secret, [GoRegex.Compile(@"^(?:[a-zA-Z][a-z]{1,15}[_-]?)+$")], [], false)]);
 
     private static readonly SecretFinder Finder = new(
         [
-            .. Patterns.Select(pattern => new SecretRule("named", GoRegex.Compile($"(?i){pattern}"), 1, [], 0, [])),
+            .. AmbiguousPatterns.Concat(Patterns)
+                .Select(pattern => new SecretRule("named", GoRegex.Compile($"(?i){pattern}"), 1, [], 0, [])),
+            HookPath,
             .. BuiltInRules.All,
         ],
         []);
@@ -53,6 +112,7 @@ internal static class SecretMask
         var bytes = Encoding.UTF8.GetBytes(text);
         var found = new List<FoundSecret>();
         Finder.Find(bytes, new int[Finder.BoundsMax], found, default);
+        found.RemoveAll(secret => secret.Rule < AmbiguousPatterns.Length && IsCause(bytes, secret.Start));
         found.Sort((one, other) => one.Start.CompareTo(other.Start));
         var masked = new StringBuilder();
         var end = 0;
@@ -64,5 +124,12 @@ internal static class SecretMask
         }
 
         return masked.Append(Encoding.UTF8.GetString(bytes.AsSpan(end))).ToString();
+    }
+
+    private static bool IsCause(ReadOnlySpan<byte> text, int start)
+    {
+        var value = text[start..];
+        return CauseStart.IsMatch(value)
+            || (Sentence.IsMatch(value) && !Scheme.IsMatch(value) && FailedAction.IsMatch(text[..start]));
     }
 }

@@ -79,7 +79,6 @@ public sealed class BuiltInRulesTests
     [MemberData(nameof(Secrets))]
     public void A_secret_is_found_where_it_stands(string rule, string secret, string line)
     {
-        if (rule == "telegram-token") line = line.Replace("bot", "bot/", StringComparison.Ordinal);
 
         var found = Find(line.Replace("{0}", secret, StringComparison.Ordinal));
 
