@@ -26,6 +26,8 @@ internal struct EntryJoiner
     private ulong _process; // as in LinePrefix
     private ulong _request;
     private bool _isObject; // the entry is a record that is printed over several lines
+    private int _memberIndent; // of that record's own fields; 0 before the first
+    private bool _rejectsTrace; // a crash must not hide under a routine line of the same process
 
     /// <summary>The level that the text of the current entry states: that of its first line, else of its trace. An
     /// indented line that states a warning or an error raises a lower one.</summary>
@@ -41,6 +43,10 @@ internal struct EntryJoiner
     /// 0.5.0 began another entry there.</summary>
     public bool IsExtended { readonly get; private set; }
 
+    /// <summary>The last line continued its entry in one of the <see cref="LoggerLayouts"/>. Release 0.6.0 began
+    /// another entry there.</summary>
+    public bool IsInLayout { readonly get; private set; }
+
     /// <summary>Whether the line continues no entry, whatever precedes it.</summary>
     public static bool BeginsEntry(ReadOnlySpan<byte> line)
     {
@@ -55,7 +61,12 @@ internal struct EntryJoiner
     /// <returns>True if the line continues the current entry, false if it begins a new one.</returns>
     public bool Add(ReadOnlySpan<byte> line, long timestamp = 0)
     {
-        if (_timestamp != 0 && timestamp - _timestamp > AnnouncementAgeMax) _grammar.EndAnnouncement();
+        if (_timestamp != 0 && timestamp - _timestamp > AnnouncementAgeMax)
+        {
+            _grammar.EndAnnouncement();
+            _grammar.EndException();
+        }
+
         if (_timestamp != 0 && timestamp - _timestamp > MessageGapMax) _grammar.EndMessage();
         _timestamp = timestamp;
         var bytes = line.Length;
@@ -123,6 +134,9 @@ internal struct EntryJoiner
         var mayBeTrace = IsInTrace || _grammar.IsInMessage
             || (_grammar.IsAnnounced && (part != TracePart.Indented || _isConsole))
             || part is TracePart.Cause or TracePart.Heading or TracePart.Chain;
+        if (_rejectsTrace && !IsInTrace && part >= TracePart.Traceback) mayBeTrace = false;
+        // A daemon repeats an exception without frames, with ordinary lines between the attempts.
+        if (_grammar.IsAfterText && part >= TracePart.Exception) _grammar.EndException();
         if (isSameWriter && mayBeTrace && TryContinue(LineShape.Read(text), text, out level))
         {
             IsExtended = true;
@@ -134,6 +148,7 @@ internal struct EntryJoiner
         // The header of the program's own logger decides what may follow. Routine lines are spared a second reading.
         if (level >= LineLevel.Warn || TraceGrammar.MentionsFailure(text)) shape = LineShape.Read(text);
         Begin(shape, text, prefix);
+        _rejectsTrace = level < LineLevel.Warn || (level == LineLevel.Warn && !TraceGrammar.MentionsFailure(text));
         // A trace must not hide under the default priority of its transport.
         if (level == LineLevel.Info && shape.Level == LineLevel.Unknown) _grammar.EndAnnouncement();
         return false;
@@ -143,6 +158,8 @@ internal struct EntryJoiner
     {
         _grammar.Begin(shape, line);
         _isObject = line is [(byte)'{'];
+        _memberIndent = 0;
+        _rejectsTrace = false;
         _isConsole = _grammar.IsAnnounced && line is [_, _, _, _, (byte)':', (byte)' ', .., (byte)']'];
         _process = prefix.Process;
         _request = _grammar.IsAnnounced ? prefix.FindRequest() : prefix.Request;
@@ -153,12 +170,15 @@ internal struct EntryJoiner
     {
         level = LineLevel.Unknown;
         var isStart = shape.Part >= TracePart.Traceback && !IsInTrace;
-        if (!_grammar.TryContinue(shape, line)) return false;
-        IsExtended = _grammar.IsExtended;
-        if (isStart) level = shape.Level;
-        else if (!IsInTrace && Level < LineLevel.Warn && shape.Level != LineLevel.Unknown)
+        var isStandard = _grammar.TryContinue(shape, line);
+        if (!isStandard && !_grammar.TryContinueLayout(shape, line)) return false;
+        IsInLayout = !isStandard;
+        IsExtended = IsInLayout || _grammar.IsExtended;
+        if (_isObject && _memberIndent <= 0) _memberIndent = line.IndexOfAnyExcept(" \t"u8);
+        if (isStart || (IsInLayout && LoggerLayouts.OpensBox(line))) level = shape.Level;
+        else if (!IsInTrace && Level < LineLevel.Warn)
         {
-            if (_isObject) level = LevelWords.FindPair(line);
+            if (_isObject) level = line.IndexOfAnyExcept(" \t"u8) == _memberIndent ? LevelPairs.OfMember(line) : level;
             else if (shape.Level >= LineLevel.Warn && StatesLevel(line.TrimStart(" \t"u8))) Level = shape.Level;
         }
 

@@ -41,14 +41,14 @@ internal static class LevelWords
             if (IsWordByte(line[at]))
             {
                 while (at < line.Length && IsWordByte(line[at])) at++;
-                if (IsKey(line[start..at])) level = OfPair(line[..start], line[at..]);
+                if (LevelPairs.IsKey(line[start..at])) level = LevelPairs.Read(line[..start], line[at..]);
                 else if (readsWords) level = Judge(line[..start], line[start..at], line[at..]);
             }
             else
             {
                 at = SkipQuoted(line, at) + 1;
-                if (at > start + 1 && at < line.Length && IsKey(line[(start + 1)..(at - 1)]))
-                    level = OfPair(line[..start], line[at..]);
+                if (at > start + 1 && at < line.Length && LevelPairs.IsKey(line[(start + 1)..(at - 1)]))
+                    level = LevelPairs.Read(line[..start], line[at..]);
             }
 
             if (level != LineLevel.Unknown) return level;
@@ -84,45 +84,12 @@ internal static class LevelWords
         && after is [_, (byte)' ' or (byte)'[', >= (byte)'A', ..] && !IsNothing(after[1..])
         && !after.StartsWith(": true"u8);
 
-    /// <summary>"Setting the log level to DEBUG", "level set to ERROR".</summary>
+    /// <summary>"Setting the log level to DEBUG", "level set to ERROR", "with level: ERROR".</summary>
     private static bool IsSetting(ReadOnlySpan<byte> before) =>
-        (before.EndsWith(" to "u8) || before.EndsWith(" is "u8)) && before.IndexOf("evel "u8) >= 0;
+        ((before.EndsWith(" to "u8) || before.EndsWith(" is "u8)) && before.IndexOf("evel "u8) >= 0)
+        || (before.EndsWith(" level: "u8) && before[..^" level: ".Length] is [.., >= (byte)'a' and <= (byte)'z']);
 
-    private static bool IsKey(ReadOnlySpan<byte> word) =>
-        word is [(byte)'l' or (byte)'L' or (byte)'s' or (byte)'S', _, _, ..]
-        && (Ascii.EqualsIgnoreCase(word, "level") || Ascii.EqualsIgnoreCase(word, "lvl")
-            || Ascii.EqualsIgnoreCase(word, "severity") || Ascii.EqualsIgnoreCase(word, "levelname")
-            || Ascii.EqualsIgnoreCase(word, "severity_text"));
-
-    /// <param name="before">The text before a level key.</param>
-    private static LineLevel OfPair(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
-    {
-        var rest = after.TrimStart((byte)' ');
-        var startsField = before.IsEmpty || " \t,;|:[({"u8.Contains(before[^1]);
-        if (rest is not [(byte)'=' or (byte)':', ..] || !startsField || IsInUrl(before)) return LineLevel.Unknown;
-        // "Log level: error" is a setting.
-        var isSetting = after[0] != '=' && (before.EndsWith("og "u8) || before.EndsWith("ogging "u8));
-        var isNested = before.Count((byte)'{') - before.Count((byte)'}') > 1;
-        if (isSetting || (isNested && !IsBesideMessage(before, after))) return LineLevel.Unknown;
-
-        // In logfmt, a space after the sign ends an empty value.
-        rest = rest[1..].TrimStart(after.StartsWith("= "u8) ? default : " >:\"'"u8);
-        var length = 0;
-        while (length < rest.Length && IsWordByte(rest[length])) length++;
-        var isPinoNumber = length == 2 && before.Contains((byte)'{') && IsBesideMessage(before, after);
-        return isPinoNumber ? LevelNames.OfBeginning(rest[..length]) : LevelNames.Find(rest[..length]).Level;
-    }
-
-    private static bool IsBesideMessage(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
-    {
-        var end = after.IndexOf((byte)'}');
-        return NamesMessage(before[before.LastIndexOf((byte)'{')..]) || NamesMessage(end < 0 ? after : after[..end]);
-
-        static bool NamesMessage(ReadOnlySpan<byte> text) =>
-            text.IndexOf("msg"u8) >= 0 || text.IndexOf("message"u8) >= 0 || text.IndexOf("\"text"u8) >= 0;
-    }
-
-    private static bool IsInUrl(ReadOnlySpan<byte> before)
+    public static bool IsInUrl(ReadOnlySpan<byte> before)
     {
         var head = before[(before.LastIndexOfAny(" \t\"'"u8) + 1)..];
         return head is [(byte)'/', ..] || head.Contains((byte)'?') || head.IndexOf("://"u8) >= 0;
@@ -143,7 +110,7 @@ internal static class LevelWords
     }
 
     /// <returns>The index of the closing quote if one opens here, else the same index.</returns>
-    private static int SkipQuoted(ReadOnlySpan<byte> line, int at)
+    public static int SkipQuoted(ReadOnlySpan<byte> line, int at)
     {
         if (line[at] == '"') return RecordReader.FindQuote(line, at + 1);
         var opens = line[at] is (byte)'\'' or (byte)'`' && (at == 0 || !IsWordByte(line[at - 1]));
@@ -151,5 +118,5 @@ internal static class LevelWords
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)] // runs for every byte
-    private static bool IsWordByte(byte one) => char.IsAsciiLetterOrDigit((char)one) || one == '_' || one >= 0x80;
+    public static bool IsWordByte(byte one) => char.IsAsciiLetterOrDigit((char)one) || one == '_' || one >= 0x80;
 }

@@ -239,7 +239,7 @@ internal ref struct LineHeader
         if (text.SequenceEqual("System"u8)) return new LevelName(LineLevel.Info, LevelSpelling.Capitals); // MySQL
         if (text.SequenceEqual("alert"u8) || text.EndsWith(":alert"u8)) return new LevelName(LineLevel.Fatal);
         if (text.IndexOf(" /"u8) >= 0 || text.IndexOf("://"u8) >= 0) return default;
-        foreach (var range in text.SplitAny(" :/|"u8))
+        foreach (var range in text.SplitAny(" :/|#"u8))
         {
             var word = text[range];
             if (word is not [>= (byte)'A', _, _, ..]) continue;

@@ -49,7 +49,8 @@ internal readonly record struct LineShape(
             return new LineShape(level, part, isLogged, isHeader, header.HasTime);
         }
 
-        if (level == LineLevel.Unknown && StackTraces.OpensTraceback(line)) level = LineLevel.Error;
+        if (level == LineLevel.Unknown && (StackTraces.OpensTraceback(line) || LoggerLayouts.IsSinatraError(line)))
+            level = LineLevel.Error;
         var isWhole = header.IsRecord ? line[0] != '{' || IsJson(line) : access.IsFound && header.Level is null;
         var isArray = line.StartsWith("[{\""u8) && line[^1] == ']';
         return new LineShape(level, part, isWhole || isArray, header.HasTime || header.StartsWithLevel, header.HasTime);

@@ -19,6 +19,7 @@ internal ref struct LogRecord
     private LineLevel _digit; // a level of one digit is syslog's only in GELF
     private LineLevel _priority; // the journal's
     private LineLevel _nested;
+    private LineLevel _enveloped;
     private int _nestedDepthLeft; // levels of other objects that are searched for a record
     private bool _hasText;
     private int _status;
@@ -30,7 +31,7 @@ internal ref struct LogRecord
     private enum Key : byte
     {
         Other, Level, Severity, Word, OtelNumber, PythonNumber, Letter, Message, Log, Record, Name, Status, Request,
-        Http, Gelf, Template, Priority, Packed, Text,
+        Http, Gelf, Template, Priority, Packed, Text, Envelope,
     }
 
     /// <summary>False if the text is not a record.</summary>
@@ -42,6 +43,11 @@ internal ref struct LogRecord
         : _priority != LineLevel.Unknown ? _priority
         : _isGelf ? _digit
         : _isCompact ? LineLevel.Info : LineLevel.Unknown;
+
+    private readonly bool HasText => _hasText || !Message.IsEmpty;
+
+    /// <summary>Beside the record's own message or event, another object is its subject, such as a ticket.</summary>
+    private readonly LineLevel NestedLevel => _enveloped != LineLevel.Unknown || HasText ? _enveloped : _nested;
 
     /// <summary>The level is a priority that the journal or a GELF sender has given to the message.</summary>
     public readonly bool HasPriority => _level == LineLevel.Unknown && _fallback == LineLevel.Unknown && !_isCompact;
@@ -68,7 +74,7 @@ internal ref struct LogRecord
 
     /// <summary>The level of a nested object that also has a message. Without one, it may be the level of anything.
     /// </summary>
-    public static LineLevel FindNested(ReadOnlySpan<byte> json) => ReadNested(json, DepthMax)._nested;
+    public static LineLevel FindNested(ReadOnlySpan<byte> json) => ReadNested(json, DepthMax).NestedLevel;
 
     /// <summary>A text is a record if all its words are pairs, or its leading pairs include the level.</summary>
     public static LogRecord ReadLogfmt(ReadOnlySpan<byte> text)
@@ -117,10 +123,11 @@ internal ref struct LogRecord
         var isWanted = key is Key.Log or Key.Record or Key.Level or Key.Http or Key.Request;
         if (isWanted && depth < DepthMax) ReadObject(json, key, depth + 1);
         if (key == Key.Message) MessageObject = json;
-        if (_nestedDepthLeft == 0 || _nested != LineLevel.Unknown || key is Key.Request or Key.Http) return;
+        if (_nestedDepthLeft == 0 || _enveloped != LineLevel.Unknown || key is Key.Request or Key.Http) return;
         var inner = ReadNested(json, _nestedDepthLeft - 1);
-        var isRecord = inner.Level != LineLevel.Unknown && (inner._hasText || !inner.Message.IsEmpty);
-        _nested = isRecord ? inner.Level : inner._nested;
+        var level = inner.Level != LineLevel.Unknown && inner.HasText ? inner.Level : inner.NestedLevel;
+        if (key is Key.Envelope or Key.Log or Key.Record) _enveloped = level;
+        else if (_nested == LineLevel.Unknown) _nested = level;
     }
 
     private void Take(Key key, ReadOnlySpan<byte> value)
@@ -184,7 +191,8 @@ internal ref struct LogRecord
             "log" => Key.Log,
             "_entry" => Key.Packed,
             "text" or "event" => Key.Text,
-            "record" => Key.Record,
+            "record" or "@fields" => Key.Record,
+            "log_processed" or "json" or "jsonpayload" or "parsed" or "structured" => Key.Envelope,
             "name" => Key.Name,
             "status" or "status_code" or "statuscode" or "response_code" or "response_status" or "http_status"
                 or "downstreamstatus" or "http.status_code" or "http.response.status_code" => Key.Status,

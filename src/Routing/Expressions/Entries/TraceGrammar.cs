@@ -17,6 +17,10 @@ internal struct TraceGrammar
     private int _frameIndent; // of the last frame of a Python traceback
     private bool _hasTime;
     private bool _hasHeader;
+    private bool _isAfterException; // only blank lines have followed an exception that promises no more
+    private bool _isRuby; // an error of Ruby's logger or of Sinatra
+    private bool _isPadded; // consola indents its level, and leaves a blank line before the frames
+    private bool _isBoxed; // Rich draws a box around the frames
     private bool _isInlineTraceback; // its heading was the end of another line
 
     /// <summary>What the entry's next line may be, besides an indented one.</summary>
@@ -65,6 +69,9 @@ internal struct TraceGrammar
     /// <summary>Release 0.5.0 began another entry at the last line.</summary>
     public bool IsExtended { readonly get; private set; }
 
+    /// <summary>The last line has none of the forms of a stack trace.</summary>
+    public readonly bool IsAfterText => _lastPart == TracePart.None;
+
     private readonly bool WasIndented => _lastPart is TracePart.Indented or TracePart.Frame;
 
     /// <summary>Whether a line below the level warn may have a trace: "Retrying after an exception".</summary>
@@ -78,6 +85,12 @@ internal struct TraceGrammar
 
     public void EndMessage() => IsInMessage = false;
 
+    /// <summary>Frames and causes may still follow the exception, but no text and no other exception.</summary>
+    public void EndException()
+    {
+        if (_state == State.Message) _state = State.Frames;
+    }
+
     /// <summary>Takes the first line of an entry.</summary>
     public void Begin(LineShape shape, ReadOnlySpan<byte> line)
     {
@@ -87,6 +100,10 @@ internal struct TraceGrammar
         IsExtended = false;
         _hasTime = shape.HasTime;
         _hasHeader = shape.HasHeader;
+        _isRuby = shape.Level >= LineLevel.Error && LoggerLayouts.IsRuby(line);
+        _isBoxed = LoggerLayouts.OpensBox(line);
+        _isPadded = shape is { Part: TracePart.Indented, HasHeader: true, Level: >= LineLevel.Warn };
+        _isAfterException = false;
         Enter(Start(shape, line), shape.Part, line);
     }
 
@@ -106,6 +123,18 @@ internal struct TraceGrammar
         }
 
         Enter(next ?? _state, shape.Part, line);
+        return true;
+    }
+
+    /// <summary>Takes a line that <see cref="TryContinue"/> has rejected, if a logger prints its traces that way.
+    /// <see cref="Read"/> does not, so that released fingerprints keep their values.</summary>
+    public bool TryContinueLayout(LineShape shape, ReadOnlySpan<byte> line)
+    {
+        if (!IsOpen) return false;
+        if ((IsAnnounced || _state == State.PythonChain) && LoggerLayouts.OpensBox(line)) _isBoxed = true;
+        else if (_isBoxed && LoggerLayouts.IsInBox(line)) _isBoxed = !LoggerLayouts.ClosesBox(line);
+        else if (_state != State.Python || !LoggerLayouts.IsMarkedFrame(line)) return TryContinueMessage(shape, line);
+        Enter(State.Python, TracePart.Frame, line);
         return true;
     }
 
@@ -131,6 +160,22 @@ internal struct TraceGrammar
         var shape = new LineShape(LineLevel.Unknown, StackTraces.Classify(line));
         if (!TryContinue(shape, line)) Begin(shape, line);
         return read;
+    }
+
+    private bool TryContinueMessage(LineShape shape, ReadOnlySpan<byte> line)
+    {
+        var continues = !shape.BeginsEntry && shape.Part switch
+        {
+            // Ruby quotes the source after a blank line, and prints a cause directly after the frames.
+            TracePart.None => _isRuby && IsAnnounced && _lastPart == TracePart.Blank
+                && shape.Level == LineLevel.Unknown && line.IndexOfAny(".(["u8) > 0,
+            TracePart.Blank => _isPadded && _blankLines == 0,
+            TracePart.Trailer => _isRuby && IsAnnounced,
+            TracePart.RubyException => _isRuby && WasIndented,
+            _ => false,
+        };
+        if (continues) Enter(_isRuby ? State.Ruby : _state, shape.Part, line);
+        return continues;
     }
 
     private readonly TraceLine ReadTraceback(ReadOnlySpan<byte> text, int indent)
@@ -163,6 +208,8 @@ internal struct TraceGrammar
         IsAnnounced &= state == State.Plain;
         _messageLines = part == TracePart.None && (IsExtended || IsInTrace) ? _messageLines + 1 : 0;
         _blankLines = part == TracePart.Blank ? _blankLines + 1 : 0;
+        if (part != TracePart.Blank)
+            _isAfterException = part is >= TracePart.Exception or TracePart.Cause && !StackTraces.PromisesMore(line);
         // After the last frame, Node.js opens a brace for the error's properties.
         _lastPart = part == TracePart.Frame && line[^1] == '{' ? TracePart.Indented : part;
         IsInMessage = part switch
@@ -231,6 +278,7 @@ internal struct TraceGrammar
     private readonly State? FollowException(TracePart part) => _state switch
     {
         State.Python => State.Frames,
+        State.Message when _isAfterException => null,
         State.NodeThrown or State.Message => State.Message,
         State.Ruby when part == TracePart.RubyException && WasIndented => State.Ruby,
         // Where lines have no timestamps, "Error: …" is an ordinary message.

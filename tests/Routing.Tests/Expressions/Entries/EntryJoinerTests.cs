@@ -15,6 +15,7 @@ public sealed class EntryJoinerTests
     [InlineData("a[1]: ERROR no disk", "a[2]: Traceback (most recent call last):")]
     [InlineData("a[1]: java.io.IOException: reset", "b[1]: \tat a.B.c(B.java:1)")]
     [InlineData("a[1]: \tat a.B.c(B.java:1)", "a[1]: served")]
+    [InlineData("a[1]: db.ConnectionError: refused", "a[1]: db.ConnectionError: refused")]
     public void Ordinary_lines_of_syslog_and_those_of_other_processes_stay_apart(string one, string other) =>
         Assert.Equal(2, Join($"Jan 31 08:00:00 web {one}\nJan 31 08:00:00 web {other}").Count);
 
@@ -62,6 +63,9 @@ public sealed class EntryJoinerTests
     [InlineData("2026-01-31 08:00:00 INFO 0 errors\nTraceback (most recent call last):")]
     [InlineData("2026-01-31 08:00:00 WARN slow\npanic: boom\nlistening")]
     [InlineData("2026-01-31 08:00:00 WARN slow\nException in thread \"main\" java.lang.Error")]
+    [InlineData("db.ConnectionError: refused\ndb.ConnectionError: refused\nTimeoutError: late")]
+    [InlineData("ERROR no plan\n╭───╮\n│ a │\n╰───╯\n> File \"a\"")]
+    [InlineData("E, [2026-01-31T08:00:00.1 #7] ERROR -- : no disk\nopened a.txt")]
     public void Lines_without_evidence_stay_apart(string text) => Assert.Equal(text.Split('\n'), Join(text));
 
     [Theory]
@@ -120,6 +124,37 @@ public sealed class EntryJoinerTests
 
         Assert.Equal(continues, joiner.Add("Traceback (most recent call last):"u8, 1 + delay));
     }
+
+    [Theory]
+    [InlineData("WARNING the queue is long", "warn error")]
+    [InlineData("INFO 3 done, 0 failed", "info error")]
+    [InlineData("WARNING the export failed", "warn")]
+    [InlineData("ERROR no export", "error")]
+    public void In_syslog_a_crash_continues_only_a_line_that_reports_a_failure(string line, string levels)
+    {
+        const string prefix = "Jan 31 08:00:00 web a[1]: ";
+        var text = prefix + $"{line}\n{Traces.Python}".Replace("\n", $"\n{prefix}");
+
+        Assert.Equal(levels.Split(' '), LevelsOf(text).Where(level => level != "unknown"));
+    }
+
+    [Theory]
+    [InlineData("by the peer", 0, true)]
+    [InlineData("by the peer", 1, false)]
+    [InlineData("\tat a.B.c(B.java:1)", 1, true)]
+    public void After_a_pause_an_exception_takes_frames_but_no_text(string line, long excess, bool continues)
+    {
+        var joiner = default(EntryJoiner);
+        joiner.Add("java.io.IOException: reset"u8, timestamp: 1);
+
+        Assert.Equal(continues, joiner.Add(Encoding.UTF8.GetBytes(line), 1 + EntryJoiner.AnnouncementAgeMax + excess));
+    }
+
+    [Theory]
+    [InlineData("Unhandled Exception:\nSystem.IO.IOException: reset")]
+    [InlineData("a.BeanException: no bean; nested exception is:\njava.io.IOException: reset")]
+    [InlineData("a.BeanException: no bean\nCaused by: java.io.IOException: reset")]
+    public void A_marker_links_two_exceptions(string text) => Assert.Single(Join(text));
 
     [Fact]
     public void An_entry_ends_at_its_limits_and_the_rest_starts_another()

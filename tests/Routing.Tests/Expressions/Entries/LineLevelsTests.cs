@@ -118,7 +118,6 @@ public sealed class LineLevelsTests
     [InlineData("the job has changed its state to ERROR")]
     [InlineData("node 7 of the rack reports an ERROR in its fan")]
     [InlineData("[01.31 08:00:00] chat.exe - example.com:80 error : cancelled")]
-    [InlineData("the worker has stopped with level=error today")]
     public void A_crash_or_a_word_that_stands_out_is_an_error(string line) => Assert.Equal("error", LevelOf(line));
 
     [Theory]
@@ -130,6 +129,7 @@ public sealed class LineLevelsTests
     [InlineData("sync done, err: <nil>")]
     [InlineData("starting with LOG_LEVEL=ERROR and --log-level=debug")]
     [InlineData("Debug mode is off")]
+    [InlineData("the worker has stopped with level=error today")]
     [InlineData("2026-01-31 08:00:00 the log level is set to ERROR")]
     [InlineData("see the stack trace: none, more info: none")]
     [InlineData("2026-01-31T08:00:00Z stdout F done")]

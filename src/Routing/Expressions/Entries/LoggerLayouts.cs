@@ -1,0 +1,32 @@
+namespace Weir.Routing.Expressions.Entries;
+
+/// <summary>The lines of loggers that print a stack trace differently from their runtime.</summary>
+internal static class LoggerLayouts
+{
+    public static ReadOnlySpan<byte> TracebackHeading => "Traceback (most recent call last)"u8;
+
+    /// <summary>Rich draws a box around a traceback, also for structlog and Typer.</summary>
+    public static bool OpensBox(ReadOnlySpan<byte> line) =>
+        line.StartsWith("╭"u8) && line.IndexOf(TracebackHeading) > 0;
+
+    public static bool IsInBox(ReadOnlySpan<byte> line) => line.StartsWith("│"u8) || ClosesBox(line);
+
+    public static bool ClosesBox(ReadOnlySpan<byte> line) => line.StartsWith("╰"u8);
+
+    /// <summary>Loguru marks the frame that has caught the exception.</summary>
+    public static bool IsMarkedFrame(ReadOnlySpan<byte> line) => line.StartsWith("> File \""u8);
+
+    public static bool IsRuby(ReadOnlySpan<byte> line) =>
+        line is [_, (byte)',', (byte)' ', (byte)'[', ..] || IsSinatraError(line);
+
+    /// <summary><c>2026-01-31 08:00:00 - KeyError - key not found:</c>, which states no level.</summary>
+    public static bool IsSinatraError(ReadOnlySpan<byte> line)
+    {
+        const int dateBytes = 11, timeBytes = 19;
+        if (line.Length < timeBytes || !line[timeBytes..].StartsWith(" - "u8)) return false;
+        var text = line[(timeBytes + 3)..];
+        var name = StackTraces.TakeName(text);
+        var isException = name.EndsWith("Error"u8) || (name.Contains((byte)':') && line[^1] == ':');
+        return isException && text[name.Length..].StartsWith(" - "u8) && Timestamps.StartsWithClock(line[dateBytes..]);
+    }
+}
