@@ -91,6 +91,41 @@ public sealed class ErrorKindAlertTests
         Assert.Contains("ship", Assert.Single(Announce(Trace("no route"), Trace("no route", "ship"))));
     }
 
+    [Fact]
+    public void Free_text_is_announced_once_also_after_a_failover()
+    {
+        string Search(int number) => Trace($"no product named{string.Concat(
+            Enumerable.Range(number, 3 + number % 4).Select(word => $" oak{(char)('a' + word % 18)}"))}");
+
+        Assert.Single(Announce([.. Enumerable.Range(0, 30).Select(Search)]));
+        _fleet.FailOver();
+        Skip(hours: 2);
+
+        Assert.Empty(Announce(Trace("no product named tall green vase")));
+    }
+
+    [Fact]
+    public void The_kinds_of_a_known_family_leave_room_for_a_new_family()
+    {
+        Announce([.. Enumerable.Range(0, 8).Select(Locked)]);
+
+        Assert.Contains("ship", Assert.Single(Announce(Locked(8), Trace("closed", "ship"))));
+    }
+
+    [Fact]
+    public void An_upgrade_learns_the_causes_that_the_last_release_did_not_read()
+    {
+        _fleet.Hosts[0].Sending = report => report.KindsRevision = 0;
+        Assert.Single(Announce("ERROR failed"));
+        _fleet.Hosts[0].Sending = null;
+
+        Assert.Contains("ship", Assert.Single(Announce(Nested("no route"), Trace("closed", "ship"))));
+        Skip(hours: 26);
+        Assert.Contains("expired", Assert.Single(Announce(Nested("no route"), Nested("card has expired"))));
+    }
+
+    private static string Nested(string error) => $$"""{"data":{"error":"{{error}}"},"level":"error","msg":"failed"}""";
+
     private static string Locked(int user) =>
         Trace($"ann{string.Concat($"{user}".Select(digit => (char)(digit - '0' + 'h')))} is locked");
 

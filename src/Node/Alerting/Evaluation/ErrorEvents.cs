@@ -37,7 +37,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     }
 
     /// <param name="id">The key of the rule's memory.</param>
-    public void Announce(string id, AlertRule rule, ReportedKind kind)
+    public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily)
     {
         var service = kind.Key.Service;
         var details = kind.Key.Details;
@@ -45,14 +45,18 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         var alert = Create(rule, kind.Tenant, service, RuleLabels.ErrorKind, errorId);
         if (memory.IsSilenced(alert, round.Now)) return;
         if (details is not null && IsSilenced(alert, FormatId(details.Identity.Base))) return;
+        if (details is not null && IsSilenced(alert, FormatId(details.FormerKind))) return;
 
         var key = $"{id}\n{kind.Tenant}\n{service}";
         if (!_state.Budgets.TryGetValue(key, out var budget))
             _state.Budgets[key] = budget = new KindBudget { Memory = id, Tenant = kind.Tenant, Service = service };
         Expire(budget);
         // The 502s of a restart must leave room for the exception that follows it.
-        var sentAt = details?.Identity.HasTrace == true ? budget.TraceSentAt : budget.SentAt;
-        if (sentAt.Count >= AlertLimits.EventsPerHourMax)
+        var hasTrace = details?.Identity.HasTrace == true;
+        var sentAt = hasTrace ? budget.TraceSentAt : budget.SentAt;
+        // Likewise, the kinds of known families must leave room for a new family.
+        var familySentAt = hasTrace ? budget.TraceFamilySentAt : budget.FamilySentAt;
+        if ((isNewFamily ? familySentAt : sentAt).Count >= AlertLimits.EventsPerHourMax)
         {
             if (budget.Withheld++ == 0) budget.FirstWithheldAt = Now;
             budget.LastWithheldAt = Now;
@@ -60,6 +64,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         }
 
         sentAt.Add(Now);
+        if (isNewFamily) familySentAt.Add(Now);
         var text = kind.Example.Split('\n', 2);
         alert.Annotations["summary"] = Describe(service, SecretMask.Apply(text[0]));
         alert.Annotations["details"] = $"weir errors {errorId}";
@@ -142,7 +147,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         if (!memory.IsSilenced(alert, round.Now)) Queue(alert);
     }
 
-    /// <summary>A silence for an id of 0.5.0 covers all its kinds.</summary>
+    /// <summary>A silence for an id of an earlier release covers all its kinds.</summary>
     private bool IsSilenced(AlertRecord alert, string errorId)
     {
         var copy = alert.Clone();
@@ -152,8 +157,10 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
     private void Expire(KindBudget budget)
     {
-        while (budget.SentAt.Count > 0 && Now - budget.SentAt[0] >= HourMs) budget.SentAt.RemoveAt(0);
-        while (budget.TraceSentAt.Count > 0 && Now - budget.TraceSentAt[0] >= HourMs) budget.TraceSentAt.RemoveAt(0);
+        ReadOnlySpan<IList<long>> lists =
+            [budget.SentAt, budget.TraceSentAt, budget.FamilySentAt, budget.TraceFamilySentAt];
+        foreach (var times in lists)
+            while (times.Count > 0 && Now - times[0] >= HourMs) times.RemoveAt(0);
         if (Now - budget.SummaryAt >= HourMs) budget.SummaryAt = 0;
     }
 

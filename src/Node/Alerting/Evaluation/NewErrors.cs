@@ -9,7 +9,7 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <param name="Counter">The id of its counter.</param>
 /// <param name="Example">From <see cref="KindExample"/>.</param>
 /// <param name="ReadAt">By the evaluator's clock.</param>
-/// <param name="UpgradedAt">When its node was upgraded from 0.5.0; 0 if it was not.</param>
+/// <param name="UpgradedAt">When its node was upgraded to other rules for kinds; 0 if it was not.</param>
 internal sealed record ReportedKind(
     string Counter, string Tenant, KindKey Key, string Example, string Node, long ReadAt, long UpgradedAt = 0);
 
@@ -34,7 +34,13 @@ internal sealed class NewErrors(AlertMemory memory)
     /// </summary>
     private const long UpgradeMs = 25 * TimeSpan.MillisecondsPerHour;
 
+    private const int FamiliesMax = 10_000;
+
     private readonly DataWords _data = new();
+
+    /// <summary>The families of this day, because the memory has only those that equal their base.</summary>
+    private readonly HashSet<(ServiceKey Service, ulong Family)> _families = [];
+
     private readonly List<ReportedKind> _reported = [];
     private readonly Dictionary<ServiceKey, ServiceKinds> _recent = [];
 
@@ -70,7 +76,10 @@ internal sealed class NewErrors(AlertMemory memory)
             foreach (var kind in _reported.OrderBy(kind => kind.ReadAt).Select(MaskData))
             {
                 foreach (var (id, rule) in byCounter[kind.Counter])
-                    if (Learn(id, kind)) events.Announce(id, rule, kind);
+                {
+                    var isNewFamily = NoteFamily(id, kind);
+                    if (Learn(id, kind)) events.Announce(id, rule, kind, isNewFamily);
+                }
             }
 
             _reported.Clear();
@@ -129,6 +138,7 @@ internal sealed class NewErrors(AlertMemory memory)
         if (now - _dataSince >= TimeSpan.MillisecondsPerDay)
         {
             _data.Clear();
+            _families.Clear();
             _dataSince = now;
         }
 
@@ -143,7 +153,19 @@ internal sealed class NewErrors(AlertMemory memory)
     {
         if (kind.Key.Details is not { Identity: var identity }) return kind;
         identity.Wording = _data.Find(DataWords.GetScope(kind.Tenant, kind.Key.Service), identity.Wording);
-        return kind with { Key = kind.Key with { Details = new KindDetails(identity) } };
+        var details = new KindDetails(identity) { FormerKind = kind.Key.Details.FormerKind };
+        return kind with { Key = kind.Key with { Details = details } };
+    }
+
+    /// <returns>Whether no other kind of its family is known.</returns>
+    private bool NoteFamily(string id, ReportedKind kind)
+    {
+        if (kind.Key.Details is not { Identity.Family: var family }) return true;
+        if (_families.Count >= FamiliesMax) _families.Clear();
+        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
+        var service = memory.Kinds.Services.GetValueOrDefault(key);
+        var isRemembered = service is not null && IsKnown(service, family, kind.ReadAt + State.ClockOffsetMs);
+        return !isRemembered && _families.Add((key, family));
     }
 
     /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>
@@ -160,7 +182,8 @@ internal sealed class NewErrors(AlertMemory memory)
 
         var isUpgrading = kind.ReadAt - kind.UpgradedAt < UpgradeMs
             || (rule.DetailsSince != rule.Since && readAt - rule.DetailsSince < UpgradeMs);
-        var wasKnown = former == 0 || IsKnown(service, former, readAt) || IsKnown(service, identity.Base, readAt);
+        var wasKnown = former == 0 || IsKnown(service, former, readAt) || IsKnown(service, identity.Base, readAt)
+            || IsKnown(service, kind.Key.Details.FormerKind, readAt);
         var isNew = identity.Kind == identity.Base
             ? Remember(key, service, identity.Base, readAt)
             : RememberDetails(key.ToDetails(), service.Since, identity.Wording, readAt);

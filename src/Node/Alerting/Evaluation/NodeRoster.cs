@@ -159,8 +159,10 @@ internal sealed class NodeRoster
         var node = Register(sender.Id, sender.State.Name, sender.IsWriter, round.Now);
         node.LacksKinds = !report.ListsKinds;
         // An upgrade can also replace a host with one that has another id.
-        if (report.ListsDetails && !node.ListsDetails && Nodes.Any(one => one.LastReport != 0 && !one.ListsDetails))
-            node.UpgradedAt = round.Now;
+        bool IsOlder(CountingNode other) =>
+            (report.ListsDetails && !other.ListsDetails) || other.KindsRevision < report.KindsRevision;
+        if (IsOlder(node) && Nodes.Any(other => other.LastReport != 0 && IsOlder(other))) node.UpgradedAt = round.Now;
+        node.KindsRevision = report.KindsRevision;
         node.ListsDetails = report.ListsDetails;
         var contact = GetContact(sender);
         contact.Digest = report.Digest;

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
@@ -154,6 +155,7 @@ internal sealed class CountReporter
         report.Digest = _counters.Digest;
         report.ListsKinds = true;
         report.ListsDetails = true;
+        report.KindsRevision = ErrorFingerprint.Revision;
         report.IsIncomplete = !_isComplete;
         report.IsBehind = _readCounters is not null;
         report.ReadCounters.Clear();

@@ -21,7 +21,7 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
         var namesKind = silence.Matchers.ContainsKey(ErrorKindId.Field);
         return (namesKind || silence.Matchers.ContainsKey(Service)) && silence.Matchers.All(one => one.Key switch
         {
-            ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId,
+            ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId,
             Service => one.Value == kind.Service,
             "tenant" => one.Value == (kind.Tenant.Length > 0 ? kind.Tenant : StoreRoutes.DefaultTenant),
             _ => namesKind,

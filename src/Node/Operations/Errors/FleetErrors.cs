@@ -118,6 +118,7 @@ internal sealed class FleetErrors(
     private void Merge(ErrorKind sum, ErrorKind kind, Member node)
     {
         sum.BaseId = sum.Id.Length == 0 || sum.BaseId == kind.BaseId ? kind.BaseId : null;
+        sum.FormerId = sum.Id.Length == 0 || sum.FormerId == kind.FormerId ? kind.FormerId : null;
         sum.Words ??= kind.Words;
         if (kind.Last >= sum.Last)
         {

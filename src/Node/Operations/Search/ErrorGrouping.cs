@@ -16,6 +16,9 @@ internal sealed class ErrorKind
     /// <summary>The id that 0.5.0 gives to all its entries; null if they have several.</summary>
     public string? BaseId { get; set; }
 
+    /// <summary>The id that 0.6.0 gives to one of its entries; null in a row of merged kinds.</summary>
+    public string? FormerId { get; set; }
+
     /// <summary>As <see cref="Wording.Format"/> writes it. Null if the kind is not to be merged with others.</summary>
     public string? Words { get; set; }
 
@@ -195,10 +198,12 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         ref var ofService = ref CollectionsMarshal.GetValueRefOrAddDefault(_kindsOfService, (tenant, service), out _);
         if (ofService >= CountedPerServiceMax) return null;
         ofService++;
+        var formerKind = ErrorFingerprint.GetFormerKind(error.Text, error.Metadata);
         return _kinds[(tenant, id)] = new ErrorKind
         {
             Id = ErrorKindId.Format(id), Tenant = tenant, Service = service, Words = words,
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
+            FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
             Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),
         };
     }

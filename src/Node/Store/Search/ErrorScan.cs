@@ -239,9 +239,11 @@ internal sealed class ErrorScan(
     {
         var identity = entry.Identity;
         if (identity.HasId(entry.Service, id)) return true;
-        var pair = ErrorKindId.Of(entry.Service, identity.Kind ^ id);
+        var pair = ErrorKindId.Of(entry.Service, StableHash.Combine(identity.Kind, identity.Base) ^ id);
         if (_unrelated.Contains(pair)) return false;
         if (identity.HasMaskedId(entry.Service, id)) return true;
+        var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
+        if (ErrorKindId.Of(entry.Service, formerKind) == id) return true;
         if (_unrelated.Count < SourcesMax) _unrelated.Add(pair);
         return false;
     }

@@ -193,9 +193,11 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             // An evaluator of 0.5.0 must get the fingerprint that it remembers, if there was one.
             var former = ErrorFingerprint.OfFormerEntry(entry.Text, entry.Metadata);
             var sighting = Describe(open, counter, former != 0 || hasDetails ? former : identity.Base, entry.ReadAtMs);
+            var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
+            var details = hasDetails ? new KindDetails(identity) { FormerKind = formerKind } : null;
             Found.Add(sighting with
             {
-                Key = sighting.Key with { Details = hasDetails ? new KindDetails(identity) : null },
+                Key = sighting.Key with { Details = details },
                 Example = counter.Spec.KeepsExample ? KindExample.Create(entry.Text, entry.Metadata) : "",
                 IsFlood = isFlood,
             });

@@ -35,15 +35,22 @@ internal sealed class KindDetails(ErrorIdentity identity)
 
     public ErrorIdentity Identity => identity;
 
+    /// <summary>From <see cref="ErrorFingerprint.GetFormerKind"/>; 0 from a node of 0.6.0.</summary>
+    public ulong FormerKind { get; init; }
+
     /// <param name="fields">With the fingerprint. Those of a later release are ignored.</param>
     public static KindDetails? Parse(string[] fields) =>
         fields.Length >= 5 && Wording.TryParseHash(fields[1], out var hash)
         && Wording.TryParseHash(fields[2], out var family) && Wording.TryParse(fields[3], out var wording)
             ? new KindDetails(new() { Base = hash, Family = family, Wording = wording, HasTrace = fields[4] == Trace })
+            {
+                FormerKind = Wording.TryParseHash(fields.ElementAtOrDefault(5), out var former) ? former : 0,
+            }
             : null;
 
     public string Format() => string.Create(CultureInfo.InvariantCulture,
-        $",{identity.Base:x16},{identity.Family:x16},{identity.Wording.Format()},{(identity.HasTrace ? Trace : "")}");
+        $",{identity.Base:x16},{identity.Family:x16},{identity.Wording.Format()},{(identity.HasTrace ? Trace : "")}"
+        + $",{FormerKind:x16}");
 }
 
 /// <summary>A kind of error, or a service, that a node has to report.</summary>

@@ -1,7 +1,10 @@
+using System.Numerics;
+using System.Text;
+
 namespace Weir.Routing.Expressions.Fingerprints;
 
 /// <summary>Learns which words of errors are data, such as user names: those in which more than ten kinds of a family
-/// differ. Not thread-safe.</summary>
+/// differ, or all words after the beginning that they share. Not thread-safe.</summary>
 internal sealed class DataWords
 {
     /// <summary>So many kinds that differ in the same words still count as different bugs.</summary>
@@ -9,6 +12,13 @@ internal sealed class DataWords
 
     /// <summary>Wordings that are kept of one shape, and in all: about 5 MB. The oldest make room.</summary>
     private const int KeptEachMax = 32, KeptMax = 20_000;
+
+    /// <summary>The place of a value, and the levels with which database drivers begin every message.</summary>
+    private static readonly uint[] Fillers =
+    [
+        0, .. new[] { "ERROR", "Error", "error", "FATAL", "Fatal", "fatal" }
+            .Select(word => (uint)StableHash.Add(0, Encoding.ASCII.GetBytes(word))),
+    ];
 
     private readonly Dictionary<ulong, List<Kept>> _byShape = [];
     private int _count;
@@ -43,7 +53,7 @@ internal sealed class DataWords
         foreach (var mask in wording.Masks)
         {
             if (kept.Count < KindsMax) break;
-            if ((wording.Mask & ~mask) != 0 || !IsData(kept, mask)) continue;
+            if ((wording.Mask & ~mask) != 0 || !IsData(kept, wording, mask)) continue;
             wording = Merge(kept, wording, mask);
         }
 
@@ -76,15 +86,28 @@ internal sealed class DataWords
 
     /// <summary>Each of the words must vary by itself. Otherwise another wording would be the eleventh kind after ten
     /// names, and be hidden among them.</summary>
-    private static bool IsData(List<Kept> kept, int mask)
+    private static bool IsData(List<Kept> kept, in Wording wording, int mask)
     {
         var covered = 0;
         foreach (var one in kept)
             if (one.IsCoveredBy(mask)) covered++;
         if (covered < KindsMax) return false;
+        if (wording.IsTail(mask)) return IsFreeText(kept, wording, mask);
         for (var word = 0; word < Wording.WordsMax; word++)
             if ((mask & (1 << word)) != 0 && !Varies(kept, mask, word)) return false;
         return true;
+    }
+
+    /// <summary>Its second word must vary too. Otherwise it is a name, and the words after it say what happened.
+    /// </summary>
+    private static bool IsFreeText(List<Kept> kept, in Wording wording, int tail)
+    {
+        var first = BitOperations.TrailingZeroCount(tail);
+        var constants = 0;
+        for (var word = 0; word < first; word++)
+            if (!Fillers.Contains(wording[word])) constants++;
+        return constants >= Wording.BeginningWordsMin && Varies(kept, tail, first)
+            && (first == Wording.WordsMax - 1 || Varies(kept, tail, first + 1));
     }
 
     private static bool Varies(List<Kept> kept, int mask, int word)

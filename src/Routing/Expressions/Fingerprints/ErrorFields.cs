@@ -66,6 +66,21 @@ internal ref struct ErrorFields
         return value is [(byte)'"', ..] ? value[1..RecordReader.FindQuote(value, 1)] : default;
     }
 
+    /// <summary>Finds an error under a key that the application has chosen, or one that has only a code, which is
+    /// all that <c>JSON.stringify</c> keeps of an error of Node.js.</summary>
+    /// <inheritdoc cref="FindString" path="/returns"/>
+    public static ReadOnlySpan<byte> FindNestedError(ReadOnlySpan<byte> text)
+    {
+        var key = text.IndexOf("\"err\":"u8) >= 0 ? "\"err\":"u8 : "\"error\":"u8;
+        var at = text.IndexOf(key);
+        if (at < 0 || text.Contains((byte)'\n')) return default;
+        var value = text[RecordReader.SkipSpace(text, at + key.Length)..];
+        if (value is not [(byte)'{', ..]) return FindString(text, key);
+        var error = value[..RecordReader.SkipNested(value, 0)];
+        var message = FindString(error, "\"message\":"u8);
+        return message.IsEmpty ? FindString(error, "\"code\":"u8) : message;
+    }
+
     private void ReadPairs(ReadOnlySpan<byte> text)
     {
         var pairs = new RecordReader(text);

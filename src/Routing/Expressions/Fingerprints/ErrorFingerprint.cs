@@ -8,8 +8,11 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// <seealso href="docs/formats/error-fingerprint.md"/>
 internal static class ErrorFingerprint
 {
-    /// <summary>Fingerprints are stored, so any change to a result needs a new version.</summary>
+    /// <summary>Fingerprints are stored, so any change to a base needs a new version.</summary>
     public const int Version = 1;
+
+    /// <summary>Rises when known families get other kinds or entries, while the bases stay. 0 up to 0.6.0.</summary>
+    public const int Revision = 1;
 
     /// <summary>Characters.</summary>
     public const int TitleLengthMax = 300;
@@ -22,13 +25,29 @@ internal static class ErrorFingerprint
     /// <param name="metadata">Of its first line, as <see cref="MetadataReader"/> reads it.</param>
     public static ErrorIdentity Identify(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
-        var identity = default(ErrorIdentity);
         using var unwrapped = new UnwrappedEntry(entry);
-        var hash = Read(unwrapped.WasWrapped ? unwrapped.Text : entry, metadata, ref identity, null);
-        identity.Base = unwrapped.WasWrapped ? Of(entry, metadata) : hash;
-        if (identity.Family == 0) identity.Family = hash;
-        identity.Wording.Shape ^= identity.Family;
+        var identity = Identify(entry, unwrapped, metadata, joinsFileNames: true);
+        if (!identity.HasCause) FindCause(unwrapped.Text, ref identity, null);
         return identity;
+    }
+
+    /// <summary>The kind under which 0.6.0 knew an entry, which it may have ended at an earlier line.</summary>
+    public static ulong GetFormerKind(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
+    {
+        var joiner = default(EntryJoiner);
+        // It joined the repetitions of an exception without frames. The kind of a single one has not changed.
+        var isBare = !entry.Contains((byte)'\n')
+            && StackTraces.Classify(new LinePrefix(entry).Text) == TracePart.Exception;
+        var former = isBare ? (byte[])[.. entry, (byte)'\n', .. entry] : entry;
+        foreach (var range in entry.Split((byte)'\n'))
+        {
+            if (!joiner.Add(entry[range]) || !joiner.IsInLayout) continue;
+            former = entry[..(range.Start.Value - 1)];
+            break;
+        }
+
+        using var unwrapped = new UnwrappedEntry(former);
+        return Identify(former, unwrapped, metadata, joinsFileNames: false).Kind;
     }
 
     /// <inheritdoc cref="ErrorIdentity.Base"/>
@@ -59,10 +78,43 @@ internal static class ErrorFingerprint
     public static string GetTitle(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var title = new ErrorTitle();
-        var unused = default(ErrorIdentity);
+        var identity = default(ErrorIdentity);
         using var unwrapped = new UnwrappedEntry(entry);
-        Read(unwrapped.Text, metadata, ref unused, title);
+        Read(unwrapped.Text, metadata, ref identity, title);
+        if (!identity.HasCause) FindCause(unwrapped.Text, ref identity, title);
         return title.ToString();
+    }
+
+    private static ErrorIdentity Identify(
+        ReadOnlySpan<byte> entry, in UnwrappedEntry unwrapped, ReadOnlySpan<byte> metadata, bool joinsFileNames)
+    {
+        var identity = new ErrorIdentity { Wording = new Wording { JoinsFileNames = joinsFileNames } };
+        var hash = Read(unwrapped.WasWrapped ? unwrapped.Text : entry, metadata, ref identity, null);
+        identity.Base = unwrapped.WasWrapped ? Of(entry, metadata) : hash;
+        if (identity.Family == 0) identity.Family = hash;
+        identity.Wording.Shape ^= identity.Family;
+        return identity;
+    }
+
+    /// <summary>Looks for an exception or an error that is in none of the usual places. The base stays.</summary>
+    private static void FindCause(ReadOnlySpan<byte> entry, ref ErrorIdentity identity, ErrorTitle? title)
+    {
+        using var restored = new RestoredTrace(entry);
+        var trace = StackSummary.Read(restored.Text);
+        if (trace.IsComplete)
+        {
+            title?.Clear();
+            identity.Wording = default;
+            identity.Family = trace.Identify(0, ref identity, title);
+            identity.Wording.Shape ^= identity.Family;
+            return;
+        }
+
+        using var error = PlainText.Unescape(ErrorFields.FindNestedError(entry));
+        var cause = TakeLine(error.Bytes);
+        if (cause.IsEmpty || LevelWords.IsNothing(cause)) return;
+        if (title?.Contains(cause) == false) title.Add(": ", cause);
+        MessageWords.List(cause, ref identity.Wording);
     }
 
     private static ulong Read(
@@ -148,6 +200,12 @@ internal static class ErrorFingerprint
         using var uncoloured = PlainText.StripColours(fields.Stack);
         using var stack = PlainText.Unescape(uncoloured.Bytes);
         var trace = StackSummary.Read(stack.Bytes);
+        if (title is not null && trace.IsComplete && trace.LacksMessage)
+        {
+            using var text = PlainText.Unescape(fields.Error.IsEmpty ? fields.Message : fields.Error);
+            if (!fields.Error.Overlaps(fields.Stack)) title.Add(" ", TakeLine(text.Bytes), TitleLengthMax / 2);
+        }
+
         if (trace.IsComplete) return trace.Identify(0, ref identity, title);
 
         using var message = PlainText.Unescape(fields.Message);
@@ -201,6 +259,7 @@ internal static class ErrorFingerprint
         }
 
         var cause = TakeLine(error.Bytes);
+        identity.HasCause |= !cause.IsEmpty && !StackTraces.OpensTraceback(cause);
         if (!cause.IsEmpty && !cause.SequenceEqual(message))
         {
             title?.Add(": ", cause);

@@ -16,6 +16,9 @@ internal struct ErrorIdentity
 
     public bool HasTrace { readonly get; set; }
 
+    /// <summary>While the entry is read: its exception or its error field has been found.</summary>
+    public bool HasCause { readonly get; set; }
+
     public readonly ulong Kind => Wording.Fingerprint;
 
     /// <summary>Whether the id is that of its kind, family or base.</summary>

@@ -20,6 +20,8 @@ internal sealed class ErrorTitle
         _text.Append(Shorten(text, lengthMax));
     }
 
+    public void Clear() => _text.Clear();
+
     public bool Contains(ReadOnlySpan<byte> text) =>
         ToString().Contains(Encoding.UTF8.GetString(text), StringComparison.Ordinal);
 

@@ -105,6 +105,7 @@ internal ref struct MessageWords
         {
             // PHP separates namespaces with backslashes.
             if (IsExceptionName(word)) Add(word[(word.LastIndexOfAny("/\\"u8) + 1)..]);
+            else if (_listsWords && _wording.JoinsFileNames && _words == 0) Skip(MeasureFileName(word, after));
             else Skip(MeasureUntil(after, " \t\n\"',"u8));
             return;
         }
@@ -265,6 +266,16 @@ internal ref struct MessageWords
         return word.Length <= 2 || word.EndsWith("iB"u8) || word.SequenceEqual("byte"u8) || word.EndsWith("second"u8)
             || word.SequenceEqual("sec"u8) || word.SequenceEqual("min"u8) || word.SequenceEqual("minute"u8)
             || word.SequenceEqual("hour"u8) || word.SequenceEqual("day"u8);
+    }
+
+    /// <summary>The JVM starts a message with a path, and does not quote it: <c>/srv/my old notes.pdf</c>.</summary>
+    /// <returns>The length of the rest of the path.</returns>
+    private static int MeasureFileName(ReadOnlySpan<byte> start, ReadOnlySpan<byte> after)
+    {
+        var length = MeasureUntil(after, " \t\n\"',"u8);
+        if (IsHostOrFile(start)) return length;
+        var text = after[..MeasureUntil(after, "(:\"\n"u8)].TrimEnd((byte)' ');
+        return IsHostOrFile(text) && text.IndexOf(" /"u8) < 0 ? text.Length : length;
     }
 
     private static int MeasureUntil(ReadOnlySpan<byte> text, ReadOnlySpan<byte> ends)

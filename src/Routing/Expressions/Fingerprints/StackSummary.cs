@@ -41,6 +41,9 @@ internal ref struct StackSummary
 
     public readonly bool HasFrames => _first.HasFrames || _last.HasFrames;
 
+    /// <summary>Sequelize and others take the stack from an empty error.</summary>
+    public readonly bool LacksMessage => Outer.Text.TrimEnd(": "u8).SequenceEqual(Outer.Type);
+
     private readonly bool IsChain => _first.HasFrames || !_first.Text.IsEmpty;
 
     private readonly ThrownException Outer => IsChain && !_isRootFirst ? _first : _last;
@@ -94,6 +97,7 @@ internal ref struct StackSummary
         if (title is not null) Describe(title);
         var usesOwnFrames = _first.HasOwnFrames || _last.HasOwnFrames;
         identity.HasTrace |= HasFrames;
+        identity.HasCause |= IsComplete || !_detail.IsEmpty;
         if (IsChain) hash = _first.Hash(hash, usesOwnFrames, ref identity.Wording);
         hash = _last.Hash(hash, usesOwnFrames, ref identity.Wording);
         if (!_detail.IsEmpty) MessageWords.List(_detail, ref identity.Wording);

@@ -7,10 +7,14 @@ namespace Weir.Routing.Expressions.Fingerprints;
 
 /// <summary>The words that tell the kinds of a family apart, each as a hash. Words that have proved to be data are
 /// masked, and the wording then stands for all kinds that differ only in them.</summary>
+/// <remarks>A mask from some word to the last possible one is a tail, which covers a text of any length.</remarks>
 internal struct Wording
 {
     /// <summary>Further words count as a part of the last one.</summary>
     public const int WordsMax = 12;
+
+    /// <summary>Constant words before a tail.</summary>
+    public const int BeginningWordsMin = 2;
 
     private const int MaskedMax = 3;
     private const int ShapeDigits = 16;
@@ -29,13 +33,18 @@ internal struct Wording
     /// <summary>Bit n is set if word n is data.</summary>
     public int Mask { readonly get; set; }
 
+    /// <summary>While words are added: a path with spaces is one value, unlike in the kinds of 0.6.0.</summary>
+    public bool JoinsFileNames { get; init; }
+
     /// <summary>The fingerprint of its kind, or of all the kinds that it stands for.</summary>
     public readonly ulong Fingerprint => Hash(Mask);
 
-    /// <summary>The masks that it can get, those with the fewest words first.</summary>
+    /// <summary>The masks that it can get, those with the fewest words first, and tails last.</summary>
     public readonly int[] Masks => AllMasks[Count];
 
     public readonly uint this[int index] => _words[index];
+
+    public static int GetTail(int firstWord) => (1 << WordsMax) - (1 << firstWord);
 
     public static bool TryParse(string? text, out Wording wording)
     {
@@ -65,25 +74,25 @@ internal struct Wording
     public readonly ulong Hash(int mask)
     {
         var hash = Shape;
-        for (var i = 0; i < Count; i++)
+        for (var i = 0; i < Measure(mask); i++)
             hash = StableHash.Combine(hash, (mask & (1 << i)) != 0 ? ulong.MaxValue : _words[i]);
         return hash;
     }
 
-    /// <returns>The smallest mask that covers both; all bits if their lengths differ.</returns>
+    /// <returns>The smallest mask that covers both; a tail if their lengths differ.</returns>
     public readonly int Compare(in Wording other)
     {
-        if (Count != other.Count) return ~0;
         var mask = Mask | other.Mask;
-        for (var i = 0; i < Count; i++)
+        var shared = Math.Min(Count, other.Count);
+        for (var i = 0; i < shared; i++)
             if (_words[i] != other._words[i]) mask |= 1 << i;
-        return mask;
+        return Count == other.Count ? mask : GetTail(Math.Min(shared, BitOperations.TrailingZeroCount(mask)));
     }
 
     public readonly string Format()
     {
         var text = new StringBuilder(Shape.ToString("x16", CultureInfo.InvariantCulture));
-        for (var i = 0; i < Count; i++)
+        for (var i = 0; i < Measure(Mask); i++)
         {
             if ((Mask & (1 << i)) != 0) text.Append('*', WordDigits);
             else text.Append(_words[i].ToString("x8", CultureInfo.InvariantCulture));
@@ -91,6 +100,11 @@ internal struct Wording
 
         return text.ToString();
     }
+
+    /// <summary>Whether the mask is a tail, as opposed to a few of this wording's own words.</summary>
+    public readonly bool IsTail(int mask) => mask >> Count != 0 || BitOperations.PopCount((uint)mask) > MaskedMax;
+
+    private readonly int Measure(int mask) => IsTail(mask) ? WordsMax : Count;
 
     private static int[] ListMasks(int words)
     {
@@ -101,7 +115,8 @@ internal struct Wording
                 if (BitOperations.PopCount((uint)mask) == masked) masks.Add(mask);
         }
 
-        return [.. masks];
+        for (var first = Math.Min(words, WordsMax - 1); first >= BeginningWordsMin; first--) masks.Add(GetTail(first));
+        return [.. masks.Distinct()];
     }
 
     [InlineArray(WordsMax)]

@@ -90,6 +90,37 @@ public sealed class ErrorIdentityTests
         Assert.Equal(data.Find(0, wordings[0]).Fingerprint, parsed.Fingerprint);
     }
 
+    [Theory]
+    [InlineData("Product not found: §", 1, 6)]
+    [InlineData("Product not found: §", 5, 5)]
+    [InlineData("Unknown product §", 2, 20)]
+    [InlineData("cannot read /srv/§.pdf: denied", 1, 5)]
+    [InlineData("/srv/§.pdf (No such file)", 1, 5)]
+    public void Free_text_is_one_row_that_its_id_finds_and_hides_no_other_wording(string text, int least, int most)
+    {
+        var entries = CreateFreeTexts(text, least, most);
+        var rows = Group([.. entries, "/srv/a b.pdf (Permission denied)", "Product is sold out"]);
+
+        Assert.Equal(3, rows.Distinct().Count());
+        var id = ErrorKindId.Of("shop", rows[0]);
+        Assert.All(entries.Select(entry => Identify($"a.BError: {entry}{Frame}")),
+            identity => Assert.True(identity.HasId("shop", id) || identity.HasMaskedId("shop", id)));
+    }
+
+    [Theory]
+    [InlineData("§")]
+    [InlineData("ERROR: cannot §")]
+    public void Messages_without_a_shared_beginning_stay_apart(string text) =>
+        Assert.Equal(30, Group(CreateFreeTexts(text, 4, 8)[..30]).Distinct().Count());
+
+    [Fact]
+    public void Ten_names_after_a_shared_beginning_hide_no_other_wording()
+    {
+        var names = CreateFreeTexts("login failed: § is locked", 1, 1).Distinct().Take(10);
+
+        Assert.Equal(11, Group([.. names, "login failed: the directory is not reachable"]).Distinct().Count());
+    }
+
     [Fact]
     public void An_example_has_the_frames_of_the_application_and_its_exception()
     {
@@ -98,6 +129,31 @@ public sealed class ErrorIdentityTests
         var entry = Encoding.UTF8.GetBytes($"{Traceback}{library}{own}{library}KeyError: 1");
 
         Assert.Equal($"KeyError: 1 at pay in shop.py\n{Traceback}{own}KeyError: 1", KindExample.Create(entry, []));
+    }
+
+    private static List<string> CreateFreeTexts(string template, int wordsMin, int wordsMax)
+    {
+        var random = new Random(1);
+        string CreateText() => string.Join(' ', Enumerable.Range(0, random.Next(wordsMin, wordsMax + 1))
+            .Select(_ => string.Concat(random.GetItems(Words, 2))));
+        return [.. Enumerable.Range(0, 200).Select(_ => template.Replace("§", CreateText()))];
+    }
+
+    /// <returns>The row of each message, after one node has reported them to another.</returns>
+    private static List<ulong> Group(List<string> messages)
+    {
+        var sender = new DataWords();
+        var receiver = new DataWords();
+        var received = new List<Wording>();
+        foreach (var message in messages)
+        {
+            var sent = sender.Add(0, Identify($"a.BError: {message}{Frame}").Wording);
+            Assert.True(Wording.TryParse(sent.Format(), out var wording));
+            receiver.Add(0, wording);
+            received.Add(wording);
+        }
+
+        return received.ConvertAll(wording => receiver.Find(0, wording).Fingerprint);
     }
 
     private static string CreateTrace(Random random)
