@@ -24,6 +24,7 @@ public sealed class BehaviourTests(ITestOutputHelper output)
         ["limit-drops"] = node => EntryScenario.PlayAsync(
             node, "stage.limit {\n rate = 300\n burst = 6\n drop = true\n}", isLossy: true),
         ["levels"] = LevelScenario.PlayAsync,
+        ["ordinary"] = OrdinaryTextScenario.PlayAsync,
         ["loki-faults"] = FaultScenarios.PlayLokiAsync,
         ["prometheus-timeout"] = FaultScenarios.PlayPrometheusAsync,
     };
