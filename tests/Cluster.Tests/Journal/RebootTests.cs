@@ -54,6 +54,26 @@ public sealed class RebootTests : IDisposable
         Assert.Equal(["1", "2"], _receiver.Lines);
     }
 
+    /// <summary>As after <c>journalctl --flush</c>, the new folder has the old entries with other numbers.</summary>
+    [Fact]
+    public async Task A_folder_that_appears_after_the_start_is_read_and_copied_entries_are_not_repeated()
+    {
+        await StoreAsync(1, Running, 0);
+        var next = Directory.CreateDirectory($"{_folder}.next").FullName;
+        await JournalExport.StoreAsync($"{_folder}/draft/export", $"{next}/system@1.journal");
+
+        await ReadAsync(1, async () =>
+        {
+            Directory.Move(_folder, $"{next}/old");
+            Directory.Move(next, _folder);
+            Directory.Delete($"{_folder}/old", recursive: true);
+            await StoreAsync(2, Running, 0);
+        });
+
+        Assert.Equal(["1", "2"], _receiver.Lines);
+        Assert.Equal(0, _host.Metrics.Sum("weir_source_journal_lost_cursors_total"));
+    }
+
     [Fact]
     public async Task A_first_start_does_not_get_stuck_behind_entries_of_the_future()
     {

@@ -49,6 +49,10 @@ internal interface IJournal : IDisposable
     /// <summary>Fields of the current entry cannot be read.</summary>
     bool IsDamaged { get; }
 
+    /// <summary>Its folder was created or replaced after it was opened, so only a new handle finds the files there.
+    /// </summary>
+    bool IsOutdated => false;
+
     /// <returns>Null if all files of the journal are read.</returns>
     /// <exception cref="JournalException">None is there any more.</exception>
     Fault? CheckAccess();

@@ -25,6 +25,17 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
             ? OfDirectories([path], path) : new(false, JournalFaults.Missing.Create(path).With("named", true));
     }
 
+    /// <summary>Identifies the top folders that exist now. libsystemd watches only those that it found when it opened
+    /// the journal.</summary>
+    public static HashSet<(FileIdentity Identity, long Born)> IdentifyRoots(string path)
+    {
+        HashSet<(FileIdentity, long)> found = [];
+        string[] roots = path.Length == 0 ? [Persistent, Runtime] : [path];
+        foreach (var root in roots)
+            if (FileFacts.TryRead(root, out var facts, out _)) found.Add((facts.Identity, facts.Born));
+        return found;
+    }
+
     /// <summary>libsystemd reads this machine's persistent journal, and the volatile journal under any machine
     /// id.</summary>
     /// <param name="machine">"": unknown.</param>

@@ -28,13 +28,14 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
     /// <summary>Any thread.</summary>
     public IReadOnlyList<JournalPump> Pumps => _pumps;
 
-    /// <summary>Runs until cancelled.</summary>
+    /// <summary>Runs until cancelled, or until the journal has to be opened again.</summary>
     /// <exception cref="JournalException">It cannot be read on.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
         {
             await FollowAsync(cancel);
+            foreach (var pump in _pumps) await pump.Inlet.ReleaseAsync(ending: true, cancel);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -61,6 +62,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
                 continue;
             }
 
+            if (journal.IsOutdated) return;
             if (_isAhead != Array.Exists(_pumps, pump => pump.IsAhead)) ReportHealth();
             var start = positions.Start;
             if (Array.Exists(_pumps, pump => pump.TryStartEarlier(start))) continue;

@@ -62,6 +62,10 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
         return isNumbered && to > from ? to - from - 1 : null;
     }
 
+    /// <summary>A flush copies the volatile journal into the persistent one, and numbers its entries anew.</summary>
+    public static bool IsCopy(string cursor, string original) => Array.TrueForAll(
+        ["b=", "m=", "t=", "x="], mark => Part(cursor, mark).SequenceEqual(Part(original, mark)));
+
     /// <summary>libsystemd orders entries of different hosts with the same timestamp by their hashes.</summary>
     public static bool IsTiedAfter(string cursor, string other) =>
         ReadTime(cursor) == ReadTime(other) && ReadHash(cursor) > ReadHash(other);

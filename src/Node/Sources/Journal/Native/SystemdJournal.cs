@@ -37,6 +37,10 @@ internal sealed class SystemdJournal : IJournal
 
     public bool IsDamaged { get; private set; }
 
+    public bool IsOutdated { get; private set; }
+
+    private HashSet<(FileIdentity, long)> Roots { get; init; } = [];
+
     private string[] Matches { get; init; } = [];
 
     /// <summary>Its entries are ordered by their numbers, whatever their boots and clocks.</summary>
@@ -47,6 +51,7 @@ internal sealed class SystemdJournal : IJournal
     {
         var library = JournalLibrary.Load();
         CheckAccess(options.Path);
+        var roots = JournalAccess.IdentifyRoots(options.Path);
         var name = options.Path.Length > 0 ? $"the journal in {options.Path}" : "this host's journal";
         nint journal;
         int error;
@@ -63,6 +68,7 @@ internal sealed class SystemdJournal : IJournal
             return new SystemdJournal(library, journal, options.Path, name, time)
             {
                 Matches = JournalMatches.Split(options.Matches),
+                Roots = roots,
             };
         }
         catch (JournalException)
@@ -146,7 +152,8 @@ internal sealed class SystemdJournal : IJournal
     public unsafe bool IsAt(string cursor)
     {
         fixed (byte* text = Terminated(cursor))
-            return Check(_library.TestCursor(_journal, text), "cannot check the cursor") > 0;
+            if (Check(_library.TestCursor(_journal, text), "cannot check the cursor") > 0) return true;
+        return TryCursor(out var current) && JournalPlace.IsCopy(current, cursor);
     }
 
     public unsafe bool TryCursor(out string cursor)
@@ -183,7 +190,7 @@ internal sealed class SystemdJournal : IJournal
     public Fault? CheckAccess()
     {
         var (access, before) = (CheckAccess(_path), _openResults);
-        _sequences = null; // inotify is silent on a network mount
+        NoteFilesChanged(); // inotify is silent on a network mount
         _openResults = access.Files.ToDictionary(
             file => file, file => before.GetValueOrDefault(file, -1) >= 0 ? 0 : OpenAlone(file));
         return access.Fault ?? _openResults
@@ -203,7 +210,7 @@ internal sealed class SystemdJournal : IJournal
 
     public unsafe void Refresh()
     {
-        if (Check(_library.Process(_journal), "cannot process journal changes") == FilesChanged) _sequences = null;
+        if (Check(_library.Process(_journal), "cannot process journal changes") == FilesChanged) NoteFilesChanged();
     }
 
     public unsafe void Dispose()
@@ -213,6 +220,12 @@ internal sealed class SystemdJournal : IJournal
         _wake.Dispose();
         _library.Close(_journal);
         _journal = 0;
+    }
+
+    private void NoteFilesChanged()
+    {
+        _sequences = null;
+        IsOutdated = !Roots.IsSupersetOf(JournalAccess.IdentifyRoots(_path));
     }
 
     private unsafe DescriptorWatch CreateWatch() => new(_library.GetDescriptor(_journal), _wake);
