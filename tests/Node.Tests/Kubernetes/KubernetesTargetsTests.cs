@@ -188,7 +188,28 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         Assert.Equal("true", targets[0][Meta + "endpointslice_endpoint_conditions_ready"]);
     }
 
-    private async Task StartAsync(
+    [Fact]
+    public async Task A_namespace_that_cannot_be_listed_blocks_no_other_and_keeps_its_targets_over_a_reload()
+    {
+        foreach (var name in (string[])["shop", "office"])
+            _cluster.Put($"api/v1/namespaces/{name}/pods", Pod("p").Replace("shop", name));
+        _cluster.StatusOf = path => path.Contains("/preview/") ? 403 : 0;
+        var source = await StartAsync(KubernetesRole.Pod, _ => Watch("preview", "shop"));
+        await TargetsAsync(2);
+        await _host.ReportedAsync("kubernetes.forbidden");
+
+        _cluster.StatusOf = path => path.Contains("/office/") ? 0 : 503;
+        await source.ApplyAsync((object)Watch("shop", "office"), default);
+        await TargetsAsync(4);
+        await source.ApplyAsync((object)Watch("preview", "office"), default);
+
+        Assert.All(await TargetsAsync(2), target => Assert.Equal("office", target[Meta + "namespace"]));
+
+        KubernetesTargetsOptions Watch(params string[] names) =>
+            new() { Role = KubernetesRole.Pod, Client = _cluster.Client, Namespaces = new() { Names = names } };
+    }
+
+    private async Task<KubernetesTargets> StartAsync(
         KubernetesRole role, Func<KubernetesTargetsOptions, KubernetesTargetsOptions>? change = null)
     {
         var source = new KubernetesTargets(_host, client => new KubernetesApi(
@@ -196,6 +217,7 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         var options = new KubernetesTargetsOptions { Role = role, Client = _cluster.Client };
         await source.ApplyAsync((object)(change?.Invoke(options) ?? options), default);
         _running = source.RunAsync(_stop.Token);
+        return source;
     }
 
     private async Task<IReadOnlyList<IReadOnlyDictionary<string, string>>> TargetsAsync(int count) =>

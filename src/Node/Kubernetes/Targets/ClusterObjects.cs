@@ -29,6 +29,7 @@ internal sealed class ClusterObjects
     private readonly KubernetesTargetsOptions _options;
     private readonly IReadOnlyList<string> _namespaces;
     private readonly List<IObjectWatch> _watches = [];
+    private readonly Dictionary<IObjectWatch, string> _namespaceOf = []; // lacks watches of the whole cluster
 
     public ClusterObjects(WatchPool pool, KubernetesTargetsOptions options)
     {
@@ -66,6 +67,14 @@ internal sealed class ClusterObjects
     /// <summary>Why changes are not known now; empty while they are.</summary>
     public IReadOnlyList<Fault> Faults => _watches.ListFaults();
 
+    /// <summary>Whether all watches that span the cluster are listed. The targets of every namespace need them.
+    /// </summary>
+    public bool IsClusterListed => _watches.TrueForAll(watch => watch.IsListed || _namespaceOf.ContainsKey(watch));
+
+    /// <summary>Finds the namespaces of which a resource has not been listed yet.</summary>
+    public HashSet<string> FindUnlisted() =>
+        [.. _namespaceOf.Where(watch => !watch.Key.IsListed).Select(watch => watch.Value)];
+
     /// <summary>Keeps all of them current until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) =>
         Supervision.RunAllAsync(_watches.Select(Func<CancellationToken, Task> (watch) => watch.RunAsync), cancel);
@@ -79,18 +88,19 @@ internal sealed class ClusterObjects
         var query = (selector.Label.Length == 0 ? "" : "&labelSelector=" + Uri.EscapeDataString(selector.Label))
             + (selector.Field.Length == 0 ? "" : "&fieldSelector=" + Uri.EscapeDataString(selector.Field));
         return isNamespaced && _namespaces.Count > 0
-            ? new([.. _namespaces.Select(one => Open<T>($"{group}/namespaces/{one}/{resource}", query))])
+            ? new([.. _namespaces.Select(one => Open<T>($"{group}/namespaces/{one}/{resource}", query, one))])
             : Add<T>($"{group}/{resource}", query);
     }
 
     private WatchedObjects<T> Add<T>(string path, string query)
         where T : KubernetesObject => new([Open<T>(path, query)]);
 
-    private ObjectWatch<T> Open<T>(string path, string query)
+    private ObjectWatch<T> Open<T>(string path, string query, string? @namespace = null)
         where T : KubernetesObject
     {
         var watch = _pool.Open<T>(path, query);
         _watches.Add(watch);
+        if (!string.IsNullOrEmpty(@namespace)) _namespaceOf[watch] = @namespace;
         return watch;
     }
 }

@@ -12,6 +12,8 @@ namespace Weir.Node.Kubernetes.Targets;
 internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
     : Component<KubernetesTargetsOptions>(host)
 {
+    private const string NamespaceLabel = "__meta_kubernetes_namespace";
+
     private readonly RunningArguments<KubernetesTargetsOptions> _arguments = new();
     private DiscoveredTargets? _exported;
 
@@ -40,11 +42,21 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
 
         void Export()
         {
-            if (objects.AreListed)
-                Publish(new([.. targets.Of(options.Role, LabelSelector.All).Select(target => target.Labels)]));
+            if (objects.IsClusterListed)
+            {
+                // An unlisted namespace blocks no other. It is not empty either, so it keeps its targets over a reload.
+                var unlisted = objects.FindUnlisted();
+                var found = targets.Of(options.Role, LabelSelector.All).Select(target => target.Labels);
+                var kept = _exported!.Targets.Where(target => IsIn(unlisted, target));
+                Publish(new([.. found.Where(target => !IsIn(unlisted, target)), .. kept]));
+            }
+
             Host.Report(objects.Faults, $"{_exported!.Targets.Count} targets");
         }
     }
+
+    private static bool IsIn(HashSet<string> namespaces, IReadOnlyDictionary<string, string> target) =>
+        namespaces.Contains(target.GetValueOrDefault(NamespaceLabel, ""));
 
     private void Publish(DiscoveredTargets targets)
     {

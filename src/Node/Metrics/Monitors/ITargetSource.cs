@@ -14,8 +14,11 @@ internal interface ITargetSource
     /// <summary>What must run for it.</summary>
     IEnumerable<IWatch> Watches { get; }
 
-    /// <summary>Its first answer is still to come.</summary>
-    bool IsWaiting { get; }
+    /// <summary>Tells the sources of one job apart.</summary>
+    string Scope => "";
+
+    /// <summary>Until then, its targets are unknown, which is not the same as none.</summary>
+    bool IsListed { get; }
 
     /// <summary>Grows when its targets may have changed.</summary>
     long Changes { get; }
@@ -32,7 +35,7 @@ internal sealed class ListedTargets(IReadOnlyList<string> addresses, Dictionary<
 {
     public IEnumerable<IWatch> Watches => [];
 
-    public bool IsWaiting => false;
+    public bool IsListed => true;
 
     public long Changes => 0;
 
@@ -50,7 +53,9 @@ internal sealed class SelectedObjects(WatchPool pool, LabelSelector selector, Ku
 
     public IEnumerable<IWatch> Watches => _objects.Watches;
 
-    public bool IsWaiting => _objects.Watches.Any(watch => !watch.IsListed && watch.Fault is null);
+    public string Scope => string.Join(',', options.Namespaces.Names);
+
+    public bool IsListed => _objects.AreListed;
 
     public long Changes => _objects.Watches.Sum(watch => watch.Changes);
 
@@ -63,17 +68,17 @@ internal sealed class SelectedObjects(WatchPool pool, LabelSelector selector, Ku
 /// <summary>Targets that a server lists, as for <c>discovery.http</c>.</summary>
 internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) : ITargetSource, IWatch
 {
-    private volatile Answer _last = new([], null, 0);
+    private volatile Answer _last = new(null, null, 0);
 
     public IEnumerable<IWatch> Watches => [this];
 
-    public bool IsWaiting => Changes == 0;
+    public bool IsListed => _last.Targets is not null;
 
     public long Changes => _last.Number;
 
     public Fault? Fault => _last.Fault;
 
-    public IEnumerable<IReadOnlyDictionary<string, string>> Targets => _last.Targets;
+    public IEnumerable<IReadOnlyDictionary<string, string>> Targets => _last.Targets ?? [];
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -81,7 +86,7 @@ internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) 
         while (true)
         {
             var (last, now) = (_last, await AskAsync(text, cancel));
-            if (IsWaiting || last.Fault != now.Fault || !OptionEquality.AreEqual(last.Targets, now.Targets))
+            if (Changes == 0 || last.Fault != now.Fault || !OptionEquality.AreEqual(last.Targets, now.Targets))
             {
                 _last = now;
                 pool.Changed();
@@ -105,5 +110,5 @@ internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) 
     }
 
     private sealed record Answer(
-        IReadOnlyList<IReadOnlyDictionary<string, string>> Targets, Fault? Fault, long Number);
+        IReadOnlyList<IReadOnlyDictionary<string, string>>? Targets, Fault? Fault, long Number);
 }

@@ -16,6 +16,7 @@ internal sealed class JobPlan(
     /// <summary>As for <c>prometheus.scrape</c>. One loop starts the scrapes of all resources.</summary>
     public static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(10);
 
+    private IReadOnlyList<ITargetSource> _listed = [];
     private ScrapeJob? _made;
     private long _madeAt;
 
@@ -23,12 +24,15 @@ internal sealed class JobPlan(
 
     public IReadOnlyList<ITargetSource> Sources => sources;
 
+    /// <param name="before">The plan that made this job last. Its sources stand in for those that are not listed yet,
+    /// so that a reload makes no live series stale.</param>
     /// <returns>The same job as before while nothing has changed.</returns>
-    public ScrapeJob MakeJob(PageClient client, LabelSets sets, DateTimeOffset started)
+    public ScrapeJob MakeJob(PageClient client, LabelSets sets, DateTimeOffset started, JobPlan? before)
     {
         var changes = sources.Sum(source => source.Changes);
         if (_made?.Client == client && _madeAt == changes) return _made;
-        var found = sources.SelectMany(source => source.Targets).Select(target => targetRules.Apply(WithJob(target)));
+        _listed = [.. sources.SelectMany(source => source.IsListed ? [source] : FindFormer(source, before))];
+        var found = _listed.SelectMany(source => source.Targets).Select(target => targetRules.Apply(WithJob(target)));
         var job = ScrapeJob.Create(
             options.JobName, options with { Targets = [.. found.OfType<IReadOnlyDictionary<string, string>>()] },
             client, sets, started);
@@ -42,6 +46,9 @@ internal sealed class JobPlan(
             Unusable = [.. job.Unusable.Concat(problems).Select(problem => $"{job.Name}: {problem}")],
         };
     }
+
+    private static IEnumerable<ITargetSource> FindFormer(ITargetSource source, JobPlan? before) =>
+        before?._listed.Where(former => former.Scope == source.Scope) ?? [];
 
     /// <summary>What would harm the targets of others; "" for nothing.</summary>
     private static string ProblemOf(ScrapeTarget target)

@@ -11,7 +11,11 @@ namespace Weir.Node.Metrics.Monitors;
 /// <summary>A resource, with the jobs that are scraped for it.</summary>
 /// <param name="Reading">Null: the list of its namespace is asked for anew, and its jobs go on until then.</param>
 internal sealed record KnownMonitor(
-    MonitorObject Resource, MonitorReading? Reading, IReadOnlyList<ScrapeJob> Jobs, IReadOnlyList<Fault> Faults);
+    MonitorObject Resource, MonitorReading? Reading, IReadOnlyList<ScrapeJob> Jobs, IReadOnlyList<Fault> Faults)
+{
+    /// <summary>Those that made the jobs.</summary>
+    public IReadOnlyList<JobPlan> Plans { get; init; } = [];
+}
 
 /// <summary>Keeps the jobs of a scrape loop as the resources of a cluster want them.</summary>
 /// <remarks>While an answer is still to come, the jobs that it concerns go on as they were.</remarks>
@@ -35,7 +39,7 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
             before.Remove(resource.Key, out var known);
             var reading = known?.Reading?.HoldsFor(resource, options, pool) == true
                 ? known.Reading : Read(resource, options, pool);
-            monitors.Add(Make(resource, reading, known?.Jobs ?? []));
+            monitors.Add(Make(resource, reading, known ?? new KnownMonitor(resource, reading, [], [])));
         }
 
         monitors.AddRange(before.Values.Where(monitor => keeps(monitor.Resource.Metadata.Namespace))
@@ -57,23 +61,30 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
         return reading;
     }
 
-    private KnownMonitor Make(MonitorObject resource, MonitorReading reading, IReadOnlyList<ScrapeJob> before)
+    private KnownMonitor Make(MonitorObject resource, MonitorReading reading, KnownMonitor before)
     {
         var faults = reading.Faults.ToList();
-        if (reading.IsWaiting) return new KnownMonitor(resource, reading, before, faults);
+        if (reading.IsWaiting) return before with { Resource = resource, Reading = reading, Faults = faults };
         var jobs = new List<ScrapeJob>();
+        var plans = new List<JobPlan>();
         foreach (var plan in reading.Plans)
         {
-            var known = before.FirstOrDefault(job => job.Name == plan.Options.JobName);
-            if (plan.Sources.Any(source => source.IsWaiting))
+            var known = before.Jobs.FirstOrDefault(job => job.Name == plan.Options.JobName);
+            var former = before.Plans.FirstOrDefault(other => other.Options.JobName == plan.Options.JobName);
+            if (plan.Sources.Any(source => source.IsListed))
             {
-                if (known is not null) jobs.Add(known);
+                if (ClientOf(plan.Options, known?.Client, faults) is not { } client) continue;
+                jobs.Add(plan.MakeJob(client, host.Labels, loop.Started, former));
+                plans.Add(plan);
             }
-            else if (ClientOf(plan.Options, known?.Client, faults) is { } client)
-                jobs.Add(plan.MakeJob(client, host.Labels, loop.Started));
+            else if (known is not null && former is not null)
+            {
+                jobs.Add(known);
+                plans.Add(former);
+            }
         }
 
-        return new KnownMonitor(resource, reading, jobs, faults);
+        return new KnownMonitor(resource, reading, jobs, faults) { Plans = plans };
     }
 
     /// <returns>Null: a certificate cannot be read.</returns>

@@ -112,6 +112,24 @@ public sealed class MonitorTroubleTests
         await rig.SeeAsync(MonitorResourceTests.OfService);
     }
 
+    [Theory]
+    [InlineData("'shop'")]
+    [InlineData("'office','shop'")]
+    public async Task Series_go_on_while_their_namespace_cannot_be_listed_after_a_reload(string namespaces)
+    {
+        await using var rig = await MonitorRig.CreateAsync();
+        rig.PutResource($"'namespaceSelector':{{'matchNames':[{namespaces}]}},{Web}");
+        await rig.ApplyAsync();
+        await rig.SeeAsync(MonitorResourceTests.OfService);
+
+        rig.Cluster.StatusOf = asked => asked.EndsWith("shop/pods", StringComparison.Ordinal) ? 503 : 0;
+        await rig.ApplyAsync("informer_sync_timeout = `2m`"); // all watches begin anew
+        await rig.Host.FaultAsync("kubernetes.api_failed", "pods");
+        await rig.ScrapesAsync(5);
+
+        Assert.DoesNotContain(Stale, rig.Seen, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Series_go_on_over_a_changed_secret_other_arguments_and_an_API_that_is_away()
     {
