@@ -69,13 +69,36 @@ public sealed class DiscoveredContainers
         }
 
         foreach (var id in forgotten ?? []) _known.Remove(id);
-        if (!changed) return;
-        Targets = [.. _known.Values.Where(known => !known.Expired).SelectMany(known => known.Targets)];
-        Count = _known.Values.Count(known => !known.Expired);
+        if (changed) CollectTargets();
     }
 
     /// <summary>Removes the targets whose time is over.</summary>
     public void Expire(DateTimeOffset now) => Refresh(new HashSet<string>(), [], _ => [], now);
+
+    /// <summary>A stopped container has started. It is a target again, even if no listing finds it running.</summary>
+    internal void NoteStarted(string id, DateTimeOffset now)
+    {
+        if (!_known.TryGetValue(id, out var known) || known.Until is null) return;
+        known.Until = now + StoppedHold;
+        if (!known.Expired) return;
+        known.Expired = false;
+        CollectTargets();
+    }
+
+    /// <summary>Lists the stopped containers that are no targets any more.</summary>
+    internal IEnumerable<string> ListExpired() => _known.Where(pair => pair.Value.Expired).Select(pair => pair.Key);
+
+    /// <summary>Takes over when the last run of such a container ended, in case its start was missed.</summary>
+    internal void NoteFinished(string id, DateTimeOffset finished, DateTimeOffset now)
+    {
+        if (finished > _known.GetValueOrDefault(id)?.Until - StoppedHold) NoteStarted(id, now);
+    }
+
+    private void CollectTargets()
+    {
+        Targets = [.. _known.Values.Where(known => !known.Expired).SelectMany(known => known.Targets)];
+        Count = _known.Values.Count(known => !known.Expired);
+    }
 
     private bool Take(
         ContainerListResponse container,

@@ -24,6 +24,9 @@ internal sealed class DiscoveryRun
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>The longest that a request about a stopped container may delay the discovery of a new one.</summary>
+    private static readonly TimeSpan InspectionTimeMax = TimeSpan.FromSeconds(2);
+
     private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
 
     private readonly IComponentHost _host;
@@ -33,6 +36,7 @@ internal sealed class DiscoveryRun
     private readonly Dictionary<string, IReadOnlyList<string>> _filters;
     private readonly Channel<ContainerChange> _changes = Channel.CreateBounded<ContainerChange>(ChangesMax);
     private readonly Lock _reporting = new();
+    private readonly HashSet<string> _unchecked = []; // stopped containers whose start event may have been missed
     private IReadOnlyList<IReadOnlyDictionary<string, string>>? _exported;
     private volatile IOException? _eventsFault;
     private IOException? _listFault;
@@ -72,11 +76,48 @@ internal sealed class DiscoveryRun
             else _containers.Expire(_host.Time.GetUtcNow());
             Export();
             asked.Clear();
+            await CheckStoppedAsync(cancel);
             var expiry = _containers.NextExpiry;
             var (left, expires) = (list.Left, expiry - _host.Time.GetUtcNow());
             await WaitAsync(expires < left ? expires.Value : left, cancel);
-            while (_changes.Reader.TryRead(out var change)) asked.Add(change.Id);
-            if (list.Left <= TimeSpan.Zero) asked.Add(EngineEventFeed.All);
+            while (_changes.Reader.TryRead(out var change))
+            {
+                asked.Add(change.Id);
+                if (change.Action == "start") _containers.NoteStarted(change.Id, _host.Time.GetUtcNow());
+            }
+
+            var isListDue = list.Left <= TimeSpan.Zero;
+            var mayLackEvents = asked.Contains(EngineEventFeed.All) || (isListDue && !_eventsFollowed);
+            if (mayLackEvents) _unchecked.UnionWith(_containers.ListExpired());
+            if (isListDue) asked.Add(EngineEventFeed.All);
+        }
+    }
+
+    /// <summary>A listing does not show that a stopped container has run again, so each one is inspected.</summary>
+    private async Task CheckStoppedAsync(CancellationToken cancel)
+    {
+        foreach (var id in _unchecked.ToList())
+        {
+            if (_listFault is not null || _changes.Reader.Count > 0) return;
+            _unchecked.Remove(id);
+            using var timer = new CancellationTokenSource(InspectionTimeMax, _host.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timer.Token);
+            try
+            {
+                if (await _engine.InspectAsync(id, either.Token) is { } details)
+                    _containers.NoteFinished(id, details.GetFinishedAt(), _host.Time.GetUtcNow());
+            }
+            catch (DockerException denied) when (denied.Status < HttpStatusCode.InternalServerError)
+            {
+                // A proxy that allows only listings serves no logs either.
+            }
+            catch (Exception failure) when (failure is IOException or OperationCanceledException)
+            {
+                cancel.ThrowIfCancellationRequested();
+                _containers.NoteStarted(id, _host.Time.GetUtcNow()); // the reader of its log finds out
+            }
+
+            Export();
         }
     }
 
