@@ -111,6 +111,8 @@ internal sealed class ContainerSources : ISources
                         }
                         """);
                     break;
+                case ["containers", _, "logs"] when context.Request.Query["follow"] == "0":
+                    break; // it keeps no lines
                 case ["containers", var id, "logs"]:
                     await FollowAsync(int.Parse(id), context.Response.Body);
                     break;

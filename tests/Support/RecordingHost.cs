@@ -57,9 +57,13 @@ public sealed class RecordingHost : IComponentHost
         }
     }
 
+    /// <summary>Called after each export, on its thread.</summary>
+    public Action? Exported { get; set; }
+
     public void Export(object exports)
     {
         lock (_exports) _exports.Add(exports);
+        Exported?.Invoke();
         _signals.Raise();
     }
 

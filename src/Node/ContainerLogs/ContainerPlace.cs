@@ -72,6 +72,17 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// <summary>Whether the log had a line at this place. <see cref="OfSeconds"/> only names a time.</summary>
     internal bool IsAtLine => Stdout.Lines > 0 || Stderr.Lines > 0 || Resume % UnixNanoseconds.PerSecond != 0;
 
+    /// <summary>Whether a line is known to be stored before all unread ones.</summary>
+    internal bool IsAfter(long timestamp, bool isStderr)
+    {
+        var stream = isStderr ? Stderr : Stdout;
+        // Otherwise the place is before a held or unfinished line, whose order among the other stream's is unknown.
+        var isAtLastLine = (Stdout.Timestamp == Resume && Stdout.Lines > 0)
+            || (Stderr.Timestamp == Resume && Stderr.Lines > 0);
+        return isAtLastLine && timestamp <= Resume
+            && (timestamp < stream.Timestamp || (timestamp == stream.Timestamp && stream.Lines == 1));
+    }
+
     /// <summary>From when on the engine is asked for lines, in Unix nanoseconds.</summary>
     /// <param name="isTerminal">One stream only: its lines are in order, so <see cref="TerminalOverlap"/> does.</param>
     /// <param name="now">

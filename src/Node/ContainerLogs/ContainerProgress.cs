@@ -25,7 +25,6 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     private volatile string _state = "waiting";
     private volatile string _lastError = "";
     private long _position;
-    private volatile bool _isReadToEnd;
     private volatile bool _isSending;
     private volatile bool _isReplacing;
     private volatile bool _isPolling;
@@ -57,12 +56,7 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         set => _lastError = value;
     }
 
-    /// <summary>The server has ended the last connection normally, and no request has failed since.</summary>
-    public bool IsReadToEnd
-    {
-        get => _isReadToEnd;
-        set => _isReadToEnd = value;
-    }
+    public RunMachine Runs { get; } = new();
 
     /// <summary>The output waits for its pipeline.</summary>
     public bool IsSending

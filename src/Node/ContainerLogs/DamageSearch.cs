@@ -1,46 +1,66 @@
 namespace Weir.Node.ContainerLogs;
 
 /// <summary>What a request for the last records of a log has brought.</summary>
-/// <param name="Earliest">The earliest timestamp among them.</param>
-internal sealed record TailSample(long Records, long Earliest, bool HasError);
+/// <param name="Head">The timestamps of its first lines.</param>
+internal sealed record TailSample(long Records, IReadOnlyList<long> Head, bool HasError)
+{
+    /// <summary>Few logs grow by more between two requests.</summary>
+    public const int HeadLinesMax = 1024;
 
-/// <summary>Finds the longest tail of a Docker log that has no damaged record. A request that reads across one fails.
-/// </summary>
+    public long Earliest => Head.DefaultIfEmpty(long.MaxValue).Min();
+}
+
+/// <summary>Finds the longest tail of a Docker log that has no damaged record. A request that reads across one fails,
+/// or brings too few records.</summary>
 internal static class DamageSearch
 {
-    /// <summary>Without an error, a search is only a precaution, and must not delay a long backlog.</summary>
+    /// <summary>Without evidence, a search is only a precaution, and must not delay a long backlog.</summary>
     private const int PrecautionTailMax = 16 * 1024;
 
-    /// <param name="hasFailed">A request for the whole log has brought an error.</param>
+    /// <summary>The same where whole files can be hidden.</summary>
+    private const int FilePrecautionTailMax = 256 * 1024;
+
     /// <returns>The tail to follow the log with; 0 if there is no damage, or no line after it.</returns>
     /// <exception cref="IOException">The log cannot be read now.</exception>
     public static async Task<int> FindTailAsync(
-        LogProbe probe, ContainerPlace place, bool hasFailed, CancellationToken cancel)
+        LogProbe probe, ContainerPlace place, bool hasEvidence, CancellationToken cancel)
     {
+        var tailMax = hasEvidence ? LogProbe.TailMax
+            : probe.Traits.AtDamage == DamageResponse.SkipFile ? FilePrecautionTailMax : PrecautionTailMax;
         var intact = 0;
         var tooLong = 0;
         var isDamaged = false;
         var isPlaceReached = false;
-        while (tooLong != intact + 1 && intact < (hasFailed ? LogProbe.TailMax : PrecautionTailMax))
+        while (tooLong != intact + 1 && intact < tailMax)
         {
             var tail = tooLong > 0 ? (intact + tooLong) / 2 : Math.Max(1, intact * LogProbe.TailFactor);
-            if (await probe.SampleTailAsync(tail, cancel) is not { } sample) return 0;
-            if (sample.HasError || (probe.Traits.HidesDamage && sample.Records < tail))
+            var sample = await probe.SampleTailAsync(tail, cancel);
+            if (sample.HasError || sample.Records < tail)
             {
+                // A log that is merely short never has fewer records than before.
+                isDamaged |= sample.HasError || sample.Records < intact;
+                if (!isDamaged && tooLong == 0 && await IsWholeLogAsync(probe, sample, cancel)) return 0;
                 tooLong = tail;
-                isDamaged |= sample.Records < intact; // a log that is merely short never has fewer than before
                 continue;
             }
 
             intact = tail;
             // One step beyond the place, because the log grows until it is opened.
-            if (isPlaceReached && tail >= LogProbe.TailMin) break;
+            if (isPlaceReached && tail >= LogProbe.TailMin) return hasEvidence || tooLong > 0 ? intact : 0;
             isPlaceReached = sample.Earliest <= place.Resume;
-            if (isPlaceReached && tail == 1 && !hasFailed) return 0; // nothing is unread
+            if (isPlaceReached && tail == 1 && !hasEvidence) return 0; // nothing is unread
         }
 
-        if (hasFailed || isDamaged) return intact;
+        if (isDamaged || intact >= LogProbe.TailMax) return intact;
         var longer = tooLong > 0 ? await probe.SampleTailAsync(tooLong, cancel) : null;
         return longer?.Records < intact ? intact : 0;
+    }
+
+    /// <summary>If no record was left out of a sample, a tail of one more record begins where it did.</summary>
+    private static async Task<bool> IsWholeLogAsync(LogProbe probe, TailSample sample, CancellationToken cancel)
+    {
+        if (sample.Records == 0) return true;
+        var longer = await probe.SampleTailAsync((int)sample.Records + 1, cancel);
+        return longer.Records >= sample.Records && sample.Head.Contains(longer.Earliest);
     }
 }

@@ -7,7 +7,14 @@ namespace Weir.Node.ContainerLogs;
 /// <param name="RequestedAt">The server has opened all files with lines up to this time.</param>
 /// <param name="AnsweredAt">Later lines come from its follower.</param>
 /// <param name="ServerAhead">The least by which that clock is ahead of ours. It can be a second more.</param>
-internal sealed record LogOpening(long Since, long RequestedAt, long AnsweredAt, long ServerAhead);
+internal sealed record LogOpening(long Since, long RequestedAt, long AnsweredAt, long ServerAhead)
+{
+    /// <summary>The log's last line before the request; 0 if that is unknown.</summary>
+    public long End { get; init; }
+
+    /// <summary>The response has only a tail, which <see cref="DamageSearch"/> has found.</summary>
+    public bool IsAfterDamage { get; init; }
+}
 
 /// <summary>One open response with a container's log. Disposing it ends a pending read.</summary>
 internal sealed class LogConnection(
@@ -25,10 +32,12 @@ internal sealed class LogConnection(
 
     public LogFormat Format => format;
 
-    public LogOpening Opening => opening;
+    public LogOpening Opening { get; set; } = opening;
 
     /// <summary>From <see cref="PeekAsync"/>; 0 if the response does not begin with a line.</summary>
     public long FirstTimestamp { get; private set; }
+
+    public bool BeginsWithStderr { get; private set; }
 
     /// <summary>Completes when a read will not wait. It holds no memory, because most containers are quiet.</summary>
     public Task WaitToReadAsync() => _ready ??= _head.IsEmpty
@@ -57,6 +66,7 @@ internal sealed class LogConnection(
             var read = await body.ReadAsync(head.AsMemory(_head.Length), _closed.Token);
             if (read == 0) return;
             _head = head.AsMemory(0, _head.Length + read);
+            BeginsWithStderr = !format.IsRaw && head[0] == (byte)DockerStream.Stderr;
             if (_head.Length > start && DockerPiece.ReadTimestamp(_head.Span[start..], out var first) > 0)
                 FirstTimestamp = first;
         }

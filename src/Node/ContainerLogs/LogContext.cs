@@ -14,6 +14,18 @@ internal sealed record LogRequest(long Since, bool Follow, int Tail = 0);
 /// <param name="IsRaw">Its messages have no frames.</param>
 internal sealed record LogFormat(LogOrigin Origin, bool IsRaw);
 
+/// <summary>What a server does at a record that it cannot decode.</summary>
+internal enum DamageResponse : byte
+{
+    Error,
+
+    /// <summary>Docker 20.10 often leaves out some of the following records, without an error.</summary>
+    SkipRecords,
+
+    /// <summary>Docker 27.4 and later leave out the rest of the file, without an error.</summary>
+    SkipFile,
+}
+
 /// <summary>What is known about a log before it is opened.</summary>
 /// <param name="IsTerminal">It has only one stream.</param>
 internal sealed record LogTraits(LogServer Server, bool IsTerminal)
@@ -27,8 +39,29 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
     /// <summary>A follower misses a rotation that happens while it sends the existing lines.</summary>
     public bool MissesEarlyRotation { get; init; }
 
-    /// <summary>After a damaged record, the server often leaves out lines without an error.</summary>
-    public bool HidesDamage { get; init; }
+    /// <summary>A follower often ends before the last line of a run.</summary>
+    public bool EndsEarly { get; init; }
+
+    /// <summary>The server decodes all lines before <c>since</c>, and finds a <c>tail</c> without that.</summary>
+    public bool ScansFromStart { get; init; }
+
+    /// <summary>The server applies <c>since</c> only until a line has passed.</summary>
+    public bool FiltersOnlyStart { get; init; }
+
+    /// <summary>Docker 20.10 leaves out all rotated files if the oldest compressed one ends before <c>since</c>. And
+    /// overlapping requests share decompressed copies by name, although a rotation renames the files.</summary>
+    public bool ConfusesCompressedFiles { get; init; }
+
+    /// <summary>A missing position has another cause than size.</summary>
+    public bool HasNoSizeLimit { get; init; }
+
+    public DamageResponse AtDamage { get; init; }
+
+    /// <summary>The container is older than this process, so a power cut may have damaged its log.</summary>
+    public bool PredatesReader { get; init; }
+
+    /// <summary>The log disappears milliseconds after the exit.</summary>
+    public bool RemovesItself { get; init; }
 
     /// <summary>See <see cref="RunLease"/>.</summary>
     public bool DropsLinesAfterExit { get; init; }
@@ -36,12 +69,6 @@ internal sealed record LogTraits(LogServer Server, bool IsTerminal)
     /// <summary>The log is read without following it.</summary>
     public bool IsFinite { get; init; }
 }
-
-/// <summary>A time range of a log in which lines may be missing. Times are Unix nanoseconds.</summary>
-/// <param name="From">The last line that was read.</param>
-/// <param name="To">The first line that the log has after it, or when the log was gone.</param>
-/// <param name="IsLoss">There is evidence that the log had lines in this range.</param>
-internal sealed record LogGap(long From, long To, bool IsLoss);
 
 /// <summary>The server of container logs, and what all readers of one component share.</summary>
 /// <param name="Receivers">Read once a batch.</param>

@@ -114,7 +114,7 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         await SendAsync(batch, cancel, evenIfEmpty: finished > 0);
         await _inlet.ReleaseAsync(ending: true, cancel);
         if (end == LogEnd.Complete) context.Logs.Close(progress.Id);
-        else if (end == LogEnd.Gone) await context.Logs.CloseGoneAsync(progress.Id, progress.IsReadToEnd, cancel);
+        else if (end == LogEnd.Gone) await context.Logs.CloseGoneAsync(progress.Id, progress.Runs.IsReadToEnd, cancel);
     }
 
     /// <summary>At a stop or a fault, releases held lines if the pipeline accepts them.</summary>
@@ -127,7 +127,7 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
         catch (Exception refused) when (refused is OperationCanceledException or PositionLostException)
         {
             // The position stays before them. They are read again, or are a loss if the container is gone by then.
-            progress.IsReadToEnd = false;
+            progress.Runs.NoteUnread();
         }
         finally
         {

@@ -26,8 +26,8 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
     /// <summary>The range of <see cref="LogRequest.Tail"/> in searches for the position.</summary>
     public const int TailMin = 4096, TailMax = 16 * 1024 * 1024, TailFactor = 4;
 
-    /// <summary>A tail must begin this long before the position, because the two streams are not in order.</summary>
-    private const long TailOverlap = UnixNanoseconds.PerSecond / 100;
+    /// <summary>Enough for a reader that has kept up, and for all pieces of a long line.</summary>
+    public const int ShortTail = 64;
 
     /// <summary>A response that is silent for longer counts as ended. At worst, lines are then duplicated.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
@@ -65,10 +65,11 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
     /// request may wait for as long as the log has no new line.</summary>
     /// <param name="noteQuiet">Called whenever that is confirmed.</param>
     /// <returns>Null: the container is gone.</returns>
-    public Task<LogConnection?> FollowAsync(ContainerPlace place, int tail, Action noteQuiet, CancellationToken cancel)
+    public Task<LogConnection?> FollowAsync(
+        ContainerPlace place, LogRequest request, Action noteQuiet, CancellationToken cancel)
     {
-        var since = GetSince(place);
-        return OpenAsync(new LogRequest(since, Follow: !traits.IsFinite, tail), IsQuietAsync, cancel);
+        var since = request.Since;
+        return OpenAsync(request, IsQuietAsync, cancel);
 
         async Task<bool> IsQuietAsync()
         {
@@ -79,24 +80,38 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
-    /// <summary>Opens a second connection, with its first timestamp. It asks Docker for ever
-    /// longer tails, so that the cost depends on the backlog and not on the size of the log.</summary>
-    /// <returns>Null if there is none with a line.</returns>
-    public async Task<LogConnection?> TryReopenAsync(ContainerPlace place, bool isTruncated, CancellationToken cancel)
-    {
-        var request = new LogRequest(GetSince(place), Follow: !traits.IsFinite);
-        var earliest = long.MaxValue;
-        for (var tail = TailMin; IsDocker && !isTruncated && tail <= TailMax; tail *= TailFactor)
-        {
-            if (await TryPeekAsync(request with { Tail = tail }, TailTimeMax, cancel) is not { } connection) break;
-            var first = connection.FirstTimestamp;
-            if (first < place.Resume - TailOverlap) return connection;
-            connection.Dispose();
-            if (first >= earliest) break; // the log has no earlier line
-            earliest = first;
-        }
+    public long GetSince(ContainerPlace place) => place.Since(traits.IsTerminal, Now);
 
-        return await TryPeekAsync(request, SearchTimeMax, cancel);
+    /// <summary>Opens a connection, and waits for its first timestamp.</summary>
+    /// <returns>Null if the request fails or brings no line.</returns>
+    public async Task<LogConnection?> TryPeekAsync(LogRequest request, CancellationToken cancel)
+    {
+        try
+        {
+            if (await OpenAsync(request, mayWaitAsync: null, cancel) is not { } connection) return null;
+            var peeking = connection.PeekAsync();
+            await WaitAsync(peeking, request.Tail > 0 ? TailTimeMax : SearchTimeMax);
+            if (peeking.IsCompletedSuccessfully && connection.FirstTimestamp > 0) return connection;
+            connection.Dispose();
+            cancel.ThrowIfCancellationRequested();
+            return null;
+        }
+        catch (IOException)
+        {
+            return null; // for example, the container is being removed
+        }
+    }
+
+    /// <returns>Its timestamp, even if it ends no line; 0 if there is none, or the response hangs.</returns>
+    public async Task<long> FindLastRecordAsync(long since, CancellationToken cancel)
+    {
+        var last = 0L;
+        // Only this record reveals hidden damage, and a host that boots after a power cut is slow.
+        var limit = traits.AtDamage == DamageResponse.SkipFile ? SilenceMax : TailTimeMax;
+        await ScanAsync(since, tail: 1, Visit, limit, cancel, reader => Flush(reader, Visit));
+        return last;
+
+        bool Visit(DockerLine line) => (last = line.Timestamp) > 0;
     }
 
     /// <param name="since">Earlier lines are of no interest. Without it, Podman scans the whole journal of the
@@ -132,22 +147,22 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
     }
 
     /// <summary>Reads the last records of a log, for <see cref="DamageSearch"/>.</summary>
-    /// <returns>Null if the log is gone, or the response hangs.</returns>
-    public async Task<TailSample?> SampleTailAsync(int tail, CancellationToken cancel)
+    public async Task<TailSample> SampleTailAsync(int tail, CancellationToken cancel)
     {
-        var earliest = long.MaxValue;
+        List<long> head = [];
         var records = 0L;
-        var scan = await ScanAsync(since: 0, tail, Visit, tail > 1 ? SearchTimeMax : TailTimeMax, cancel, reader =>
+        var scan = await ScanAsync(since: 0, tail, Visit, tail > 1 ? SearchTimeMax : SilenceMax, cancel, reader =>
         {
             Flush(reader, Visit);
             records = reader.Messages;
         });
-        if (scan is ScanEnd.NoLog or ScanEnd.Silence) return null;
-        return new TailSample(records, earliest, scan == ScanEnd.Error);
+        if (scan == ScanEnd.NoLog) throw new IOException("the log is gone");
+        if (scan == ScanEnd.Silence) throw CreateTimeout();
+        return new TailSample(records, head, scan == ScanEnd.Error);
 
         bool Visit(DockerLine line)
         {
-            earliest = Math.Min(earliest, line.Timestamp);
+            if (head.Count < TailSample.HeadLinesMax) head.Add(line.Timestamp);
             return false;
         }
     }
@@ -199,8 +214,6 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         return WaitAsync(task, Timeout.InfiniteTimeSpan);
     }
 
-    private long GetSince(ContainerPlace place) => place.Since(traits.IsTerminal, Now);
-
     private async Task<LogCheck> CheckAsync(ContainerPlace place, bool isTruncated, CancellationToken cancel)
     {
         var latest = Math.Max(place.Stdout.Latest, place.Stderr.Latest);
@@ -219,10 +232,13 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         // And a server can search a large log for minutes, so one that has answered gets no time limit.
         var limit = end is not null ? Timeout.InfiniteTimeSpan : isTruncated ? SearchTimeMax : SilenceMax;
         var found = 0L;
+        var tail = end is not null && traits.ScansFromStart ? ShortTail : 0;
         var scan = await ScanAsync(
-            since, tail: 0, line => (found = Math.Max(found, line.Timestamp)) > latest, limit, cancel);
+            since, tail, line => (found = Math.Max(found, line.Timestamp)) > latest, limit, cancel);
         if (scan == ScanEnd.Silence) throw CreateTimeout();
         if (scan == ScanEnd.Error) throw new IOException("the engine cannot read the log");
+        // Damage can end that scan early. These versions give all pieces of a line one timestamp.
+        if (traits.AtDamage == DamageResponse.SkipFile) found = Math.Max(found, end ?? 0);
         // A slow engine hangs too, but still has the lines that were read.
         if (found <= latest) return end is null && found < latest ? LogCheck.TruncatedAndQuiet : LogCheck.Quiet;
         if (end is null) return LogCheck.TruncatedWithUnread;
@@ -237,24 +253,6 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         var limit = IsDocker ? TailTimeMax : SilenceMax;
         var scan = await ScanAsync(since, tail: 1, line => (end = line.Timestamp) > 0, limit, cancel);
         return scan == ScanEnd.Silence ? null : end;
-    }
-
-    private async Task<LogConnection?> TryPeekAsync(LogRequest request, TimeSpan limit, CancellationToken cancel)
-    {
-        try
-        {
-            if (await OpenAsync(request, mayWaitAsync: null, cancel) is not { } connection) return null;
-            var peeking = connection.PeekAsync();
-            await WaitAsync(peeking, limit);
-            if (peeking.IsCompletedSuccessfully && connection.FirstTimestamp > 0) return connection;
-            connection.Dispose();
-            cancel.ThrowIfCancellationRequested();
-            return null;
-        }
-        catch (IOException)
-        {
-            return null; // for example, the container is being removed
-        }
     }
 
     private async Task<LogConnection?> OpenAsync(

@@ -7,21 +7,6 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.ContainerLogs;
 
-/// <summary>How a read of a log has ended.</summary>
-internal enum ReadOutcome : byte
-{
-    /// <summary>It brought new lines, so the next one may too.</summary>
-    More,
-
-    Nothing,
-
-    /// <summary>There was no log: the container is gone.</summary>
-    Gone,
-
-    /// <summary>It brought nothing new, and an error in its body.</summary>
-    Failed,
-}
-
 /// <summary>Reads one container's log from an engine or a kubelet. It does the I/O that <see cref="ReaderMachine"/>
 /// asks for, in one loop.</summary>
 internal sealed class LogReader(LogContext context, ContainerProgress progress, LogOutput output)
@@ -35,25 +20,11 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     private static readonly TimeSpan ClockCheckInterval = TimeSpan.FromSeconds(10);
 
     private readonly MemoryReservation _memory = new(context.Host.Events.Memory.GetAccount(context.Host.Id));
-    private readonly ReaderMachine _machine = new(context.Random.NextDouble());
+    private readonly ReaderMachine _machine = new(context.Random.NextDouble(), progress.Runs);
     private readonly ContainerLines _lines = output.Lines;
     private readonly TimeProvider _time = context.Host.Time;
-    private bool _hasRead;
     private bool _isQuiet = true; // by its last batch
     private long _knownEnd; // only for MeasureBacklogAsync
-
-    /// <summary>Why the loop has left a connection.</summary>
-    private enum Interruption : byte
-    {
-        None,
-        Ended,
-        ClockSetBack,
-        GapRefused,
-        Replace,
-
-        /// <summary>Lines are left over, because the batch is full or the next one is in doubt.</summary>
-        Paused,
-    }
 
     /// <summary>What the server sent in place of a line in the last response; "" for nothing.</summary>
     public string Error { get; private set; } = "";
@@ -71,19 +42,24 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     {
         var probe = new LogProbe(context, progress.Id, traits);
         progress.Backlog.FindEndAsync = () => MeasureBacklogAsync(probe, cancel);
+        _machine.BeginRead();
         if (_lines.Place.IsClockSetBack(Now)) await VerifyAsync(probe, cancel);
         // Damage comes from a power cut, after which Weir resumes from a stored position.
-        var mayBeDamaged = traits.HidesDamage && !_hasRead && _lines.Place.IsAtLine;
-        var tail = mayBeDamaged ? await DamageSearch.FindTailAsync(probe, _lines.Place, hasFailed: false, cancel) : 0;
-        _hasRead = true;
-        var outcome = await FollowAsync(probe, tail, tail > 0 ? ReportDamage : tryAcceptGap, cancel);
+        var mayBeDamaged =
+            traits.AtDamage == DamageResponse.SkipRecords && !_machine.HasOpened && _lines.Place.IsAtLine;
+        var connection = mayBeDamaged ? await Search(probe).OpenAfterDamageAsync(hasEvidence: false, cancel) : null;
+        connection ??= await Search(probe).OpenAsync(_machine.IsTruncated, progress.NoteSuccess, cancel);
+        if (connection is null) return ReadOutcome.Gone;
+        var outcome = await FollowAsync(connection, probe, tryAcceptGap, cancel);
         if (outcome != ReadOutcome.Failed || traits.Server != LogServer.Docker) return outcome;
 
-        tail = await DamageSearch.FindTailAsync(probe, _lines.Place, hasFailed: true, cancel);
-        if (tail == 0) return outcome;
-        if (!_lines.Place.IsAtLine) ReportDamage(new LogGap(0, Now, IsLoss: true));
-        return await FollowAsync(probe, tail, ReportDamage, cancel);
+        connection = await Search(probe).OpenAfterDamageAsync(hasEvidence: true, cancel);
+        return connection is null ? outcome : await FollowAsync(connection, probe, tryAcceptGap, cancel);
     }
+
+    private TailSearch Search(LogProbe probe) => new(probe, _lines.Place, _time);
+
+    private void Report(LogGap gap) => context.Logs.ReportGap(progress.Id, gap);
 
     private async Task VerifyAsync(LogProbe probe, CancellationToken cancel)
     {
@@ -91,70 +67,100 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         _lines.MoveTo(await probe.VerifyAsync(place, cancel));
         var last = Math.Max(place.Stdout.Timestamp, place.Stderr.Timestamp);
         if (last != _lines.Place.Stdout.Timestamp && last != _lines.Place.Stderr.Timestamp)
-            context.Logs.ReportDoubt(progress.Id, Math.Min(last, Now), Now);
+            Report(new LogGap(Math.Min(last, Now), Now, GapCause.Unverified));
     }
 
     private async Task<ReadOutcome> FollowAsync(
-        LogProbe probe, int tail, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
+        LogConnection connection, LogProbe probe, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
     {
-        var connection = await probe.FollowAsync(_lines.Place, tail, progress.NoteSuccess, cancel);
-        if (connection is null) return ReadOutcome.Gone;
-        var wasReadToEnd = progress.IsReadToEnd;
-        var interruption = Interruption.None;
-        var isReplaced = false;
-        var outcome = ReadOutcome.Failed;
+        ReadOutcome outcome;
         try
         {
             Begin(connection, probe.Traits);
-            while ((interruption = await PumpAsync(connection, probe, tryAcceptGap, cancel)) == Interruption.Replace)
+            while (_machine.IsOpen)
             {
-                if (_machine.Doubt == Doubt.MayHaveExited)
+                LogConnection? replacement = null;
+                switch (_machine.Step)
                 {
-                    if (await TryRenewLeaseAsync(connection, cancel)) continue;
-                    probe = new LogProbe(context, progress.Id, probe.Traits with { IsFinite = true });
+                    case ReaderStep.Read:
+                        await TransferAsync(connection, cancel);
+                        if (_machine.Step == ReaderStep.Read) await WaitAsync(connection, probe, cancel);
+                        break;
+                    case ReaderStep.PassGap:
+                        _machine.NoteGap(tryAcceptGap(_machine.GetGap()));
+                        break;
+                    case var _ when _lines.Place.IsClockSetBack(Now):
+                        _machine.NoteClockSetBack(); // two connections cannot be compared by their timestamps
+                        break;
+                    case ReaderStep.RenewLease:
+                        if (await TryRenewLeaseAsync(connection, cancel)) break;
+                        probe = new LogProbe(context, progress.Id, probe.Traits with { IsFinite = true });
+                        replacement = await FindReplacementAsync(probe, cancel);
+                        break;
+                    case ReaderStep.Replace:
+                        replacement = await FindReplacementAsync(probe, cancel);
+                        break;
+                    case ReaderStep.SearchDamage:
+                        replacement = await SearchDamageAsync(probe, cancel);
+                        break;
                 }
 
                 // The container can be removed at any moment, and the open connection is then the only copy.
-                if (await FindReplacementAsync(probe, cancel) is not { } replacement) continue;
-                isReplaced = true;
+                if (replacement is null) continue;
                 connection.Dispose();
                 connection = replacement;
                 Begin(connection, probe.Traits);
             }
 
-            if (interruption == Interruption.Ended && Error.Length == 0) Error = _lines.GetUnfinishedComplaint();
-            if (isReplaced || _lines.HasNew || interruption != Interruption.Ended) outcome = ReadOutcome.More;
-            else if (Error.Length == 0) outcome = ReadOutcome.Nothing;
-            Conclude(interruption, probe.Traits, isIntact: outcome != ReadOutcome.Failed || wasReadToEnd);
-            return outcome;
+            Conclude(probe.Traits);
         }
         finally
         {
             connection.Dispose();
             progress.IsReplacing = false;
-            _machine.NoteEnded(outcome == ReadOutcome.Failed && !_lines.HasNew, interruption == Interruption.Ended);
+            outcome = _machine.EndRead(hasError: Error.Length > 0);
             ShowState();
         }
+
+        return outcome;
     }
 
     private void Begin(LogConnection connection, LogTraits traits)
     {
         Error = "";
-        progress.IsReadToEnd = false;
         _lines.Begin(connection.Format.IsRaw, connection.Format.Origin);
         _machine.NoteOpened(connection.Opening, traits, _lines.Place, Elapsed);
         if (progress.IsWanted) context.Logs.Open(progress.Id, progress.Name);
+        if (connection.Opening.IsAfterDamage && !_lines.Place.IsAtLine) Report(new LogGap(0, Now, GapCause.Damaged));
         ShowState();
     }
 
-    private void Conclude(Interruption interruption, LogTraits traits, bool isIntact)
+    private void Conclude(LogTraits traits)
     {
-        if (interruption == Interruption.ClockSetBack) _lines.MoveTo(_lines.Place with { Resume = 0 });
-        else if (interruption == Interruption.GapRefused) _lines.MoveTo(_lines.Place); // drops what followed the gap
-        else progress.IsReadToEnd = isIntact && _machine.State != ReaderState.Polling;
+        if (_machine.Step == ReaderStep.Rewind) _lines.MoveTo(_lines.Place with { Resume = 0 });
+        else if (_machine.Step == ReaderStep.Retreat) _lines.MoveTo(_lines.Place);
+        else if (Error.Length == 0) Error = _lines.GetUnfinishedComplaint();
         // The follower of a removed container fails to open the next file, which proves that there was one.
         if (Error.Length > 0 && _lines.HasNew && traits.FileBytes > 0)
             context.Logs.NoteLine(progress.Id, _lines.Place.Latest + 1);
+    }
+
+    private async Task<LogConnection?> SearchDamageAsync(LogProbe probe, CancellationToken cancel)
+    {
+        var hasEvidence = _machine.Doubt == Doubt.EndMissing;
+        try
+        {
+            if (await Search(probe).OpenAfterDamageAsync(hasEvidence, cancel) is { } replacement) return replacement;
+        }
+        catch (IOException)
+        {
+            // While the log exists, the next connection can still bring the missing lines.
+            if (hasEvidence && !await context.IsGoneAsync(progress.Id, progress.Name, cancel)) throw;
+            Report(new LogGap(_lines.Place.Latest, Now, GapCause.Unverified));
+        }
+
+        _machine.NoteIntact();
+        return null;
     }
 
     private async Task<bool> TryRenewLeaseAsync(LogConnection connection, CancellationToken cancel)
@@ -169,44 +175,27 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     {
         var isPolling = _machine.State == ReaderState.Polling;
         progress.IsReplacing = true; // a deleted pod keeps its connection meanwhile
-        var replacement = await probe.TryReopenAsync(_lines.Place, isPolling, cancel);
+        var replacement = await Search(probe).TryReopenAsync(isPolling, cancel);
         if (replacement is null && isPolling && _machine.Doubt == Doubt.None)
             throw new IOException("the truncated log cannot be opened again");
         if (replacement is not null && _machine.Prefers(replacement.FirstTimestamp)) return replacement;
         var gap = _machine.Keep(replacement?.FirstTimestamp ?? 0);
         replacement?.Dispose();
-        if (gap is not null) context.Logs.ReportDoubt(progress.Id, gap.From, gap.To);
+        if (gap is not null) Report(gap);
         return null;
     }
 
-    private async Task<Interruption> PumpAsync(
-        LogConnection connection, LogProbe probe, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
-    {
-        while (true)
-        {
-            var interruption = await TransferAsync(connection, tryAcceptGap, cancel);
-            if (interruption == Interruption.None) interruption = await WaitAsync(connection, probe, cancel);
-            // Two connections cannot be compared by their timestamps then.
-            if (interruption == Interruption.Replace && _lines.Place.IsClockSetBack(Now))
-                return Interruption.ClockSetBack;
-            if (interruption != Interruption.None) return interruption;
-        }
-    }
-
     /// <summary>Sends the lines that have arrived.</summary>
-    private async ValueTask<Interruption> TransferAsync(
-        LogConnection connection, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
+    private async ValueTask TransferAsync(LogConnection connection, CancellationToken cancel)
     {
         var isReserved = _memory.TryResize(ReadMemoryBytes, isOptional: true);
         try
         {
             while (true)
             {
-                var interruption = await SendBatchAsync(connection, isReserved, cancel);
-                if (interruption != Interruption.Paused) return interruption;
-                if (_machine.Doubt == Doubt.None) await Task.Yield(); // it has much to say: other containers go first
-                else if (_machine.Doubt != Doubt.PositionGone) return Interruption.Replace;
-                else if (!tryAcceptGap(_machine.PassPosition())) return Interruption.GapRefused;
+                await SendBatchAsync(connection, isReserved, cancel);
+                if (_machine.Step != ReaderStep.Read || !_lines.HasMore) return;
+                await Task.Yield(); // it has much to say: other containers go first
             }
         }
         finally
@@ -216,12 +205,11 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         }
     }
 
-    private async ValueTask<Interruption> SendBatchAsync(
-        LogConnection connection, bool isReserved, CancellationToken cancel)
+    private async ValueTask SendBatchAsync(LogConnection connection, bool isReserved, CancellationToken cancel)
     {
         // Each thread keeps a buffer of each size, so a quiet log starts with small ones.
         var readBytes = isReserved && !_isQuiet ? DockerLogReader.ReadBytes : SourceMemory.UnreservedReadBytes;
-        var interruption = Interruption.None;
+        var isDrained = false;
         IOException? broken = null;
         LogBatch? batch = null;
         try
@@ -230,13 +218,14 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
             {
                 // After a full batch or a doubt, the lines that are left over go first.
                 if (!_lines.HasMore && connection.WaitToReadAsync().IsCompleted)
-                    interruption = Accept(await connection.ReadAsync(_lines.Reserve(readBytes)), connection.Opening);
+                    Accept(await connection.ReadAsync(_lines.Reserve(readBytes)), connection.Opening);
                 var isSmall = !isReserved || _isQuiet || _lines.BufferedBytes < LogOutput.SmallBatchBytes / 2;
                 batch ??= isSmall ? LogOutput.CreateSmallBatch() : new LogBatch();
-                if (!_lines.Fill(batch, progress.Labels, ended: false, _machine)) interruption = Interruption.Paused;
+                isDrained = _machine.Step == ReaderStep.Read
+                    && _lines.Fill(batch, progress.Labels, ended: false, _machine);
                 if (_lines.Fault.Length > 0) throw new IOException(_lines.Fault);
             }
-            while (interruption == Interruption.None && isReserved && connection.WaitToReadAsync().IsCompleted);
+            while (isDrained && isReserved && connection.WaitToReadAsync().IsCompleted);
         }
         catch (IOException fault)
         {
@@ -248,17 +237,16 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
             throw;
         }
 
-        if (interruption == Interruption.None) _lines.Trim(); // the pipeline may make it wait
+        if (isDrained) _lines.Trim(); // the pipeline may make it wait
         if (batch is not null) await SendAsync(batch, cancel);
-        return broken is null ? interruption : throw broken;
+        if (broken is not null) throw broken;
     }
 
-    private Interruption Accept(int bytes, LogOpening opening)
+    private void Accept(int bytes, LogOpening opening)
     {
-        if (!CheckClock(out var now)) return Interruption.ClockSetBack; // lines before these may be missing
-        if (bytes == 0) return Interruption.Ended;
-        _lines.Advance(bytes, now + opening.ServerAhead + UnixNanoseconds.PerSecond);
-        return Interruption.None;
+        if (!CheckClock(out var now)) return; // lines before these may be missing
+        if (bytes == 0) _machine.NoteResponseEnded();
+        else _lines.Advance(bytes, now + opening.ServerAhead + UnixNanoseconds.PerSecond);
     }
 
     private async Task SendAsync(LogBatch batch, CancellationToken cancel)
@@ -274,7 +262,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     }
 
     /// <summary>Waits for data, and takes the steps that become due in the meantime.</summary>
-    private async ValueTask<Interruption> WaitAsync(LogConnection connection, LogProbe probe, CancellationToken cancel)
+    private async ValueTask WaitAsync(LogConnection connection, LogProbe probe, CancellationToken cancel)
     {
         var data = connection.WaitToReadAsync();
         var failure = "";
@@ -283,14 +271,13 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         while (true)
         {
             await probe.WaitAsync(data, GetWait(connection));
-            if (data.IsCompleted) return Interruption.None;
-            if (!CheckClock(out _)) return Interruption.ClockSetBack;
+            if (data.IsCompleted || !CheckClock(out _)) return;
             await output.ReleaseOverdueAsync(cancel);
             if (data.IsCompleted || Elapsed < _machine.DueAt) continue;
             var wasHealthy = _machine.IsHealthy;
             switch (_machine.TakeStep(Elapsed))
             {
-                case ReaderStep.Replace: return Interruption.Replace;
+                case ReaderStep.Replace or ReaderStep.SearchDamage: return;
                 case ReaderStep.Abandon: throw new IOException(failure);
                 case ReaderStep.Check: failure = await CheckAsync(data, probe, cancel); break;
             }
@@ -354,12 +341,6 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         _knownEnd = await probe.FindEndAsync(since, cancel);
         context.Logs.NoteLine(progress.Id, _knownEnd);
         return _knownEnd;
-    }
-
-    private bool ReportDamage(LogGap gap)
-    {
-        context.Logs.ReportDamage(progress.Id, gap);
-        return true;
     }
 
     private void ReportComplaint(string complaint)

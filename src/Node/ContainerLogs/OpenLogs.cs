@@ -82,27 +82,15 @@ internal sealed class OpenLogs
         var position = await _positions.ResumeAsync(new SourceKey(_host.Id, id), cancel);
         if (Remove(id) is not { } log) return;
         var last = position is null ? 0 : ContainerPlace.Of(position).Latest;
-        var isLoss = log.End > last || (position is not null && ContainerPlace.IsHeldBack(position));
-        if (isLoss || !isReadToEnd) Report(log, new LogGap(last, Now, isLoss));
+        var isHeldBack = position is not null && ContainerPlace.IsHeldBack(position);
+        var gap = new LogGap(last, Now, GapCause.Removed);
+        Report(log, gap with { HasKnownLine = log.End > last || isHeldBack, WasReadToEnd = isReadToEnd });
     }
 
-    /// <summary>A part of an open log is gone.</summary>
+    /// <summary>A part of an open log may be missing.</summary>
     public void ReportGap(string id, LogGap gap)
     {
-        if (Find(id) is not { } log) return;
-        Report(log, log.End > gap.From && log.End < gap.To ? gap with { IsLoss = true } : gap);
-    }
-
-    /// <summary>The server may have left out lines in this range, and that cannot be verified.</summary>
-    public void ReportDoubt(string id, long from, long to)
-    {
-        if (Find(id) is { } log) Report(log, new LogGap(from, to, IsLoss: false));
-    }
-
-    /// <summary>A part of an open log cannot be decoded.</summary>
-    public void ReportDamage(string id, LogGap gap)
-    {
-        if (Find(id) is { } log) Report(log, gap with { IsLoss = true }, isDamage: true);
+        if (Find(id) is { } log) Report(log, gap with { HasKnownLine = log.End > gap.From && log.End < gap.To });
     }
 
     private OpenLog? Find(string id)
@@ -110,16 +98,15 @@ internal sealed class OpenLogs
         lock (_gate) return _logs.GetValueOrDefault(id);
     }
 
-    private void Report(OpenLog log, LogGap gap, bool isDamage = false)
+    private void Report(OpenLog log, LogGap gap)
     {
         var from = UnixNanoseconds.ToTime(gap.From > 0 ? gap.From : Math.Min(log.OpenedAt, gap.To));
         var to = UnixNanoseconds.ToTime(Math.Max(gap.From, gap.To));
-        if (!gap.IsLoss)
-        {
-            _gaps.Add(log.Name, from, to);
-            return;
-        }
+        var verdict = GapRules.Decide(gap);
+        if (verdict == GapVerdict.Note) _gaps.Add(log.Name, from, to);
+        if (verdict != GapVerdict.Loss) return;
 
+        var isDamage = gap.Cause == GapCause.Damaged;
         var message = isDamage ? "skipped a damaged part of a container's log"
             : "lines of a container were removed before they were read";
         _host.Events.Log.Write(LogSeverity.Warn, _host.Id, message,

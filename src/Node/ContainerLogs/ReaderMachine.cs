@@ -3,88 +3,12 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.ContainerLogs;
 
-internal enum ReaderState : byte
-{
-    /// <summary>There is no connection, and the last one worked.</summary>
-    Ended,
-
-    /// <summary>The server sends the lines that it had when the log was opened. That part is a finite read.</summary>
-    CatchingUp,
-
-    /// <summary>The server sends lines as they are written. It may skip files, or fall silent.</summary>
-    Following,
-
-    /// <summary>The log was truncated, so only finite reads bring its lines.</summary>
-    Polling,
-
-    /// <summary>The last connection brought only an error. This one has yet to prove that it works.</summary>
-    Failing,
-
-    /// <summary>A connection stayed silent although the log had new lines, and none has delivered since.</summary>
-    Stalled,
-}
-
-/// <summary>What the reader does when the connection is still silent at <see cref="ReaderMachine.DueAt"/>.</summary>
-internal enum ReaderStep : byte
-{
-    Wait,
-
-    /// <summary>Finds out with a finite read whether the log has unread lines.</summary>
-    Check,
-
-    /// <summary>Opens another connection, and closes this one if the other one has more.</summary>
-    Replace,
-
-    /// <summary>Gives the connection up as broken.</summary>
-    Abandon,
-}
-
-/// <summary>Why the next line must not be delivered yet.</summary>
-internal enum Doubt : byte
-{
-    None,
-
-    /// <summary>The connection does not begin with lines that were read before.</summary>
-    PositionGone,
-
-    JumpInBurst,
-
-    JumpWhileBlocked,
-
-    /// <summary>The follower of a truncated log sends again, after a rotation. It has skipped the rest of its file.
-    /// </summary>
-    FollowerWoke,
-
-    /// <summary>The <see cref="RunLease"/> has expired.</summary>
-    MayHaveExited,
-}
-
-/// <summary>The outcome of <see cref="ReaderStep.Check"/>.</summary>
-internal enum LogCheck : byte
-{
-    Quiet,
-
-    HasUnread,
-
-    /// <summary>The request for the last line hung, and the lines that were read are gone.</summary>
-    TruncatedAndQuiet,
-
-    TruncatedWithUnread,
-
-    /// <summary>The clock was set back too, so only a new connection can tell which lines are unread.</summary>
-    TruncatedUnverified,
-
-    Failed,
-
-    TimedOut,
-}
-
 /// <summary>Decides how one container's log is read, without I/O or a clock. A followed log is a hint, and a finite
 /// read is proof.</summary>
 /// <remarks><c>now</c> is our wall clock in Unix nanoseconds, and <c>elapsed</c> is the monotonic clock.</remarks>
 /// <param name="spread">From 0 to 1. It differs between containers, so that their checks do not coincide.</param>
 /// <seealso href="docs/decisions/0089-container-reader.md"/>
-internal sealed class ReaderMachine(double spread)
+internal sealed class ReaderMachine(double spread, RunMachine runs)
 {
     private static readonly TimeSpan CheckDelayMax = TimeSpan.FromMinutes(8);
 
@@ -101,12 +25,16 @@ internal sealed class ReaderMachine(double spread)
 
     private static readonly TimeSpan PollDelayMin = TimeSpan.FromSeconds(1), PollDelayMax = TimeSpan.FromSeconds(10);
 
+    /// <summary>A response that is silent for this long has sent all lines that it found in the log.</summary>
+    private static readonly TimeSpan CatchUpPauseMax = TimeSpan.FromSeconds(3);
+
+    private readonly DamageWatch _damage = new();
     private readonly TimeSpan _checkDelay = TimeSpan.FromSeconds(45 + 30 * spread);
     private LogTraits _traits = new(LogServer.Kubelet, IsTerminal: true);
     private LogOpening _opening = new(0, 0, 0, 0);
     private FollowerLag _lag = new(new LogTraits(LogServer.Kubelet, IsTerminal: true));
     private RunLease? _lease;
-    private ReaderStep _step;
+    private ReaderStep _planned;
     private LogCheck _lastCheck;
     private long _position; // the latest line that was read, until the connection has shown it
     private long _usualPause; // a shorter gap after the position is no evidence of a loss
@@ -115,6 +43,9 @@ internal sealed class ReaderMachine(double spread)
     private long _readAt;
     private bool _isTruncated; // it outlasts connections, until the next rotation or run
     private bool _isKept; // no better connection was found
+    private bool _isFromStart; // nothing was read before this connection
+    private bool _wasDrained; // before this read
+    private bool _hasProgress; // in this read
     private TimeSpan _clockCheckedAt;
     private TimeSpan _silentSince;
     private TimeSpan _steadySince;
@@ -125,18 +56,39 @@ internal sealed class ReaderMachine(double spread)
 
     public Doubt Doubt { get; private set; }
 
+    public ReaderStep Step { get; private set; }
+
+    public bool IsOpen => Step is not (ReaderStep.Close or ReaderStep.Rewind or ReaderStep.Retreat);
+
+    public bool IsTruncated => _isTruncated;
+
+    public bool HasOpened => _opening.RequestedAt > 0;
+
     /// <summary>When <see cref="TakeStep"/> is due, on the monotonic clock.</summary>
     public TimeSpan DueAt { get; private set; }
 
     public bool IsHealthy => State is not (ReaderState.Failing or ReaderState.Stalled);
 
     /// <summary>False while the reader keeps up, so that its lines are parsed only once.</summary>
-    public bool IsWatching => _position > 0 || _isTruncated || _lag.IsBehind || _lease is not null;
+    public bool IsWatching => _position > 0 || _isTruncated || _lag.IsBehind || _lease is not null || _damage.IsEndDue;
+
+    /// <summary>A read begins. It lasts until a connection is closed without a replacement.</summary>
+    public void BeginRead()
+    {
+        runs.BeginRead();
+        _wasDrained = runs.State == RunState.Drained;
+        _hasProgress = false;
+    }
 
     /// <summary>A connection begins, also in place of another one.</summary>
     public void NoteOpened(LogOpening opening, LogTraits traits, ContainerPlace place, TimeSpan elapsed)
     {
         if (IsHealthy) State = FirstState;
+        // A power cut ends a run, and this process too.
+        var mayFollowCut = !HasOpened && traits.PredatesReader && place.Latest < runs.Status.Started;
+        _damage.Begin(opening, traits, mayFollowCut ? runs.Status.Started : 0);
+        runs.NoteOpened(opening.RequestedAt);
+        _isFromStart = place.Resume == 0;
         _opening = opening;
         _traits = traits;
         // A follower skips at the end of a file. If only that file was deleted since, no line is missing.
@@ -148,17 +100,36 @@ internal sealed class ReaderMachine(double spread)
         _provenUntil = Math.Max(opening.RequestedAt, Doubt == Doubt.None ? 0 : _next);
         _clockCheckedAt = elapsed;
         _isKept = false;
-        Doubt = Doubt.None;
+        SetDoubt(Doubt.None);
     }
 
-    /// <param name="hasFailed">The connection brought an error and no new line.</param>
-    /// <param name="isRunOver">The server has ended the response.</param>
-    public void NoteEnded(bool hasFailed, bool isRunOver)
+    /// <summary>The server has ended the response.</summary>
+    public void NoteResponseEnded()
     {
-        if (isRunOver) _isTruncated = false;
+        if (_damage.IsEndDue) SetDoubt(Doubt.EndMissing);
+        else Step = ReaderStep.Close;
+    }
+
+    /// <summary>Ends the read, also after a broken connection.</summary>
+    /// <param name="hasError">The last response had an error in its body.</param>
+    public ReadOutcome EndRead(bool hasError)
+    {
+        var outcome = ReadOutcome.Nothing;
+        if (_hasProgress || Step is ReaderStep.Rewind or ReaderStep.Retreat) outcome = ReadOutcome.More;
+        else if (hasError || IsOpen) outcome = ReadOutcome.Failed;
+        var hasFailed = outcome == ReadOutcome.Failed;
+        if (Step == ReaderStep.Close)
+        {
+            if ((!hasFailed || _wasDrained) && State != ReaderState.Polling) runs.NoteDrained();
+            _isTruncated = false;
+        }
+
         Doubt = Doubt.None;
         if (State != ReaderState.Stalled) State = hasFailed ? ReaderState.Failing : ReaderState.Ended;
+        return outcome;
     }
+
+    public void NoteClockSetBack() => Step = ReaderStep.Rewind;
 
     /// <summary>Call it before data is used, and now and then while there is none.</summary>
     /// <returns>False if the clock was set back to before the connection's filter. Servers apply that to new lines
@@ -170,7 +141,8 @@ internal sealed class ReaderMachine(double spread)
         if (serverNow < _readAt) _provenUntil = Math.Min(_provenUntil, earliest + _opening.ServerAhead);
         _clockCheckedAt = elapsed;
         _readAt = serverNow;
-        return _opening.Since == 0 || earliest >= _opening.Since;
+        if (_opening.Since > 0 && earliest < _opening.Since) NoteClockSetBack();
+        return Step != ReaderStep.Rewind;
     }
 
     /// <summary>Examines the next line while <see cref="IsWatching"/>.</summary>
@@ -180,7 +152,7 @@ internal sealed class ReaderMachine(double spread)
         if (next == 0) return Doubt.None;
         _next = next;
         if (next <= _position) _position = 0;
-        Doubt = FindDoubt(next);
+        SetDoubt(FindDoubt(next));
         if (Doubt == Doubt.FollowerWoke) _isTruncated = false;
         return Doubt;
     }
@@ -188,6 +160,7 @@ internal sealed class ReaderMachine(double spread)
     /// <summary>A line that was not read before.</summary>
     public void NoteLine(long timestamp, int bytes)
     {
+        _hasProgress = true;
         _lag.NoteLine(timestamp, bytes, _readAt);
         if (State is ReaderState.Following or ReaderState.Polling) return;
         State = timestamp > _provenUntil && !_lag.IsBehind && !_isTruncated ? ReaderState.Following : FirstState;
@@ -196,22 +169,32 @@ internal sealed class ReaderMachine(double spread)
     /// <summary>The pipeline has accepted a batch.</summary>
     public void NoteSent(TimeSpan waited, long now) => _lag.NoteSent(waited, now + _opening.ServerAhead);
 
-    /// <summary>Goes on after <see cref="Doubt.PositionGone"/>.</summary>
-    public LogGap PassPosition()
+    /// <summary>Describes the gap at <see cref="ReaderStep.PassGap"/>.</summary>
+    public LogGap GetGap() => new(_position, _next, _opening.IsAfterDamage ? GapCause.Damaged : GapCause.PositionGone)
     {
-        // A log that was truncated, or was empty when it was opened, is no evidence of unread lines.
-        var isLoss = !_isTruncated && _next <= _opening.RequestedAt && _next - _position > _usualPause;
-        var gap = new LogGap(_position, _next, isLoss);
+        MayBeCleared = _isTruncated || _next > _opening.RequestedAt || _traits.HasNoSizeLimit,
+        UsualPause = _usualPause,
+    };
+
+    public void NoteGap(bool isAccepted)
+    {
         _position = 0;
-        Doubt = Doubt.None;
-        return gap;
+        SetDoubt(Doubt.None);
+        if (!isAccepted) Step = ReaderStep.Retreat;
+    }
+
+    /// <summary>Goes on after <see cref="ReaderStep.SearchDamage"/> has found no better connection.</summary>
+    public void NoteIntact()
+    {
+        _damage.Dismiss(Doubt);
+        SetDoubt(Doubt.None);
     }
 
     /// <summary>Goes on after <see cref="Doubt.MayHaveExited"/>.</summary>
     public void NoteRunning(long askedAt)
     {
         _lease?.Renew(askedAt + _opening.ServerAhead);
-        Doubt = Doubt.None;
+        SetDoubt(Doubt.None);
     }
 
     /// <summary>Whether a new connection has more to offer. The old one may hold deleted files open.</summary>
@@ -229,11 +212,11 @@ internal sealed class ReaderMachine(double spread)
     {
         var doubt = Doubt;
         _isKept = true;
+        SetDoubt(Doubt.None);
         if (doubt == Doubt.None) return null;
-        Doubt = Doubt.None;
         if (doubt == Doubt.FollowerWoke) State = ReaderState.Following;
         _lease = null;
-        var isInFirstFile = doubt == Doubt.JumpInBurst && _opening.Since == 0 && !_lag.MayHaveFilledFile;
+        var isInFirstFile = doubt == Doubt.JumpInBurst && _isFromStart && !_lag.MayHaveFilledFile;
         if (isInFirstFile)
         {
             _provenUntil = _next;
@@ -243,7 +226,7 @@ internal sealed class ReaderMachine(double spread)
         _provenUntil = Math.Max(_next, first == 0 ? _readAt : first - 1);
         // A kubelet serves only its newest file, so it is routine that a new connection begins later.
         var isRoutine = doubt == Doubt.JumpWhileBlocked && first > 0 && !_lag.IsInBurst;
-        return isRoutine ? null : new LogGap(_lag.Last, _provenUntil, IsLoss: false);
+        return isRoutine ? null : new LogGap(_lag.Last, _provenUntil, GapCause.Unverified);
     }
 
     /// <summary>The reader begins to wait for data. Waiting for its pipeline is no silence.</summary>
@@ -252,7 +235,8 @@ internal sealed class ReaderMachine(double spread)
         if (elapsed - _silentSince > SteadyCheckDelay / 2) _steadySince = elapsed;
         _silentSince = elapsed;
         var isSteady = _traits.Server == LogServer.Docker && elapsed - _steadySince >= SteadyAfter;
-        if (State == ReaderState.Failing) Plan(ReaderStep.Wait, elapsed + RecoveryTime);
+        if (_damage.IsEndDue) Plan(ReaderStep.SearchDamage, elapsed + CatchUpPauseMax);
+        else if (State == ReaderState.Failing) Plan(ReaderStep.Read, elapsed + RecoveryTime);
         else if (MayHaveMissedRotation && _lag.IsInBurst && !_isKept) Plan(ReaderStep.Replace, elapsed + PollDelayMin);
         else if (isSteady && State == ReaderState.Following) Plan(ReaderStep.Check, elapsed + SteadyCheckDelay);
         else PlanCheck(elapsed);
@@ -260,7 +244,9 @@ internal sealed class ReaderMachine(double spread)
 
     public ReaderStep TakeStep(TimeSpan elapsed)
     {
-        var step = _step;
+        var step = _planned;
+        if (step == ReaderStep.SearchDamage) SetDoubt(Doubt.EndMissing);
+        if (step == ReaderStep.Replace) Step = step;
         if (State == ReaderState.Failing) State = FirstState;
         // An error may concern only the check. The next connection shows whether the log can be read.
         if (step == ReaderStep.Abandon && _lastCheck is LogCheck.HasUnread or LogCheck.TimedOut)
@@ -300,9 +286,24 @@ internal sealed class ReaderMachine(double spread)
 
     private bool MayHaveMissedRotation => State == ReaderState.CatchingUp && _traits.MissesEarlyRotation;
 
+    private void SetDoubt(Doubt doubt)
+    {
+        Doubt = doubt;
+        Step = doubt switch
+        {
+            Doubt.None => ReaderStep.Read,
+            Doubt.PositionGone => ReaderStep.PassGap,
+            Doubt.MayHaveExited => ReaderStep.RenewLease,
+            Doubt.EndMissing or Doubt.MayBeDamaged => ReaderStep.SearchDamage,
+            _ => ReaderStep.Replace,
+        };
+    }
+
     private Doubt FindDoubt(long next)
     {
         if (_lease?.TryAdmitLine(_readAt) == false) return Doubt.MayHaveExited;
+        var damage = _damage.Examine(next, _position);
+        if (damage != Doubt.None) return damage;
         if (_position > 0) return Doubt.PositionGone;
         if (next <= _provenUntil) return Doubt.None;
         // A line from the future was written before the clock was set back.
@@ -315,16 +316,16 @@ internal sealed class ReaderMachine(double spread)
     private void PlanCheck(TimeSpan elapsed)
     {
         var silence = elapsed - _silentSince;
-        // Each poll makes the engine scan the log, which gets a tenth of the time at most.
+        // Docker finds no tail in a truncated log, so each poll scans it twice. That gets a tenth of the time at most.
         var delay = State == ReaderState.Polling
-            ? Clamp(10 * _checkTime, Clamp(silence / 4, PollDelayMin, PollDelayMax), CheckDelayMax)
+            ? Clamp(20 * _checkTime, Clamp(silence / 4, PollDelayMin, PollDelayMax), CheckDelayMax)
             : Clamp(silence, _checkDelay, CheckDelayMax);
         Plan(ReaderStep.Check, elapsed + delay);
     }
 
     private void Plan(ReaderStep step, TimeSpan dueAt)
     {
-        _step = step;
+        _planned = step;
         DueAt = dueAt;
     }
 

@@ -28,6 +28,14 @@ public sealed record InspectedLogConfig(string? Type, IDictionary<string, string
     internal bool Rotates =>
         Type == "json-file" ? Config?.ContainsKey("max-size") == true : Type is not (null or "journald" or "k8s-file");
 
+    /// <summary>Whether rotated files are compressed. Only json-file does not do that by default.</summary>
+    internal bool IsCompressed()
+    {
+        var option = Type is "json-file" or "local" ? "compress" : "cache-compress";
+        if (Config is null || !Config.TryGetValue(option, out var text)) return Rotates && Type != "json-file";
+        return Rotates && text is ['1' or 't' or 'T', ..];
+    }
+
     /// <returns>The size at which a file is rotated; 0 if none is.</returns>
     internal long GetFileBytes()
     {

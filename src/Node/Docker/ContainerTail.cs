@@ -30,11 +30,14 @@ internal sealed record TailContext(
 
     internal override OpenLogs Logs { get; } = new(Host, Positions, Losses.ContainerLogRemoved);
 
+    /// <summary>When this run of the component began, by the present clock.</summary>
+    internal DateTimeOffset StartedAt => Host.Time.GetUtcNow() - Host.Time.GetElapsedTime(_startedAt);
+
     /// <summary>Whether a container that ended then did so after the component first ran.</summary>
     internal bool IsWatched(DateTimeOffset finished)
     {
         var now = Host.Time.GetUtcNow();
-        var started = now - Host.Time.GetElapsedTime(_startedAt);
+        var started = StartedAt;
         var isClockSetBack = WatchedSince > started.AddSeconds(1);
         return finished >= WatchedSince || (isClockSetBack && finished >= started - LookBack && finished <= now);
     }
@@ -80,10 +83,7 @@ internal sealed record TailContext(
 
 /// <summary>The actor that reads the log of one container, from its last committed position on, run after
 /// run.</summary>
-/// <remarks>
-/// The log is followed while the container runs. When the stream ends, the log is asked for again until nothing new
-/// comes: Engine 20.10 may end a stream before the last lines. The socket is not read while the pipeline is full.
-/// </remarks>
+/// <remarks>It does the I/O that <see cref="RunMachine"/> asks for.</remarks>
 /// <param name="changed">Called when <see cref="ContainerProgress.Problem"/> has changed.</param>
 internal sealed class ContainerTail(TailContext context, string id, string name, TailLabels labels, Action changed)
 {
@@ -92,14 +92,14 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     public static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(2);
     private static readonly Backoff Retries = new(RetryDelayMin, TimeSpan.FromSeconds(15));
 
     private readonly SourceKey _source = new(context.Host.Id, id);
     private readonly Signal _wake = new();
     private readonly ContainerProgress _progress = new(id, name, labels, context.Host.Time, changed);
     private volatile bool _finishing;
-    private int _started;
-    private bool _keepsNoLog;
+    private ContainerDetails? _details; // from the last inspection that found the container
 
     public string Id => id;
 
@@ -110,16 +110,15 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
     internal ContainerProgress Progress => _progress;
 
+    internal RunMachine Runs => _progress.Runs;
+
+    private bool KeepsNoLog => _details?.HostConfig?.LogConfig?.Type == "none";
+
     /// <summary>Lines that are read from now on get these labels.</summary>
     public void Label(TailLabels labels) => _progress.Labels = labels;
 
     /// <summary>Looks at once.</summary>
-    /// <param name="started">The container has started; otherwise the engine is back.</param>
-    public void Wake(bool started)
-    {
-        if (started) Volatile.Write(ref _started, 1);
-        _wake.Set();
-    }
+    public void Wake() => _wake.Set();
 
     /// <summary>Whether to end once the container has stopped and its log is read to the end.</summary>
     public void Finish(bool finishing)
@@ -140,7 +139,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     private async Task RunOnceAsync(CancellationToken cancel)
     {
         var position = await context.Positions.ResumeAsync(_source, cancel);
-        _progress.IsReadToEnd = false; // after a fault, lines may have been read and abandoned
+        Runs.NoteFailed(isBeingRemoved: false); // after a fault, lines may have been read and abandoned
         var place = position is null ? StartOf() : ContainerPlace.Of(position);
         await using var output = new LogOutput(context, _progress, place);
         await TailAsync(new LogReader(context, _progress, output), output, cancel);
@@ -156,32 +155,38 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
     private async Task TailAsync(LogReader reader, LogOutput output, CancellationToken cancel)
     {
-        var failures = 0;
-        while (true)
+        for (var failures = 0; ;)
         {
             try
             {
-                var details = await context.Engine.InspectAsync(id, cancel);
-                _keepsNoLog = details?.HostConfig?.LogConfig?.Type == "none";
-                if (details is not null && IsWorthReading(details, output.Lines.Place))
-                    details = await ReadAsync(reader, output, details, cancel);
-                _progress.ClearProblem();
-                // A start is answered at once: the log of a container that removes itself goes with it.
-                while (details is not (null or { State.Running: true }) && !_finishing
-                    && await IsStartedAsync(cancel))
+                switch (Runs.Step)
                 {
-                    _progress.IsReadToEnd = false;
-                    details = await ReadAsync(reader, output, details, cancel);
+                    case RunStep.Inspect:
+                        await InspectAsync(output.Lines.Place, cancel);
+                        break;
+                    case RunStep.Follow or RunStep.Reread or RunStep.Confirm:
+                        await ReadAsync(reader, cancel);
+                        break;
+                    case RunStep.Fail:
+                        throw new IOException(reader.Error);
+                    case RunStep.Complete:
+                        await CompleteAsync(output, cancel);
+                        break;
+                    case RunStep.Pause or RunStep.WaitForStart:
+                        failures = 0;
+                        if (!await TryWaitAsync(cancel)) return;
+                        break;
+                    case RunStep.End:
+                        if (Runs.State == RunState.Unread) OpenLog();
+                        _progress.ClearProblem();
+                        IsGone = true;
+                        await output.EndAsync(LogEnd.Gone, cancel);
+                        return;
                 }
-
-                failures = 0;
-                IsGone = details is null;
-                if (IsGone) await output.EndAsync(LogEnd.Gone, cancel);
-                if (IsGone || (_finishing && details is not { State.Running: true })) return;
-                if (details is { State.Running: true }) await _wake.WaitAsync(RetryDelayMin, context.Host.Time, cancel);
             }
             catch (IOException fault)
             {
+                Runs.NoteFailed(IsBeingRemoved(fault));
                 // The log cannot be opened again, so nothing will continue what is held.
                 if (IsBeingRemoved(fault)) await output.EndAsync(LogEnd.RunEnded, cancel);
                 await RetryAsync(fault, Retries.Delay(++failures), cancel);
@@ -189,84 +194,93 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
         }
     }
 
-    /// <summary>Reads all that there is, and what comes while the container runs.</summary>
-    /// <returns>The container after that; null: it is gone.</returns>
-    private async Task<ContainerDetails?> ReadAsync(
-        LogReader reader, LogOutput output, ContainerDetails known, CancellationToken cancel)
+    private async Task InspectAsync(ContainerPlace place, CancellationToken cancel)
     {
-        _progress.State = "following";
-        if (_progress.IsWanted && !_keepsNoLog) context.Logs.Open(id, name); // it may be gone before its log opens
-        var details = (ContainerDetails?)known;
-        ReadOutcome outcome;
-        for (var mayFollow = true; ; mayFollow = details is { State.Running: true })
+        if (await context.Engine.InspectAsync(id, cancel) is not { } details)
         {
-            var (isStopped, finished) = (details is not { State.Running: true }, FinishOf(details));
-            outcome = await ReadStreamAsync(reader, known, mayFollow, cancel);
-            var isMore = outcome == ReadOutcome.More;
-            if (!isMore || !isStopped) details = await context.Engine.InspectAsync(id, cancel);
-            if (details is null) break;
-            if (outcome == ReadOutcome.Failed && details is { State.Running: true })
-                throw new IOException(reader.Error);
-            // Only a connection that was opened after the end of the last run, and brings nothing new, has brought all.
-            var isFinite = !mayFollow || context.Engine.Kind != EngineKind.Podman;
-            var isFinal = isStopped && isFinite && FinishOf(details) == finished;
-            if (!isMore && (isFinal || details is { State.Running: true })) break;
+            Runs.NoteInspected(status: null, isDue: false);
+            return;
         }
 
-        if (details is not (null or { State.Running: true }))
-        {
-            if (outcome == ReadOutcome.Failed) context.Logs.ReportDoubt(id, output.Sent.Latest, FinishOf(details));
-            await output.EndAsync(LogEnd.Complete, cancel, FinishOf(details));
-        }
+        _details = details;
+        var finishedAt = details.GetFinishedAt();
+        var status = new RunStatus(details.State?.Running == true, ToUnix(details.GetStartedAt()), ToUnix(finishedAt));
+        var isWanted = place != ContainerPlace.Start || context.IsWatched(finishedAt);
+        Runs.NoteInspected(status, isWanted && details.State?.Status != "created" && place.Finished != status.Finished);
 
-        _progress.State = "waiting";
-        return details;
+        static long ToUnix(DateTimeOffset time) => time > DateTimeOffset.UnixEpoch ? UnixNanoseconds.Of(time) : 0;
     }
 
-    /// <param name="mayFollow">False: the container has stopped, so this is a finite read.</param>
-    private async Task<ReadOutcome> ReadStreamAsync(
-        LogReader reader, ContainerDetails known, bool mayFollow, CancellationToken cancel)
+    private async Task ReadAsync(LogReader reader, CancellationToken cancel)
     {
-        var engine = context.Engine.Kind;
-        var driver = known.HostConfig?.LogConfig;
-        var server = engine == EngineKind.Podman ? LogServer.Podman : LogServer.Docker;
-        var traits = new LogTraits(server, IsTerminal: known.Config is { Tty: true })
-        {
-            Rotates = driver is { Rotates: true },
-            FileBytes = driver?.GetFileBytes() ?? 0,
-            MissesEarlyRotation = engine == EngineKind.DockerBefore23,
-            HidesDamage = engine == EngineKind.DockerBefore23 && driver?.Type == "json-file",
-            DropsLinesAfterExit = engine == EngineKind.Podman && driver?.Type != "journald",
-            IsFinite = engine == EngineKind.Podman && !mayFollow,
-        };
-        var outcome = await reader.ReadAsync(traits, AcceptGap, cancel);
-        // Podman looks at the file every 250 ms, and stops without the rest when the file is gone.
-        if (traits.DropsLinesAfterExit) _progress.IsReadToEnd = false;
-        if (engine != EngineKind.DockerBefore23 || !mayFollow || outcome == ReadOutcome.Failed) return outcome;
-
-        // It often ends a stream before the last line. With --rm, the log is there for a few more milliseconds, and an
-        // inspection would wait for longer.
-        _progress.IsReadToEnd = false;
-        return await reader.ReadAsync(traits, AcceptGap, cancel);
+        _progress.State = "following";
+        OpenLog(); // it may be gone before its log opens
+        var traits = Describe(_details!);
+        Runs.NoteRead(await reader.ReadAsync(traits, AcceptGap, cancel), traits);
 
         bool AcceptGap(LogGap gap)
         {
-            context.Logs.ReportGap(id, driver is { HasNoSizeLimit: true } ? gap with { IsLoss = false } : gap);
+            context.Logs.ReportGap(id, gap);
             return true;
         }
     }
 
-    private async Task<bool> IsStartedAsync(CancellationToken cancel) =>
-        await _wake.WaitAsync(LookInterval, context.Host.Time, cancel) && Interlocked.Exchange(ref _started, 0) == 1;
+    private async Task CompleteAsync(LogOutput output, CancellationToken cancel)
+    {
+        if (Runs.Outcome == ReadOutcome.Failed)
+            context.Logs.ReportGap(id, new LogGap(output.Sent.Latest, Runs.Status.Finished, GapCause.Unverified));
+        await output.EndAsync(LogEnd.Complete, cancel, Runs.Status.Finished);
+        Runs.NoteCompleted();
+    }
 
-    private bool IsWorthReading(ContainerDetails details, ContainerPlace place) =>
-        details is { State.Running: true }
-        || (details.State?.Status != "created" && place.Finished != FinishOf(details)
-            && (place != ContainerPlace.Start || context.IsWatched(details.GetFinishedAt())));
+    /// <returns>False if the tail has finished as asked.</returns>
+    private async Task<bool> TryWaitAsync(CancellationToken cancel)
+    {
+        _progress.State = "waiting";
+        _progress.ClearProblem();
+        if (Runs.TryAnswerStart()) return true;
+        if (_finishing && !Runs.Status.IsRunning) return false;
+        // Docker calls a container running while it waits for its restart, which an event announces.
+        var pause = _details?.State?.Status == "restarting" ? RestartPause : RetryDelayMin;
+        await _wake.WaitAsync(Runs.Status.IsRunning ? pause : LookInterval, context.Host.Time, cancel);
+        Runs.TryAnswerStart();
+        return true;
+    }
 
-    /// <returns>Unix nanoseconds; 0 when it never ended.</returns>
-    private static long FinishOf(ContainerDetails? details) =>
-        Math.Max(0, UnixNanoseconds.Of(details?.GetFinishedAt() ?? DateTimeOffset.UnixEpoch));
+    private void OpenLog()
+    {
+        if (_progress.IsWanted && !KeepsNoLog) context.Logs.Open(id, name);
+    }
+
+    private LogTraits Describe(ContainerDetails details)
+    {
+        var engine = context.Engine.Kind;
+        var driver = details.HostConfig?.LogConfig;
+        var isPodman = engine == EngineKind.Podman;
+        var isOld = engine == EngineKind.DockerBefore23;
+        var hasFiles = driver?.Type != "journald";
+        return new LogTraits(isPodman ? LogServer.Podman : LogServer.Docker, IsTerminal: details.Config?.Tty == true)
+        {
+            Rotates = driver?.Rotates == true,
+            FileBytes = driver?.GetFileBytes() ?? 0,
+            HasNoSizeLimit = driver?.HasNoSizeLimit == true,
+            MissesEarlyRotation = isOld,
+            EndsEarly = isOld,
+            ScansFromStart = !isPodman && hasFiles,
+            FiltersOnlyStart = !isPodman && !isOld,
+            ConfusesCompressedFiles = isOld && driver?.IsCompressed() == true,
+            AtDamage = engine switch
+            {
+                EngineKind.Docker when hasFiles => DamageResponse.SkipFile,
+                EngineKind.DockerBefore23 when driver?.Type == "json-file" => DamageResponse.SkipRecords,
+                _ => DamageResponse.Error,
+            },
+            PredatesReader = details.Created.ToMoment() < context.StartedAt,
+            RemovesItself = details.HostConfig?.AutoRemove == true,
+            DropsLinesAfterExit = isPodman && hasFiles,
+            IsFinite = isPodman && Runs.Step == RunStep.Confirm,
+        };
+    }
 
     /// <summary>The engine answers 409 while it removes a container, which can take minutes.</summary>
     private static bool IsBeingRemoved(IOException fault) =>
@@ -278,10 +292,8 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
         // A logging driver that cannot be read (none, syslog, …) will not be able to in a second either.
         var isUnreadable = problem.Kind == DockerFaults.DriverUnreadable;
         var isPermanent = problem.Kind != DockerFaults.LogUnreadable || fault.InnerException is TimeoutException;
-        var isBeingRemoved = IsBeingRemoved(fault);
-        if (!isBeingRemoved) _progress.IsReadToEnd = false;
-        if (_finishing && isBeingRemoved) _progress.ClearProblem();
-        else if (!_keepsNoLog) _progress.NoteFailure(problem, isPermanent);
+        if (_finishing && IsBeingRemoved(fault)) _progress.ClearProblem();
+        else if (!KeepsNoLog) _progress.NoteFailure(problem, isPermanent);
         context.Metrics.Reconnections.Increment();
         if (_progress.LastError != fault.Message)
         {

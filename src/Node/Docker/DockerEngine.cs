@@ -17,6 +17,9 @@ internal enum EngineKind : byte
 {
     Docker,
 
+    /// <summary>It reports a damaged log. Versions 27.2 and 27.3 do too, but have the API version of 27.4.</summary>
+    DockerBefore27,
+
     /// <summary>It follows a log through inotify, and misses what happens at the start and at the end.</summary>
     DockerBefore23,
 
@@ -169,9 +172,10 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     private static EngineKind Identify(HttpResponseMessage answer)
     {
         if (IsPodman(answer)) return EngineKind.Podman;
-        var isOld = answer.Headers.TryGetValues("Api-Version", out var values)
-            && Version.TryParse(values.First(), out var version) && version < new Version(1, 42);
-        return isOld ? EngineKind.DockerBefore23 : EngineKind.Docker;
+        if (!answer.Headers.TryGetValues("Api-Version", out var values)
+            || !Version.TryParse(values.First(), out var version)) return EngineKind.Docker;
+        if (version < new Version(1, 42)) return EngineKind.DockerBefore23;
+        return version < new Version(1, 47) ? EngineKind.DockerBefore27 : EngineKind.Docker;
     }
 
     // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Docker.DotNet.Models;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Docker;
@@ -7,7 +8,11 @@ namespace Weir.Node.Docker;
 /// <summary>Something happened to a container.</summary>
 /// <param name="Id"><see cref="EngineEventFeed.All"/>: perhaps to any.</param>
 /// <param name="Action">As the engine names it: create, start, die, …; "" for all.</param>
-public readonly record struct ContainerChange(string Id, string Action);
+public readonly record struct ContainerChange(string Id, string Action)
+{
+    /// <summary>Unix nanoseconds on the engine's clock.</summary>
+    internal long Time { get; init; }
+}
 
 /// <summary>Follows an engine's events, and reconnects when the stream breaks.</summary>
 /// <param name="followAsync">Reads one stream. It calls its argument when the stream is open.</param>
@@ -33,8 +38,12 @@ internal sealed class EngineEventFeed(
         // Not lost when the queue is full: the reader then has a burst of changes before it, and lists all for those.
         void ChangeAll() => changed.TryWrite(new ContainerChange(All, ""));
 
-        ValueTask TakeAsync(Message change, CancellationToken cancel) => change.GetContainerId() is { Length: > 0 } id
-            ? changed.WriteAsync(new ContainerChange(id, change.Action), cancel) : ValueTask.CompletedTask;
+        ValueTask TakeAsync(Message change, CancellationToken cancel)
+        {
+            if (change.GetContainerId() is not { Length: > 0 } id) return ValueTask.CompletedTask;
+            var at = change.TimeNano ?? UnixNanoseconds.Of(time.GetUtcNow());
+            return changed.WriteAsync(new ContainerChange(id, change.Action) { Time = at }, cancel);
+        }
     }
 
     /// <summary>Runs until cancelled.</summary>

@@ -25,7 +25,10 @@ internal sealed class SourceRun(
 
     // Targets whose container the engine does not know: it is gone and discovery takes a while to drop it, or it is so
     // new that the engine lists it but has no details of it yet. Then its start follows.
-    private readonly HashSet<string> _gone = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RunMachine> _gone = new(StringComparer.Ordinal);
+
+    // When containers without a tail started. Discovery may report one only after its removal. At most ChangesMax.
+    private readonly Dictionary<string, long> _starts = new(StringComparer.Ordinal);
     private readonly PositionKeeper _keeper = new(context);
     private readonly Signal _hasLeavers = new();
     private volatile IReadOnlyList<Tail> _leavers = [];
@@ -75,10 +78,9 @@ internal sealed class SourceRun(
         finally
         {
             await all.CancelAsync();
-            foreach (var tail in _tails.Values) await tail.Cancel.CancelAsync();
-            foreach (var tail in _tails.Values)
-                await tail.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var tail in _tails.Values) tail.Stop();
+            await Task.WhenAll([loops, .. _tails.Values.Select(tail => tail.Running)]).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             context.Metrics.Containers.Set(0);
         }
     }
@@ -92,11 +94,12 @@ internal sealed class SourceRun(
     {
         var wanted = targets();
         _events?.Targets.Update(wanted.Values, mayExpire: _events.IsIdle && _eventsError is null);
-        _gone.IntersectWith(wanted.Keys);
+        foreach (var id in _gone.Keys.Where(id => !wanted.ContainsKey(id)).ToList()) _gone.Remove(id);
         foreach (var (id, tail) in _tails.Where(pair => pair.Value.Running.IsCompleted).ToList())
         {
-            if (tail.Actor.IsGone) _gone.Add(id);
+            if (tail.Actor.IsGone) _gone[id] = tail.Actor.Runs;
             _tails.Remove(id);
+            if (tail.Actor.Runs.UnreadStart > 0) NoteStart(id, tail.Actor.Runs.UnreadStart);
         }
 
         foreach (var (id, target) in wanted)
@@ -106,7 +109,7 @@ internal sealed class SourceRun(
                 known.Actor.Label(target.Labels);
                 known.Actor.Finish(false);
             }
-            else if (!_gone.Contains(id)) _tails[id] = Start(target);
+            else if (!_gone.ContainsKey(id)) _tails[id] = Start(target);
         }
 
         _keeper.NoteFollowed(_tails.Keys);
@@ -126,10 +129,12 @@ internal sealed class SourceRun(
     private Tail Start(TailTarget target)
     {
         var actor = new ContainerTail(context, target.Id, target.Name, target.Labels, Look);
+        if (_starts.Remove(target.Id, out var startedAt)) actor.Runs.NoteStarted(startedAt);
         var stop = new CancellationTokenSource(); // two loops use it; it is not linked, so it needs no disposal
         var running = actor.RunAsync(stop.Token);
         // Once the task is complete, not before: the loop would miss its end until the next refresh.
-        _ = running.ContinueWith(_ => Look(), TaskScheduler.Default);
+        _ = running.ContinueWith(
+            _ => Look(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return new Tail(actor, stop, running);
     }
 
@@ -157,7 +162,7 @@ internal sealed class SourceRun(
                 return;
             }
 
-            await tail.Cancel.CancelAsync();
+            tail.Stop();
             context.Logs.Close(tail.Actor.Id);
             // The configuration has dropped it, so its events are not wanted either.
             if (details is { State.Status: "running" }
@@ -211,13 +216,25 @@ internal sealed class SourceRun(
         if (change.Id == EngineEventFeed.All)
         {
             _gone.Clear();
-            foreach (var tail in _tails.Values) tail.Actor.Wake(started: false);
+            foreach (var tail in _tails.Values) tail.Actor.Wake();
         }
-        else if (change.Id is not null && change.Action == "start")
+        else if (change.Id is not null && change.Action == "start") NoteStart(change.Id, change.Time);
+    }
+
+    private void NoteStart(string id, long time)
+    {
+        if (_tails.TryGetValue(id, out var tail))
         {
-            _gone.Remove(change.Id);
-            if (_tails.TryGetValue(change.Id, out var started)) started.Actor.Wake(started: true);
+            tail.Actor.Runs.NoteStarted(time);
+            tail.Actor.Wake();
+            return;
         }
+
+        // The event of a short run can arrive after its log was read.
+        if (_gone.TryGetValue(id, out var runs) && runs.Covers(time)) return;
+        _gone.Remove(id);
+        if (_starts.Count >= ChangesMax) _starts.Remove(_starts.MinBy(start => start.Value).Key);
+        _starts[id] = time;
     }
 
     private void NoteOutcome(IOException? error)
@@ -240,5 +257,8 @@ internal sealed class SourceRun(
         }
     }
 
-    private sealed record Tail(ContainerTail Actor, CancellationTokenSource Cancel, Task Running);
+    private sealed record Tail(ContainerTail Actor, CancellationTokenSource Cancel, Task Running)
+    {
+        public void Stop() => Cancel.Cancel();
+    }
 }

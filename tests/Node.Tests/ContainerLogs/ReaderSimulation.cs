@@ -1,7 +1,9 @@
 using Weir.Node.ContainerLogs;
+using Weir.Node.Docker;
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Kubernetes.Logs;
 using Weir.Node.Tests.Docker;
 using Weir.Protocol.Batches;
-using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Pipeline.Components;
@@ -9,15 +11,16 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.ContainerLogs;
 
-/// <summary>The reader on a <see cref="SimulatedLog"/>, on one thread and in virtual time.</summary>
+/// <summary>Discovery and the tails on a <see cref="SimulatedServer"/>, on one thread and in virtual time.</summary>
 internal sealed class ReaderSimulation : ILogsReceiver, ILogsInlet
 {
-    private const long FileBytes = 300_000;
-
     private readonly MemoryPositions _positions = new();
     private readonly List<int> _delivered = [];
-    private readonly Server _server;
-    private readonly ContainerProgress _progress;
+    private readonly RecordingHost _host;
+    private readonly DockerEngine _engine;
+    private readonly KubernetesApi? _api;
+    private readonly PodTarget _pod;
+    private PodTail? _podTail;
     private CancellationTokenSource _stop = new();
     private Task _reading = Task.CompletedTask;
     private Task _blocked = Task.CompletedTask;
@@ -25,31 +28,38 @@ internal sealed class ReaderSimulation : ILogsReceiver, ILogsInlet
     private int _written;
     private int _settled;
 
-    private ReaderSimulation(int seed, int filesMax)
+    private ReaderSimulation(int seed, ServerKind kind, int filesMax)
     {
         Random = new Random(seed);
-        Log = new SimulatedLog(FileBytes, filesMax);
-        var host = new RecordingHost("loki.source.docker.t", Time);
-        _server = new Server(host, this, [this]) { Random = Random };
-        var labels = host.Labels.Of([new Label("job", "j")]);
-        _progress = new ContainerProgress("web", "web", new TailLabels(labels, labels), Time, () => { });
+        Server = new SimulatedServer(kind, filesMax, Time, Random);
+        _host = new RecordingHost("loki.source.t", Time);
+        _pod = new PodTarget("uid/web", "shop", "web", "uid", "web", _host.Labels.Of([new Label("job", "j")]), 0);
+        var http = new HttpClient(Server) { BaseAddress = new Uri("http://server/") };
+        _engine = new DockerEngine(http, Time);
+        if (kind != ServerKind.Kubelet) return;
+        _api = new KubernetesApi(new KubernetesServer(http.BaseAddress, new(), "shop"), Time, http: http);
+        // The first request for a log asks for the version on another thread, which a schedule does not allow.
+        Task.Run(() => _api.OpenLogAsync("", "", 0, null, false, default)).GetAwaiter().GetResult();
     }
 
     public ManualTime Time { get; } = new();
 
     public Random Random { get; }
 
-    public SimulatedLog Log { get; }
+    public SimulatedServer Server { get; }
 
-    public List<LogRequest> Requests { get; } = [];
+    public SimulatedLog Log => Server.Log;
+
+    public List<LogRequest> Requests => Server.Requests;
 
     public int Undelivered => _written - _settled - _delivered.Count;
 
     bool IInlet<LogBatch>.HoldsLines => false;
 
-    public static void Run(int seed, int filesMax, Func<ReaderSimulation, Task> playAsync)
+    public static void Run(
+        int seed, int filesMax, Func<ReaderSimulation, Task> playAsync, ServerKind kind = ServerKind.Docker26)
     {
-        using var simulation = new ReaderSimulation(seed, filesMax);
+        using var simulation = new ReaderSimulation(seed, kind, filesMax);
         Assert.True(new Schedule(seed).Run(simulation.Time, TimeSpan.FromDays(1), async () =>
         {
             simulation.StartReader();
@@ -75,14 +85,29 @@ internal sealed class ReaderSimulation : ILogsReceiver, ILogsInlet
         }
     }
 
+    public void StartContainer()
+    {
+        Server.Start();
+        _podTail?.Update(GetPod());
+    }
+
+    /// <summary>A run that is over before any request can see it.</summary>
+    public void RunBriefly(bool isRemoved)
+    {
+        StartContainer();
+        Log.Write(new LogMessage(false, UnixNanoseconds.Of(Time.GetUtcNow()), $"{++_written}\n"));
+        Server.Stop(isRemoved);
+    }
+
     public void StartReader()
     {
         _stop = new CancellationTokenSource();
-        _reading = ReadAsync(_stop.Token);
+        _reading = _api is null ? ReadEngineAsync(_stop.Token) : ReadPodAsync(_api, _stop.Token);
     }
 
     public Task StopReaderAsync()
     {
+        Server.BreakEvents();
         _stop.Cancel();
         return Task.WhenAny(_reading);
     }
@@ -93,7 +118,7 @@ internal sealed class ReaderSimulation : ILogsReceiver, ILogsInlet
         await WaitAsync(600);
         if (_reading.IsCompleted) await _reading;
         List<LedgerNote> ledger = [];
-        _server.Host.Events.Ledger.TakeTo(ledger);
+        _host.Events.Ledger.TakeTo(ledger);
         var note = _positions.List("source gaps").SingleOrDefault();
         var outcome = new Outcome(
             Undelivered, _delivered.Zip(_delivered.Prepend(_settled)).Count(pair => pair.First <= pair.Second),
@@ -120,57 +145,40 @@ internal sealed class ReaderSimulation : ILogsReceiver, ILogsInlet
         batch.Dispose();
     }
 
-    private async Task ReadAsync(CancellationToken cancel)
-    {
-        var position = await _positions.ResumeAsync(new SourceKey(_server.Host.Id, "web"), cancel);
-        var place = position is null ? ContainerPlace.Start : ContainerPlace.Of(position);
-        await using var output = new LogOutput(_server, _progress, place);
-        var reader = new LogReader(_server, _progress, output);
-        var traits = new LogTraits(LogServer.Docker, IsTerminal: false) { Rotates = true, FileBytes = FileBytes };
-        for (; !Log.IsRemoved; await WaitAsync(0.25))
-        {
-            try
-            {
-                await reader.ReadAsync(traits, AcceptGap, cancel);
-            }
-            catch (IOException)
-            {
-                _progress.IsReadToEnd = false;
-            }
-        }
+    private PodTarget GetPod() => _pod with { ContainerId = $"{Server.Restarts}" };
 
-        await output.EndAsync(LogEnd.Gone, cancel);
+    private Task ReadPodAsync(KubernetesApi api, CancellationToken cancel)
+    {
+        var context = new PodContext(_host, _positions, api, new(_host.Events, _host.Id), () => [this], FromEnd: false)
+        {
+            Find = _ => _pod,
+            Random = Random,
+        };
+        _podTail = new PodTail(context, GetPod(), () => { });
+        return _podTail.RunAsync(cancel);
     }
 
-    private bool AcceptGap(LogGap gap)
+    private Task ReadEngineAsync(CancellationToken cancel)
     {
-        _server.Logs.ReportGap("web", gap);
-        return true;
+        var context = new TailContext(
+            _host, _engine, _positions, new(_host.Events, _host.Id), () => [this], WatchedSince: default, OwnId: "")
+        {
+            Random = Random,
+        };
+        var discovered = new RecordingHost("discovery.docker.t", Time);
+        var discovery = new DiscoveryRun(discovered, new DockerDiscoveryOptions(), _engine, before: null);
+        Dictionary<string, TailTarget> targets = [];
+        var source = new SourceRun(context, () => new DockerSourceOptions(), () => targets);
+        discovered.Exported = () =>
+        {
+            targets.Clear();
+            if (discovery.Status.Containers > 0) targets["web"] = new("web", "web", new(_pod.Labels, _pod.Labels));
+            source.Look();
+        };
+        return Task.WhenAll(discovery.RunAsync(cancel), source.RunAsync(cancel));
     }
 
     /// <param name="Disordered">Lines that came twice or too late.</param>
     /// <param name="Loss">The reason in the ledger; "" for none.</param>
     internal sealed record Outcome(int Missing = 0, int Disordered = 0, string Loss = "", bool HasNote = false);
-
-    private sealed record Server(IComponentHost Host, ReaderSimulation Owner, ILogsReceiver[] Next)
-        : LogContext(Host, Owner._positions, () => Next)
-    {
-        internal override OpenLogs Logs { get; } = new(Host, Owner._positions, Losses.ContainerLogRemoved);
-
-        internal override async Task<HttpResponseMessage?> OpenLogAsync(
-            string id, LogTraits traits, LogRequest request, CancellationToken cancel)
-        {
-            Owner.Requests.Add(request);
-            await Owner.WaitAsync(Random.Next(4) / 1000.0);
-            var body = Owner.Log.Open(request.Since, request.Follow, request.Tail);
-            return body is null ? null : new HttpResponseMessage { Content = new StreamContent(body) };
-        }
-
-        internal override Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel) =>
-            Task.FromResult(Owner.Log.IsRemoved);
-
-        internal override void Count(in LineCounts counts)
-        {
-        }
-    }
 }

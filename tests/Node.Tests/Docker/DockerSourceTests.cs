@@ -235,13 +235,13 @@ public sealed class DockerSourceTests
         await Signals.PollAsync("the end of the log", () => trial.Tails is [{ State: "waiting" }]);
 
         await trial.StopAsync();
-        var asked = trial.Engine.Requests.Count(request => request.Contains("/job/logs"));
+        var asked = trial.Engine.Requests.Count(request => request.Contains("/job/logs?follow=1"));
         await trial.StartAsync(Target("job"));
         await trial.Engine.RequestedAsync("/containers/job/json", times: 3);
         await trial.StopAsync();
 
         Assert.Equal(2, asked);
-        Assert.Equal(asked, trial.Engine.Requests.Count(request => request.Contains("/job/logs")));
+        Assert.Equal(asked, trial.Engine.Requests.Count(request => request.Contains("/job/logs?follow=1")));
         Assert.Equal(["a"], trial.Receiver.Lines);
     }
 

@@ -182,7 +182,7 @@ public sealed class DockerTroubleTests
     [InlineData(-7200, true)]
     public void A_connection_ends_only_if_the_clock_was_before_its_filter(int step, bool ends)
     {
-        var machine = new ReaderMachine(spread: 0);
+        var machine = new ReaderMachine(spread: 0, new RunMachine());
         var opening = new LogOpening(Since: Start - 3 * UnixNanoseconds.PerSecond, Start, Start, ServerAhead: 0);
         machine.NoteOpened(opening, new LogTraits(default, IsTerminal: false), ContainerPlace.Start, TimeSpan.Zero);
 

@@ -61,6 +61,9 @@ internal sealed class FakeEngine : IAsyncDisposable
     /// <summary>Names itself as Podman does.</summary>
     public bool IsPodman { get; set; }
 
+    /// <summary>That of Docker 26.</summary>
+    public string ApiVersion { get; set; } = "1.45";
+
     public int Listeners
     {
         get
@@ -183,6 +186,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     private async Task AnswerAsync(string path, HttpContext context, CancellationToken closed)
     {
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        context.Response.Headers["Api-Version"] = ApiVersion;
         if (IsPodman) context.Response.Headers["Libpod-API-Version"] = "5.4.2";
         if (FailWith != 0) await RefuseAsync(context.Response, FailWith, "scripted failure");
         else if (StatusOf(path) is > 0 and var status) await RefuseAsync(context.Response, status, "rejected");
@@ -204,6 +208,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     {
         context.Features.Get<IHttpResponseBodyFeature>()!.DisableBuffering();
         await context.Response.StartAsync(closed);
+        if (context.Request.Query["tail"] == "1") return; // scripts are whole logs, so they have no tails
         if (_logs.TryGetValue(id, out var scripts) && scripts.TryDequeue(out var script))
             await script(context.Request.Query, context.Response, closed);
     }

@@ -16,6 +16,15 @@ internal sealed class SimulatedLog(long fileBytes, int filesMax, bool isTerminal
     private readonly List<Response> _responses = [];
     private int _writes;
 
+    /// <summary>As from Docker 27.4 on, a response skips the rest of a damaged file, and has no error.</summary>
+    public bool HidesDamage { get; init; }
+
+    /// <summary>As with Podman, a follower stops at a removal without the rest.</summary>
+    public bool DropsAtRemoval { get; init; }
+
+    /// <summary>The records that requests had to decode before they followed, if they were read to their end.</summary>
+    public long Scanned { get; private set; }
+
     public bool IsRunning { get; private set; } = true;
 
     public bool IsRemoved { get; private set; }
@@ -56,7 +65,7 @@ internal sealed class SimulatedLog(long fileBytes, int filesMax, bool isTerminal
     {
         IsRunning = false;
         IsRemoved = isRemoved;
-        _responses.ForEach(response => response.IsClosed = true);
+        _responses.ForEach(response => response.End ??= (_files[^1], _files[^1].Records.Count));
     });
 
     /// <param name="tail">0 for all lines.</param>
@@ -66,8 +75,16 @@ internal sealed class SimulatedLog(long fileBytes, int filesMax, bool isTerminal
         lock (_gate)
         {
             if (IsRemoved) return null;
-            var records = _files.SelectMany(file => file.Records).ToList().TakeLast(tail > 0 ? tail : int.MaxValue)
-                .SkipWhile(record => record?.Timestamp < since);
+            var skipped = tail > 0 ? _files.Sum(file => file.Records.Count) - tail : 0;
+            List<Record?> decoded = [];
+            foreach (var file in _files)
+            {
+                decoded.AddRange(file.Records.Skip(skipped).TakeWhile(record => record is not null || !HidesDamage));
+                skipped -= file.Records.Count;
+            }
+
+            Scanned += decoded.Count;
+            var records = decoded.SkipWhile(record => record?.Timestamp < since);
             _responses.Add(new Response(this, new Queue<Record?>(records), follow && IsRunning ? _files[^1] : null)
             {
                 IsStalled = tail > 0 && IsRunning && _files[^1].IsTruncated,
@@ -108,13 +125,15 @@ internal sealed class SimulatedLog(long fileBytes, int filesMax, bool isTerminal
 
         public bool IsStalled { get; set; }
 
-        public bool IsClosed { get; set; }
+        /// <summary>Where its run has ended.</summary>
+        public (LogFile File, int Next)? End { get; set; }
 
         public bool TryDecode()
         {
             if (_decoded.Count >= QueuedMax) return false;
             if (existing.TryDequeue(out var record)) return Forward(record);
-            if (_file is null) return false;
+            if (_file is null || (log.DropsAtRemoval && log.IsRemoved)) return false;
+            if (End == (_file, _next)) return false;
             if (!_file.IsTruncated && _next < _file.Records.Count) return Forward(_file.Records[_next++]);
             if (_file == log._files[^1]) return false;
             if (log.IsRemoved) return Forward(null);
@@ -132,7 +151,7 @@ internal sealed class SimulatedLog(long fileBytes, int filesMax, bool isTerminal
                 lock (log._gate)
                 {
                     if (!IsStalled && HasData()) return Copy(buffer);
-                    if (!IsStalled && (_file is null || IsClosed)) return 0;
+                    if (!IsStalled && (_file is null || End is not null)) return 0;
                     Changed = changed;
                 }
 

@@ -367,7 +367,7 @@ public sealed class DockerMatrixTests : TailMatrixTrial
         var (query, fault) = (context.Request.Query, _fault);
         var connection = query["follow"] == "1" ? Interlocked.Increment(ref _connections) : 0;
         if (query["tail"] != "1" && !_search.IsCompleted) await WaitSilentlyAsync(_search);
-        for (var sent = query["tail"] == "1" ? _log.Count - 1 : _rotatedAway; _fault == fault;)
+        for (var sent = Math.Max(_rotatedAway, query["tail"] == "1" ? _log.Count - 1 : 0); _fault == fault;)
         {
             if (connection == 0 ? _checksStall : connection <= _stalledUpTo)
                 await WaitSilentlyAsync(Task.Delay(Timeout.Infinite, closed));

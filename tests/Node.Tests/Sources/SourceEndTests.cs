@@ -54,10 +54,10 @@ public sealed class SourceEndTests
         trial.Engine.Put("job");
         trial.Engine.AnswerLog("job", SourceTrial.Sends(staysOpen: false, Out(1, "a")));
         trial.Engine.AnswerLog("job", SourceTrial.Sends(staysOpen: false, Out(1, "a"), Piece(2, "last")));
+        trial.Engine.ApiVersion = "1.41";
         var inspections = 0;
         trial.Engine.Intercept = (context, _) =>
         {
-            context.Response.Headers["Api-Version"] = "1.41";
             if (context.Request.Path == "/containers/job/json" && ++inspections == 2) trial.Engine.Remove("job");
             return null;
         };

@@ -37,7 +37,9 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
 
 /// <summary>Asks the API server of a cluster for objects, their changes and the logs of containers.</summary>
 /// <param name="tick">Paces followed logs. The default is the tick of <paramref name="time"/>.</param>
-internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time, ReadTick? tick = null) : IDisposable
+/// <param name="http">Owned. It replaces the clients that <paramref name="server"/> describes.</param>
+internal sealed class KubernetesApi(
+    KubernetesServer server, TimeProvider time, ReadTick? tick = null, HttpClient? http = null) : IDisposable
 {
     /// <summary>Objects of one answer: a large cluster is read in pieces.</summary>
     private const int PageObjects = 500;
@@ -51,11 +53,11 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time, 
     /// server.</summary>
     private static readonly Version FollowsRotation = new(1, 32);
 
-    private readonly HttpClient _http = HttpClients.Create(server.Http, time, pings: true);
+    private readonly HttpClient _http = http ?? HttpClients.Create(server.Http, time, pings: true);
 
     // Followed logs have their own connections: with HTTP/2, a pause would also delay watches and other requests.
     private readonly HttpClient _following =
-        HttpClients.Create(server.Http, time, pings: true, tick ?? ReadTick.For(time));
+        http ?? HttpClients.Create(server.Http, time, pings: true, tick ?? ReadTick.For(time));
 
     // With a slash at its end: otherwise a path that is added takes the place of its last part.
     private readonly Uri _root = new(server.Address.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/");

@@ -45,9 +45,8 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         else if (status is not null && status.RestartCount > run!.Number) await CatchUpAsync(status, run, cancel);
         if (_unexplained is { } gap) await ExplainAsync(gap, cancel);
         // An old kubelet falls silent at the end of a rotated file. All of that file was read.
-        var wasReadToEnd = progress.IsReadToEnd;
-        return await _current.ReadAsync(
-            Traits, one => TryAccept(wasReadToEnd ? one with { IsLoss = false } : one), cancel);
+        var wasReadToEnd = progress.Runs.State == RunState.Drained;
+        return await _current.ReadAsync(Traits, gone => TryAccept(gone with { WasReadToEnd = wasReadToEnd }), cancel);
     }
 
     /// <summary>The status has whole seconds.</summary>
@@ -80,24 +79,24 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
 
         context.Logs.Open(progress.Id, progress.Name);
         var isRead = HasPrevious(status) && await TryReadPreviousAsync(hasPosition: false, cancel);
-        if (status.RestartCount > (isRead ? 1 : 0)) Report(new LogGap(watched, FindLastEnd(status), IsLoss: false));
+        if (status.RestartCount > (isRead ? 1 : 0)) Report(new LogGap(watched, FindLastEnd(status), GapCause.Removed));
         await EnterAsync(new PodRun(status.RestartCount, _lines.Place.Latest), cancel);
     }
 
     private async Task CatchUpAsync(ContainerStatus status, PodRun run, CancellationToken cancel)
     {
         var from = _lines.Place.Latest;
-        var wasReadToEnd = progress.IsReadToEnd;
+        var wasReadToEnd = progress.Runs.State == RunState.Drained;
         var runsBetween = status.RestartCount - run.Number - 1;
         context.Logs.Open(progress.Id, progress.Name);
         var isRead = HasPrevious(status) && await TryReadPreviousAsync(runsBetween == 0 && IsInRun, cancel);
-        var isRunSkipped = runsBetween > (isRead ? 1 : 0);
-        var isEndMissing = !wasReadToEnd && !(isRead && runsBetween == 0);
-        if (isRunSkipped || isEndMissing)
+        var cause = runsBetween > (isRead ? 1 : 0) ? GapCause.RunSkipped : GapCause.Removed;
+        if (!isRead || runsBetween > 0)
         {
             var last = status.LastState?.Terminated;
             var to = isRead || !HasPrevious(status) ? last?.StartedAt : last?.FinishedAt;
-            Report(new LogGap(from, UnixNanoseconds.Of(to ?? context.Host.Time.GetUtcNow()), isRunSkipped));
+            var gap = new LogGap(from, UnixNanoseconds.Of(to ?? context.Host.Time.GetUtcNow()), cause);
+            Report(gap with { WasReadToEnd = wasReadToEnd });
         }
 
         await EnterAsync(new PodRun(status.RestartCount, _lines.Place.Latest), cancel);
@@ -157,10 +156,10 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
     private Task EnterAsync(PodRun? run, CancellationToken cancel)
     {
         _lines.MoveTo(_lines.Place with { Run = run });
-        progress.IsReadToEnd = false;
+        progress.Runs.NoteUnread();
         return output.StoreAsync(cancel);
     }
 
     private void Report(LogGap gap) => context.Logs.ReportGap(
-        progress.Id, HandedOverAt > 0 && gap.From <= HandedOverAt ? gap with { IsLoss = false } : gap);
+        progress.Id, gap with { WasHandedOver = HandedOverAt > 0 && gap.From <= HandedOverAt });
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Weir.Node.ContainerLogs;
 using Weir.Node.Kubernetes.Api;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
@@ -90,6 +91,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
 
     private readonly Signal _restarted = new();
     private string _containerId = target.ContainerId;
+    private volatile string? _readId; // of the run that the status named before the last read
     private bool _isRunning; // when its fate was last looked up
     private bool _isReplaced; // another pod has taken the name, and its log is not this container's
     private long? _handedOverAt;
@@ -119,6 +121,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     {
         _progress.Labels = new TailLabels(latest.Labels, null);
         if (latest.ContainerId == _containerId) return;
+        if (_containerId.Length > 0 && latest.ContainerId.Length > 0 && latest.ContainerId != _readId)
+            _progress.Runs.NoteStarted(UnixNanoseconds.Of(context.Host.Time.GetUtcNow()));
         _containerId = latest.ContainerId;
         _restarted.Set();
     }
@@ -210,7 +214,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             }
             catch (IOException fault)
             {
-                _progress.IsReadToEnd = false;
+                _progress.Runs.NoteUnread();
                 Complain(fault);
             }
 
@@ -231,6 +235,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             var status = await FindStatusAsync(cancel);
             // A target that was written by hand may never have had the right UID.
             if (_isReplaced && runs.HasSeenPod) return ReadOutcome.Gone;
+            _readId = status?.ContainerId;
             var ending = await runs.ReadAsync(_isReplaced ? null : status, cancel);
             return isFlushed ? ReadOutcome.More : ending;
         }

@@ -102,8 +102,9 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         await Task.WhenAll(reading, leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var isGone = leaving.IsCompletedSuccessfully ? await leaving : null;
         // If that is unknown, the keeper decides.
-        if (isGone == true) await context.Logs.CloseGoneAsync(actor.Progress.Id, actor.Progress.IsReadToEnd, cancel);
-        else if (isGone == false) context.Logs.Close(actor.Progress.Id);
+        var progress = actor.Progress;
+        if (isGone == true) await context.Logs.CloseGoneAsync(progress.Id, progress.Runs.IsReadToEnd, cancel);
+        else if (isGone == false) context.Logs.Close(progress.Id);
 
         async Task<bool?> WaitToLeaveAsync()
         {

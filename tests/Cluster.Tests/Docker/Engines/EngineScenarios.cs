@@ -54,13 +54,17 @@ public abstract class EngineScenarios(IScenarioEngine engine) : IAsyncLifetime
     [InlineData("plain", "trace read remove")]
     [InlineData("rotates", "freeze-weir burst thaw-weir lines")]
     [InlineData("rotates", "burst lines exit")]
+    [InlineData("compresses", "stop-weir batch trickle start-weir delivered stop-weir batch start-weir")]
     [InlineData("plain", "lines trickle delivered truncate lines delivered polled lines delivered remove")]
     [InlineData("plain", "exit stop-weir damage lines start-weir delivered lines stop-weir lines start-weir")]
     [Provokes("loss.container_log_damaged", "docker.log_truncated")]
     public async Task Every_line_is_delivered_once(string container, string steps)
     {
-        await BeginAsync(new ContainerOptions(
-            container == "terminal", container == "removes itself", container == "rotates" ? 2_000_000 : 0));
+        var fileBytes = container switch { "rotates" => 2_000_000, "compresses" => 100_000, _ => 0 };
+        await BeginAsync(new ContainerOptions(container == "terminal", container == "removes itself", fileBytes)
+        {
+            Compresses = container == "compresses",
+        });
 
         foreach (var step in $"{steps} delivered".Split(' ')) await PlayAsync(step);
 
@@ -98,6 +102,7 @@ public abstract class EngineScenarios(IScenarioEngine engine) : IAsyncLifetime
     private Task PlayAsync(string step) => step switch
     {
         "lines" => WriteNumberedAsync(100),
+        "batch" => WriteNumberedAsync(5000),
         "burst" => WriteNumberedAsync(60_000),
         "trickle" => TrickleAsync(),
         "long" => WriteAsync([new string('x', 40_000)]),

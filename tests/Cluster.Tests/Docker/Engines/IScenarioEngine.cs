@@ -1,7 +1,10 @@
 namespace Weir.Cluster.Tests.Docker.Engines;
 
 /// <param name="FileBytes">The option max-size; 0 for none. The engine keeps all files.</param>
-public sealed record ContainerOptions(bool IsTerminal = false, bool RemovesItself = false, int FileBytes = 0);
+public sealed record ContainerOptions(bool IsTerminal = false, bool RemovesItself = false, int FileBytes = 0)
+{
+    public bool Compresses { get; init; }
+}
 
 /// <summary>An engine with one container at a time, which writes what a scenario tells it to.</summary>
 public interface IScenarioEngine

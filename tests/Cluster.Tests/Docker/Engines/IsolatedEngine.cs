@@ -56,6 +56,7 @@ public abstract class IsolatedEngine(string kind, Need need) : IScenarioEngine, 
         // Podman keeps only one file.
         if (options.FileBytes > 0 && kind != "podman")
             flags.AddRange($"--log-opt=max-size={options.FileBytes}", "--log-opt=max-file=50");
+        if (options.Compresses && kind != "podman") flags.Add("--log-driver=local");
         return StartAsync(Name, Obey, [.. flags]);
     }
 

@@ -6,7 +6,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Cluster.Tests.Docker.Engines;
 
-/// <summary>The engine of the unit tests, with the log of the reader's simulation.</summary>
+/// <summary>The engine of the unit tests, with the log of the reader's simulation. It behaves like Docker 28,
+/// which no stable Debian has.</summary>
 public sealed class StandInEngine : IScenarioEngine, IAsyncLifetime
 {
     private const string Id = "subject";
@@ -20,6 +21,7 @@ public sealed class StandInEngine : IScenarioEngine, IAsyncLifetime
     public async Task InitializeAsync()
     {
         _engine = await FakeEngine.StartAsync();
+        _engine.ApiVersion = "1.51";
         _engine.Intercept = (context, closed) =>
         {
             if (context.Request.Path != $"/containers/{Id}/logs") return null;
@@ -35,7 +37,7 @@ public sealed class StandInEngine : IScenarioEngine, IAsyncLifetime
     public Task RunAsync(ContainerOptions options)
     {
         _options = options;
-        _log = new SimulatedLog(options.FileBytes, filesMax: 50, options.IsTerminal);
+        _log = new SimulatedLog(options.FileBytes, filesMax: 50, options.IsTerminal) { HidesDamage = true };
         return StartAgainAsync();
     }
 

@@ -1,0 +1,41 @@
+namespace Weir.Node.ContainerLogs;
+
+/// <summary>Looks for signs that the server has silently left out the rest of a damaged file, in one response.
+/// </summary>
+internal sealed class DamageWatch
+{
+    private long _end; // the log's last line, until the response has shown it
+    private long _runStart; // until the response has passed it
+    private bool _isBeforeRun;
+    private bool _maySearch;
+
+    /// <param name="runStart">When the latest run began, if a power cut may have ended the one before; else 0.</param>
+    public void Begin(LogOpening opening, LogTraits traits, long runStart)
+    {
+        _end = traits.AtDamage == DamageResponse.SkipFile ? opening.End : 0;
+        // After damage in a rotated file, the response continues with the next file, and does reach the last line.
+        _maySearch = _end > 0 && traits.Rotates;
+        _runStart = _maySearch ? runStart : 0;
+        _isBeforeRun = false;
+    }
+
+    public bool IsEndDue => _end > 0;
+
+    /// <param name="position">The last line that was read before this response; 0 if it was shown.</param>
+    public Doubt Examine(long next, long position)
+    {
+        if (_end == 0) return Doubt.None;
+        if (next > _end) return Doubt.EndMissing;
+        if (_maySearch && (position > 0 || (_isBeforeRun && next >= _runStart))) return Doubt.MayBeDamaged;
+        _isBeforeRun = next < _runStart;
+        if (next == _end) _end = 0;
+        return Doubt.None;
+    }
+
+    /// <summary>A search has found no damage.</summary>
+    public void Dismiss(Doubt doubt)
+    {
+        _maySearch = false;
+        if (doubt == Doubt.EndMissing) _end = 0;
+    }
+}

@@ -1,0 +1,64 @@
+namespace Weir.Node.ContainerLogs;
+
+internal enum GapCause : byte
+{
+    /// <summary>The server may have left out lines, and that cannot be checked.</summary>
+    Unverified,
+
+    /// <summary>The log no longer has the last line that was read.</summary>
+    PositionGone,
+
+    Damaged,
+
+    /// <summary>The container, or the log of the run that was being read, is gone.</summary>
+    Removed,
+
+    /// <summary>The log of a whole run is gone, and was never opened.</summary>
+    RunSkipped,
+}
+
+internal enum GapVerdict : byte
+{
+    Nothing,
+    Note,
+    Loss,
+}
+
+/// <summary>A time range of a log in which lines may be missing, with the evidence. Times are Unix nanoseconds.
+/// </summary>
+/// <param name="From">The last line that was read.</param>
+/// <param name="To">The first line that the log has after it, or when the log was gone.</param>
+internal sealed record LogGap(long From, long To, GapCause Cause)
+{
+    /// <summary>A line in the range was seen unread, or was read and never left a stage.</summary>
+    public bool HasKnownLine { get; init; }
+
+    /// <summary>The server had ended the last response normally, and no run has started since.</summary>
+    public bool WasReadToEnd { get; init; }
+
+    /// <summary>The log was truncated or found empty, or it has no size limit.</summary>
+    public bool MayBeCleared { get; init; }
+
+    /// <summary>Another node may have read the range.</summary>
+    public bool WasHandedOver { get; init; }
+
+    /// <summary>The container often wrote nothing for this long.</summary>
+    public long UsualPause { get; init; }
+}
+
+/// <summary>Decides whether the log of a container or pod lost lines. Evidence of unread lines makes a loss, and their
+/// mere possibility a note.</summary>
+internal static class GapRules
+{
+    public static GapVerdict Decide(LogGap gap) => gap.Cause switch
+    {
+        GapCause.Damaged => GapVerdict.Loss,
+        GapCause.Unverified => GapVerdict.Note, // the known lines in its range may still arrive
+        _ when gap.HasKnownLine => GapVerdict.Loss,
+        GapCause.Removed => gap.WasReadToEnd ? GapVerdict.Nothing : GapVerdict.Note,
+        _ when gap.WasHandedOver => GapVerdict.Note,
+        GapCause.RunSkipped => GapVerdict.Loss,
+        _ when gap.WasReadToEnd || gap.MayBeCleared => GapVerdict.Note,
+        _ => gap.To - gap.From > gap.UsualPause ? GapVerdict.Loss : GapVerdict.Note,
+    };
+}

@@ -1,0 +1,117 @@
+namespace Weir.Node.ContainerLogs;
+
+internal enum ReaderState : byte
+{
+    /// <summary>There is no connection, and the last one worked.</summary>
+    Ended,
+
+    /// <summary>The server sends the lines that it had when the log was opened. That part is a finite read.</summary>
+    CatchingUp,
+
+    /// <summary>The server sends lines as they are written. It may skip files, or fall silent.</summary>
+    Following,
+
+    /// <summary>The log was truncated, so only finite reads bring its lines.</summary>
+    Polling,
+
+    /// <summary>The last connection brought only an error. This one has yet to prove that it works.</summary>
+    Failing,
+
+    /// <summary>A connection stayed silent although the log had new lines, and none has delivered since.</summary>
+    Stalled,
+}
+
+/// <summary>What the reader does next with an open connection.</summary>
+internal enum ReaderStep : byte
+{
+    /// <summary>Sends the lines that have arrived, or waits for more.</summary>
+    Read,
+
+    /// <summary>Finds out with a finite read whether the log has unread lines.</summary>
+    Check,
+
+    /// <summary>Opens another connection, and closes this one if the other one has more.</summary>
+    Replace,
+
+    /// <summary>Gives the connection up as broken.</summary>
+    Abandon,
+
+    /// <summary>Looks for damage, and changes to a connection that begins after it.</summary>
+    SearchDamage,
+
+    /// <summary>Asks whether the container still runs.</summary>
+    RenewLease,
+
+    /// <summary>Reports that the position is gone.</summary>
+    PassGap,
+
+    /// <summary>Closes the connection, because the clock was set back. The next one has no filter.</summary>
+    Rewind,
+
+    /// <summary>Closes the connection, and drops the lines that follow a gap.</summary>
+    Retreat,
+
+    /// <summary>Closes the connection, which the server has ended.</summary>
+    Close,
+}
+
+/// <summary>Why the next line must not be delivered yet.</summary>
+internal enum Doubt : byte
+{
+    None,
+
+    /// <summary>The connection does not begin with lines that were read before.</summary>
+    PositionGone,
+
+    JumpInBurst,
+
+    JumpWhileBlocked,
+
+    /// <summary>The follower of a truncated log sends again, after a rotation. It has skipped the rest of its file.
+    /// </summary>
+    FollowerWoke,
+
+    /// <summary>The <see cref="RunLease"/> has expired.</summary>
+    MayHaveExited,
+
+    /// <summary>The response lacks the line with which the log ended before the request.</summary>
+    EndMissing,
+
+    /// <summary>The server may have left out the rest of a rotated file.</summary>
+    MayBeDamaged,
+}
+
+/// <summary>The outcome of <see cref="ReaderStep.Check"/>.</summary>
+internal enum LogCheck : byte
+{
+    Quiet,
+
+    HasUnread,
+
+    /// <summary>The request for the last line hung, and the lines that were read are gone.</summary>
+    TruncatedAndQuiet,
+
+    TruncatedWithUnread,
+
+    /// <summary>The clock was set back too, so only a new connection can tell which lines are unread.</summary>
+    TruncatedUnverified,
+
+    Failed,
+
+    TimedOut,
+}
+
+/// <summary>How a read of a log has ended.</summary>
+internal enum ReadOutcome : byte
+{
+    /// <summary>It brought new lines, so the next one may too.</summary>
+    More,
+
+    Nothing,
+
+    /// <summary>There was no log: the container is gone.</summary>
+    Gone,
+
+    /// <summary>It brought nothing new, and an error in its body.</summary>
+    Failed,
+}

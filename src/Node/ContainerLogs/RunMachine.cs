@@ -1,0 +1,162 @@
+namespace Weir.Node.ContainerLogs;
+
+/// <summary>An engine's state of a container. Times are Unix nanoseconds, and 0 for never.</summary>
+internal sealed record RunStatus(bool IsRunning, long Started, long Finished);
+
+internal enum RunState : byte
+{
+    /// <summary>No run is being read: there was none, or the last one is complete.</summary>
+    Idle,
+
+    /// <summary>The log may have unread lines.</summary>
+    Unread,
+
+    /// <summary>The server has ended the last response normally, and no request has failed since.</summary>
+    Drained,
+}
+
+/// <summary>What a tail does between two reads.</summary>
+internal enum RunStep : byte
+{
+    Inspect,
+    Follow,
+
+    /// <summary>Reads again before any inspection, which would wait until a container has removed itself.</summary>
+    Reread,
+
+    /// <summary>Reads the log of a stopped container.</summary>
+    Confirm,
+
+    /// <summary>Waits briefly, because the log of a running container has ended with nothing new.</summary>
+    Pause,
+
+    /// <summary>Reports that the log of a running container brings only an error.</summary>
+    Fail,
+
+    /// <summary>Stores that the run was read completely.</summary>
+    Complete,
+
+    WaitForStart,
+
+    /// <summary>Reports what may have gone with the container.</summary>
+    End,
+}
+
+/// <summary>The part of <see cref="ReaderMachine"/> that outlasts connections: which runs of a container were read to
+/// their end. A response proves that only for the runs that had started before its request.</summary>
+/// <remarks>Starts are noted from any thread. A pod's tail uses the state, and takes its steps from the pod's status.
+/// </remarks>
+internal sealed class RunMachine
+{
+    private long _announced; // a start that was announced since the last read began
+    private long _awaited; // the start that this read answers
+    private long _coveredUntil; // the last response had all runs that started up to then
+    private RunStep _lastRead = RunStep.Inspect;
+
+    public RunState State { get; private set; }
+
+    public RunStep Step { get; private set; }
+
+    /// <summary>From the last inspection that found the container.</summary>
+    public RunStatus Status { get; private set; } = new(IsRunning: false, 0, 0);
+
+    public ReadOutcome Outcome { get; private set; }
+
+    /// <summary>When a run started that no response has covered; 0 if none is known.</summary>
+    public long UnreadStart
+    {
+        get
+        {
+            var announced = Volatile.Read(ref _announced);
+            return Covers(announced) ? 0 : announced;
+        }
+    }
+
+    public bool IsReadToEnd => State == RunState.Drained && UnreadStart == 0;
+
+    public bool Covers(long start) => start <= Volatile.Read(ref _coveredUntil);
+
+    public void NoteStarted(long time) => Volatile.Write(ref _announced, time);
+
+    /// <param name="status">Null: the container is gone.</param>
+    /// <param name="isDue">The last run of the stopped container is wanted, and was not completed before.</param>
+    public void NoteInspected(RunStatus? status, bool isDue)
+    {
+        var lastRead = _lastRead;
+        _lastRead = RunStep.Inspect;
+        if (status is null)
+        {
+            BeginRead();
+            _coveredUntil = Math.Max(_coveredUntil, _awaited);
+            Step = RunStep.End;
+            return;
+        }
+
+        var isNewRun = status.Started != Status.Started && !Covers(status.Started);
+        if (isNewRun && State == RunState.Drained) State = RunState.Unread;
+        // Only a response that was requested after the end of the last run, and had nothing new, has brought all.
+        var isConfirmed = lastRead == RunStep.Confirm && status.Finished == Status.Finished;
+        var hasRead = lastRead != RunStep.Inspect;
+        Status = status;
+        if (status.IsRunning) Step = hasRead && !isNewRun ? FindStepWhileRunning() : RunStep.Follow;
+        else if (isConfirmed) Step = RunStep.Complete;
+        else Step = hasRead || isDue ? RunStep.Confirm : RunStep.WaitForStart;
+    }
+
+    public void BeginRead()
+    {
+        _awaited = Interlocked.Exchange(ref _announced, 0);
+        if (!Covers(_awaited)) State = RunState.Unread;
+    }
+
+    public void NoteOpened(long requestedAt)
+    {
+        State = RunState.Unread;
+        Volatile.Write(ref _coveredUntil, Math.Max(requestedAt, _awaited));
+    }
+
+    public void NoteDrained() => State = RunState.Drained;
+
+    public void NoteUnread() => State = RunState.Unread;
+
+    public void NoteRead(ReadOutcome outcome, LogTraits traits)
+    {
+        var mayLackEnd = Step == RunStep.Follow && traits.EndsEarly && outcome != ReadOutcome.Failed;
+        // Podman looks at the file every 250 ms, and stops without the rest when the file is gone.
+        if (mayLackEnd || traits.DropsLinesAfterExit) State = RunState.Unread;
+        Outcome = outcome;
+        _lastRead = Step;
+        if (mayLackEnd) Step = RunStep.Reread;
+        else if (Step != RunStep.Confirm || outcome != ReadOutcome.More) Step = RunStep.Inspect;
+    }
+
+    public void NoteCompleted()
+    {
+        State = RunState.Idle;
+        Step = RunStep.WaitForStart;
+    }
+
+    /// <summary>A start is answered without an inspection, because a container may remove itself with its log.
+    /// </summary>
+    public bool TryAnswerStart()
+    {
+        var isStarted = Volatile.Read(ref _announced) > 0;
+        Step = isStarted ? RunStep.Follow : RunStep.Inspect;
+        return isStarted;
+    }
+
+    /// <param name="isBeingRemoved">The engine rejects requests for that reason, so no run can follow.</param>
+    public void NoteFailed(bool isBeingRemoved)
+    {
+        if (!isBeingRemoved && State == RunState.Drained) State = RunState.Unread;
+        _lastRead = RunStep.Inspect;
+        Step = RunStep.Inspect;
+    }
+
+    private RunStep FindStepWhileRunning() => Outcome switch
+    {
+        ReadOutcome.More => RunStep.Follow,
+        ReadOutcome.Failed => RunStep.Fail,
+        _ => RunStep.Pause,
+    };
+}

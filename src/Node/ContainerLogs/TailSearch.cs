@@ -1,0 +1,103 @@
+using Weir.Protocol.Time;
+
+namespace Weir.Node.ContainerLogs;
+
+/// <summary>Opens a log at a place. It asks Docker for ever longer tails, so that the engine's work depends on the
+/// backlog and not on the size of the log.</summary>
+internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvider time)
+{
+    /// <summary>A tail that begins this long before the place has all unread lines of both streams.</summary>
+    private const long Overlap = UnixNanoseconds.PerSecond / 100;
+
+    /// <summary>In this time, Docker 20.10 deletes the decompressed copies of a closed response.</summary>
+    private static readonly TimeSpan CleanupTime = TimeSpan.FromMilliseconds(200);
+
+    private readonly LogTraits _traits = probe.Traits;
+    private long _since = probe.GetSince(place);
+
+    /// <param name="isTruncated">Docker never answers a request for a tail then.</param>
+    /// <param name="noteQuiet">As in <see cref="LogProbe.FollowAsync"/>.</param>
+    /// <returns>Null: the container is gone.</returns>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<LogConnection?> OpenAsync(bool isTruncated, Action noteQuiet, CancellationToken cancel)
+    {
+        var hasTails = _traits.ScansFromStart && !isTruncated
+            && !place.IsClockSetBack(UnixNanoseconds.Of(time.GetUtcNow()));
+        var isUrgent = _traits.RemovesItself && _traits.EndsEarly;
+        var mayHideDamage = _traits.PredatesReader && _traits.AtDamage == DamageResponse.SkipFile;
+        var end = 0L;
+        if (hasTails && !isUrgent && (place.IsAtLine || mayHideDamage))
+        {
+            end = await probe.FindLastRecordAsync(_since, cancel);
+            hasTails = end > 0;
+        }
+
+        var connection = hasTails && place.IsAtLine ? await SearchAsync(LogProbe.ShortTail, cancel) : null;
+        if (_traits.ConfusesCompressedFiles) _since = 0;
+        connection ??= await probe.FollowAsync(place, CreateRequest(tail: 0), noteQuiet, cancel);
+        if (connection is not null) connection.Opening = connection.Opening with { End = end };
+        return connection;
+    }
+
+    /// <summary>Opens a second connection, with its first timestamp.</summary>
+    /// <returns>Null if there is none with a line.</returns>
+    public async Task<LogConnection?> TryReopenAsync(bool isTruncated, CancellationToken cancel)
+    {
+        if (_traits.ScansFromStart && !isTruncated)
+        {
+            // Sending a line costs the engine several times as much as skipping it.
+            if (_traits.FiltersOnlyStart && _since > 0) _since = Math.Max(_since, place.Resume - Overlap);
+            if (await SearchAsync(LogProbe.TailMin, cancel) is { } connection) return connection;
+        }
+
+        return await probe.TryPeekAsync(CreateRequest(tail: 0), cancel);
+    }
+
+    /// <summary>Opens the longest tail that has no damaged record.</summary>
+    /// <param name="hasEvidence">A response has failed, or has lacked the last line.</param>
+    /// <returns>Null if there is no damage, or no line after it.</returns>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<LogConnection?> OpenAfterDamageAsync(bool hasEvidence, CancellationToken cancel)
+    {
+        var tail = await DamageSearch.FindTailAsync(probe, place, hasEvidence, cancel);
+        if (tail == 0) return null;
+        if (_traits.ConfusesCompressedFiles) _since = 0;
+        var connection = await probe.FollowAsync(place, CreateRequest(tail), noteQuiet: () => { }, cancel)
+            ?? throw new IOException("the damaged log is gone");
+        connection.Opening = connection.Opening with { IsAfterDamage = true };
+        return connection;
+    }
+
+    private LogRequest CreateRequest(int tail) => new(_since, Follow: !_traits.IsFinite, tail);
+
+    /// <returns>Null if no tail reaches back to the place.</returns>
+    private async Task<LogConnection?> SearchAsync(int tail, CancellationToken cancel)
+    {
+        for (var earliest = long.MaxValue; tail <= LogProbe.TailMax; tail *= LogProbe.TailFactor)
+        {
+            var connection = await probe.TryPeekAsync(CreateRequest(tail), cancel);
+            var first = connection?.FirstTimestamp ?? long.MaxValue;
+            // A longer tail that begins with the same line has all that the filter lets pass.
+            var isReached = first < place.Resume - Overlap || (first == earliest && first <= place.Resume);
+            if (isReached || place.IsAfter(first, connection?.BeginsWithStderr == true)) return connection;
+            connection?.Dispose();
+            // A busy log can grow by more than a short tail between two requests.
+            var isExhausted = connection is null || (first >= earliest && tail > LogProbe.TailMin);
+            earliest = first;
+            if (_traits.ConfusesCompressedFiles)
+            {
+                await Task.Delay(CleanupTime, time, cancel);
+                // Without the filter, each request decompresses all files, so it is the last resort.
+                if (_since > 0 && isExhausted)
+                {
+                    _since = 0;
+                    continue;
+                }
+            }
+
+            if (isExhausted) break;
+        }
+
+        return null;
+    }
+}
