@@ -1,7 +1,7 @@
 namespace Weir.Node.ContainerLogs;
 
 /// <summary>An engine's state of a container. Times are Unix nanoseconds, and 0 for never.</summary>
-internal sealed record RunStatus(bool IsRunning, long Started, long Finished);
+internal sealed record InspectedRun(bool IsRunning, long Started, long Finished);
 
 internal enum RunState : byte
 {
@@ -58,7 +58,7 @@ internal sealed class RunMachine
     public RunStep Step { get; private set; }
 
     /// <summary>From the last inspection that found the container.</summary>
-    public RunStatus Status { get; private set; } = new(IsRunning: false, 0, 0);
+    public InspectedRun Status { get; private set; } = new(IsRunning: false, 0, 0);
 
     public ReadOutcome Outcome { get; private set; }
 
@@ -80,7 +80,7 @@ internal sealed class RunMachine
 
     /// <param name="status">Null: the container is gone.</param>
     /// <param name="isDue">The last run of the stopped container is wanted, and was not completed before.</param>
-    public void NoteInspected(RunStatus? status, bool isDue)
+    public void NoteInspected(InspectedRun? status, bool isDue)
     {
         var lastRead = _lastRead;
         _lastRead = RunStep.Inspect;

@@ -204,7 +204,8 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
         _details = details;
         var finishedAt = details.GetFinishedAt();
-        var status = new RunStatus(details.State?.Running == true, ToUnix(details.GetStartedAt()), ToUnix(finishedAt));
+        var status = new InspectedRun(
+            details.State?.Running == true, ToUnix(details.GetStartedAt()), ToUnix(finishedAt));
         var isWanted = place != ContainerPlace.Start || context.IsWatched(finishedAt);
         Runs.NoteInspected(status, isWanted && details.State?.Status != "created" && place.Finished != status.Finished);
 

@@ -84,8 +84,9 @@ public sealed class AuditTests : IAsyncLifetime
     /// <summary>Lines of one hour are lost, and lines of another file and hour arrive twice.</summary>
     private async Task AssertFaultsAreFoundAsync(WeirProcess reader, WeirProcess asked)
     {
-        _proxy.Swallows = line => IsWithin(line, "lossy", hour: 1, Lost);
-        _proxy.Repeats = line => IsWithin(line, "doubled", hour: 2, Doubled);
+        // Only the last hour is always recent enough for a missing line to be lost: Loki can hide older ones.
+        _proxy.Swallows = line => IsWithin(line, "lossy", hour: 2, Lost);
+        _proxy.Repeats = line => IsWithin(line, "doubled", hour: 1, Doubled);
         WriteLog("lossy");
         WriteLog("doubled");
         await ArrivedAsync(reader, files: 3);
@@ -98,7 +99,7 @@ public sealed class AuditTests : IAsyncLifetime
             "of 13500 lines in 3 streams 7 are lacking and 5 are doubled", StringComparison.Ordinal), said.Output);
         using var answer = JsonDocument.Parse(exact.Output);
         Assert.Equal(
-            [Finding("lossy", hour: 1, Lost, 0), Finding("doubled", hour: 2, 0, Doubled)],
+            [Finding("doubled", hour: 1, 0, Doubled), Finding("lossy", hour: 2, Lost, 0)],
             answer.RootElement.GetProperty("findings").EnumerateArray().Select(one => (
                 one.GetProperty("labels").GetString()!, one.GetProperty("hour").GetDateTimeOffset(),
                 one.GetProperty("lacking").GetInt32(), one.GetProperty("doubled").GetInt32())));

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Bridges;
@@ -121,7 +122,8 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         if (suppressed > 0) Pair("suppressed", suppressed.ToString(CultureInfo.InvariantCulture));
     }
 
-    private void Pair(string key, string value) => LogfmtText.Append(_line, key, value);
+    private void Pair(string key, string value) =>
+        LogfmtText.Append(_line, key, value, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
 
     private void RenderJson(
         LogSeverity severity, string component, string message, ReadOnlySpan<LogField> fields, int suppressed)

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Encodings.Web;
 using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Ottl;
 
@@ -15,15 +16,16 @@ internal static class LogfmtText
     }
 
     /// <summary>A value with spaces or quotes is quoted.</summary>
-    public static void Append(StringBuilder line, string key, string value)
+    /// <param name="encoder">Escapes a quoted value. The default is that of collected lines.</param>
+    public static void Append(StringBuilder line, string key, string value, JavaScriptEncoder? encoder = null)
     {
         if (line.Length > 0) line.Append(' ');
         var isPlain = value.Length > 0 && !value.Any(letter => letter is <= ' ' or '"' or '=' or '\\' or '\x7f');
         line.Append(key.Replace(' ', '_')).Append('=')
-            .Append(isPlain ? value : Quote(value));
+            .Append(isPlain ? value : Quote(value, encoder));
     }
 
     /// <summary>Readable: only what would end the text is escaped.</summary>
-    public static string Quote(string value) =>
-        $"\"{LineJsonEncoder.Instance.Encode(value)}\"";
+    public static string Quote(string value, JavaScriptEncoder? encoder = null) =>
+        $"\"{(encoder ?? LineJsonEncoder.Instance).Encode(value)}\"";
 }
