@@ -1,5 +1,5 @@
-using Weir.Routing.Delivery.Composing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Sharding;

@@ -3,9 +3,9 @@ using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
-using Weir.Routing.Delivery.Composing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Lookups;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;

@@ -2,7 +2,6 @@ using System.Collections.ObjectModel;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Cardinality;
-using Weir.Routing.Delivery.Writers.Lookups;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Telemetry;
 

@@ -1,4 +1,4 @@
-using Weir.Routing.Delivery.Composing;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
 namespace Weir.Routing.Delivery.Lanes;
 

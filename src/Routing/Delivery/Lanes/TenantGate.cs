@@ -1,4 +1,4 @@
-using Weir.Routing.Delivery.Composing;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Lanes;

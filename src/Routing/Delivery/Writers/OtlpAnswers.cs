@@ -1,4 +1,4 @@
-using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Otlp;
 
 namespace Weir.Routing.Delivery.Writers;
 

@@ -3,8 +3,8 @@ using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Lines;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

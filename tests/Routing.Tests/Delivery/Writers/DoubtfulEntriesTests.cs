@@ -1,8 +1,8 @@
 using System.Text;
 using Weir.Protocol.Loki;
 using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Lookups;
 
 namespace Weir.Routing.Tests.Delivery.Writers;
 

@@ -1,6 +1,6 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Lookups;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Writers;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Lookups;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Writers;

@@ -1,5 +1,5 @@
 using System.Text;
-using Weir.Routing.Delivery.Writers.Lookups;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 
 namespace Weir.Routing.Tests.Delivery.Writers;
 

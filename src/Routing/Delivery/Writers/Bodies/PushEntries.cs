@@ -3,7 +3,6 @@ using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Snappy;
-using Weir.Routing.Delivery.Composing;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Foundation.Ports;

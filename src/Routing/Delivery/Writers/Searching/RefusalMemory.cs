@@ -1,4 +1,5 @@
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 namespace Weir.Routing.Delivery.Writers.Searching;
 

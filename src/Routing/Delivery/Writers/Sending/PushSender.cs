@@ -1,10 +1,12 @@
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
-using Weir.Routing.Delivery.Composing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Writers.Backends.Prometheus;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Lookups;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 

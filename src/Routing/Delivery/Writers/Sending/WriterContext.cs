@@ -1,6 +1,5 @@
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Lookups;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 

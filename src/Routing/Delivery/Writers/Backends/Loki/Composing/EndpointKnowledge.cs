@@ -1,0 +1,266 @@
+using Weir.Protocol.Time;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+
+/// <summary>When a request may be sent, and what its answer will be worth.</summary>
+/// <param name="ProofWait">The part of <paramref name="Wait"/> that only keeps a late stream unsharded.</param>
+/// <param name="MayHideError">Loki may shard the stream, and report the error of the last shard only.</param>
+internal sealed record Departure(TimeSpan Wait, TimeSpan ProofWait, bool MayHideError)
+{
+    public static readonly Departure Now = new(TimeSpan.Zero, TimeSpan.Zero, MayHideError: false);
+}
+
+/// <summary>What this node has learned about a tenant's streams and limits at one Loki endpoint. All lanes of the
+/// tenant share it, because Loki's limits apply to their sum. Thread-safe.</summary>
+/// <remarks>It is not stored. After a restart every stream is new, and the limits are Loki's defaults.</remarks>
+/// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
+internal sealed class EndpointKnowledge(TimeProvider time)
+{
+    /// <summary>Ten times what Loki allows a tenant by default.</summary>
+    public const int StreamsMax = 50_000;
+
+    // Durations are seconds. Loki forgets an idle stream after 30 minutes.
+    private const double ActiveFor = 15 * 60;
+    private const double RejectedFor = 60 * 60;
+    private const double Minute = 60;
+
+    // A stream whose lag stays within the tolerance for this long is always late, and not catching up.
+    private const double SteadyAfter = 10;
+    private const double LagTolerance = 4;
+
+    /// <summary>A stream that would have to wait longer is sharded already.</summary>
+    private const double ProofWaitMax = 2;
+
+    /// <summary>Requests of one push at a time, so those of this many streams take one round trip.</summary>
+    public const int ParallelMax = 8;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, StreamState> _streams = [];
+    private readonly long _createdAt = time.GetTimestamp();
+    private double _prunedAt;
+    private double _namedRate;
+    private double _namedAt = StreamState.Never;
+    private TimeSpan _lateAfter;
+    private double _behindAt = StreamState.Never;
+    private volatile int _rateLimits;
+    private volatile bool _reportsEveryError;
+
+    /// <summary>The endpoint is a Weir node, whose answer covers the whole push.</summary>
+    public bool ReportsEveryError
+    {
+        get => _reportsEveryError;
+        set => _reportsEveryError = value;
+    }
+
+    /// <summary>How often Loki has rejected a stream for its rate.</summary>
+    public int RateLimits => _rateLimits;
+
+    /// <summary>Loki has rejected a late or fast stream within the last hour.</summary>
+    public bool HasRejections
+    {
+        get
+        {
+            lock (_gate) return Now - Math.Max(_namedAt, _behindAt) < RejectedFor;
+        }
+    }
+
+    /// <summary>How far an entry may be behind before it is at risk.</summary>
+    public TimeSpan LateAfter
+    {
+        get
+        {
+            lock (_gate) return Now - _behindAt < RejectedFor ? _lateAfter : LokiLimits.LateAfter;
+        }
+    }
+
+    /// <summary>Loki has named its rate limit for a stream within the last hour, so fast streams are paced.</summary>
+    public bool IsPacing
+    {
+        get
+        {
+            lock (_gate) return IsNamed(Now);
+        }
+    }
+
+    private double Now => time.GetElapsedTime(_createdAt).TotalSeconds;
+
+    /// <summary>Sets the risks of the streams of a push.</summary>
+    public void Assess(IReadOnlyList<PushedStream> streams)
+    {
+        var clock = UnixNanoseconds.Of(time.GetUtcNow());
+        var lateAfter = LokiLimits.ToNanoseconds(LateAfter);
+        lock (_gate)
+        {
+            var now = Now;
+            if (now - _prunedAt > Minute) Prune(now);
+            foreach (var stream in streams)
+            {
+                var state = GetState(stream.Hash, now);
+                stream.IsNew = now - state.AcceptedAt > ActiveFor;
+                // Other nodes can use up the limit of a stream that they share with this one.
+                var isLimited = now - state.Pace?.LimitedAt < Minute;
+                stream.IsFast = isLimited || state.BurstBytes + stream.Bytes > GetBurst(now);
+                stream.LateBefore = Math.Max(clock, state.Newest) - lateAfter;
+                stream.WasRejected = now - state.RejectedAt < RejectedFor;
+            }
+        }
+    }
+
+    /// <summary>Lists the late streams that are due for a proof, starting with those that have waited longest. A
+    /// stream that is always late, as with a wrong time zone, is due once a minute.</summary>
+    public List<PushedStream> ListDue(List<PushedStream> late)
+    {
+        // Amid rejections, unverified lines are a warning. A few streams are cheap enough to prove every time.
+        var areAllDue = late.Count <= ParallelMax && HasRejections;
+        lock (_gate)
+        {
+            var now = Now;
+            return [.. late.Where(IsDue).OrderBy(stream => GetState(stream.Hash, now).ProvenAt)];
+
+            bool IsDue(PushedStream stream)
+            {
+                var state = GetState(stream.Hash, now);
+                var isSteady = now - state.LaggingSince >= SteadyAfter
+                    && Math.Abs(GetLag(stream.Newest) - state.Lag) <= LagTolerance
+                    && GetLag(stream.Oldest) - state.Lag <= Minute;
+                return areAllDue || !isSteady || now - state.ProvenAt >= Minute;
+            }
+        }
+    }
+
+    /// <summary>The size of the requests into which a stream at risk is cut.</summary>
+    /// <param name="mayWait">The budget allows waits that keep a late stream unsharded.</param>
+    public int GetPieceBytes(PushedStream stream, bool mayWait)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            var state = GetState(stream.Hash, now);
+            var bytes = stream.IsFast && IsNamed(now) ? (int)Math.Min(_namedRate / 2, int.MaxValue) : int.MaxValue;
+            if (!stream.IsLate || state.GetUnshardedWait(stream.Bytes) == 0) return bytes;
+            var isPaced = IsWorthWaiting(stream, state.GetUnshardedWait(LokiLimits.PieceBytes), mayWait);
+            return isPaced ? Math.Min(bytes, LokiLimits.PieceBytes) : bytes;
+        }
+    }
+
+    /// <summary>Counts a request against the limits of its streams. Call it once, before the first attempt.</summary>
+    /// <inheritdoc cref="GetPieceBytes"/>
+    public Departure Reserve(ComposedRequest request, bool mayWait)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            var departure = request.Own is null ? Departure.Now : Schedule(request.Own, request.OwnBytes, mayWait, now);
+            foreach (var stream in request.Streams)
+                GetState(stream.Hash, now).Add(request.GetBytes(stream), GetBurst(now));
+            return departure;
+        }
+    }
+
+    /// <summary>Loki has decided about a request.</summary>
+    public void NoteAnswered(ComposedRequest request, bool isAccepted)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            foreach (var stream in request.Streams)
+            {
+                var state = GetState(stream.Hash, now);
+                state.NoteArrived(request.GetBytes(stream));
+                if (request.Own is not null) state.ProvenAt = now;
+                if (!isAccepted) continue;
+                state.AcceptedAt = now;
+                state.Newest = Math.Max(state.Newest, stream.Newest);
+                if (!stream.IsLate || Math.Abs(GetLag(stream.Newest) - state.Lag) <= LagTolerance) continue;
+                state.Lag = GetLag(stream.Newest);
+                state.LaggingSince = now;
+            }
+        }
+    }
+
+    /// <summary>Loki has rejected entries of a stream as too far behind.</summary>
+    /// <param name="oldestAccepted">The limit that Loki has named.</param>
+    public void NoteTooFarBehind(int stream, long oldestAccepted)
+    {
+        // A lower max_chunk_age, or another sender whose clock is ahead, makes younger entries late.
+        var seconds = Math.Clamp(GetLag(oldestAccepted) / 2, Minute, LateAfter.TotalSeconds);
+        lock (_gate)
+        {
+            _lateAfter = TimeSpan.FromSeconds(seconds);
+            _behindAt = Now;
+            GetState(stream, _behindAt).RejectedAt = _behindAt;
+        }
+    }
+
+    /// <summary>Loki has rejected entries of a stream for its rate.</summary>
+    /// <param name="streams">The hashes that the stream can have, because Loki adds labels to its name.</param>
+    /// <param name="rate">The limit that Loki has named, in bytes per second; null if a query found the loss.</param>
+    public void NoteRateLimit(IEnumerable<int> streams, double? rate)
+    {
+        lock (_gate)
+        {
+            _namedRate = rate ?? GetRate(Now);
+            _namedAt = Now;
+            _rateLimits++;
+            foreach (var stream in streams)
+            {
+                var state = GetState(stream, _namedAt);
+                state.RejectedAt = _namedAt;
+                state.Pace ??= new StreamPace(_namedRate);
+                state.Pace.NoteLimited(_namedRate, _namedAt);
+            }
+        }
+    }
+
+    private static bool IsWorthWaiting(PushedStream stream, double wait, bool mayWait) =>
+        stream.WasRejected ? double.IsFinite(wait) : mayWait && wait <= ProofWaitMax;
+
+    private Departure Schedule(PushedStream stream, int bytes, bool mayWait, double now)
+    {
+        var state = GetState(stream.Hash, now);
+        var paceWait = 0.0;
+        var isAboveLimit = false;
+        if (stream.IsFast && IsNamed(now))
+        {
+            state.Pace ??= new StreamPace(_namedRate);
+            paceWait = state.Pace.Reserve(bytes, now);
+            isAboveLimit = state.Pace.Rate > _namedRate;
+        }
+
+        var unshardedWait = state.GetUnshardedWait(bytes);
+        var isKeptUnsharded = stream.IsLate && IsWorthWaiting(stream, unshardedWait, mayWait);
+        var wait = isKeptUnsharded ? Math.Max(paceWait, unshardedWait) : paceWait;
+        var mayHideError = wait < unshardedWait && (stream.IsLate || isAboveLimit);
+        return new Departure(TimeSpan.FromSeconds(wait), TimeSpan.FromSeconds(wait - paceWait), mayHideError);
+    }
+
+    private bool IsNamed(double now) => now - _namedAt < RejectedFor;
+
+    private double GetRate(double now) => IsNamed(now) ? _namedRate : LokiLimits.StreamRate;
+
+    /// <summary>Loki does not name its burst, so only one second of a named rate is assumed.</summary>
+    private double GetBurst(double now) => IsNamed(now) ? _namedRate : LokiLimits.StreamBurst;
+
+    private double GetLag(long timestamp) =>
+        (UnixNanoseconds.Of(time.GetUtcNow()) - (double)timestamp) / UnixNanoseconds.PerSecond;
+
+    private StreamState GetState(int stream, double now)
+    {
+        if (!_streams.TryGetValue(stream, out var state))
+        {
+            state = new StreamState();
+            // A stream beyond the limit stays new until others expire.
+            if (_streams.Count < StreamsMax) _streams[stream] = state;
+        }
+
+        state.Drain(now, GetRate(now));
+        return state;
+    }
+
+    private void Prune(double now)
+    {
+        _prunedAt = now;
+        foreach (var (stream, state) in _streams)
+            if (now - state.SentAt > ActiveFor && now - state.RejectedAt > RejectedFor) _streams.Remove(stream);
+    }
+}

@@ -1,0 +1,122 @@
+using System.Buffers;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Snappy;
+using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+
+/// <summary>Decodes Loki fragments into runs of entries, and encodes new fragments from runs. The runs are valid until
+/// it is disposed.</summary>
+internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
+{
+    /// <summary>The precision with which a stream is cut into requests.</summary>
+    private const int RunBytesMax = 8 * 1024;
+
+    private readonly Dictionary<Fragment, byte[]> _requests = [];
+
+    /// <summary>Decodes the fragment only if its builder has not left the list.</summary>
+    /// <exception cref="InvalidDataException">The fragment is malformed.</exception>
+    public StreamElement[] GetElements(Fragment fragment) =>
+        fragment.Elements ??= StreamElement.List(Decode(fragment).AsSpan(0, fragment.Facts.UncompressedLength));
+
+    /// <exception cref="InvalidDataException">The fragment is malformed.</exception>
+    public List<EntryRun> ReadRuns(Fragment fragment) => Read(fragment, RunBytesMax);
+
+    /// <summary>Reads one run for each entry, to sort or select entries.</summary>
+    /// <inheritdoc cref="ReadRuns"/>
+    public List<EntryRun> ReadEntries(IEnumerable<Fragment> fragments) =>
+        [.. fragments.SelectMany(fragment => Read(fragment, runBytesMax: 0))];
+
+    /// <summary>Consecutive runs with equal labels become one element.</summary>
+    /// <param name="runs">At least one.</param>
+    public ComposedFragment Write(List<EntryRun> runs)
+    {
+        var bytesMax = runs.Sum(run => PushRequestWriter.StreamBytes(run.Labels.Length, run.Bytes));
+        var request = ArrayPool<byte>.Shared.Rent(bytesMax);
+        var elements = new List<StreamElement>();
+        var length = 0;
+        for (var next = 0; next < runs.Count;)
+        {
+            var labels = runs[next].Labels.Span;
+            var end = next;
+            var bytes = 0;
+            while (end < runs.Count && runs[end].Labels.Span.SequenceEqual(labels)) bytes += runs[end++].Bytes;
+            elements.Add(new StreamElement(StreamElement.Hash(labels), bytes));
+            length += PushRequestWriter.WriteStreamHeader(request.AsSpan(length), labels, bytes);
+            while (next < end) length += runs[next++].Write(request.AsSpan(length));
+        }
+
+        var block = encoders.Compress(request.AsSpan(0, length));
+        ArrayPool<byte>.Shared.Return(request);
+        var facts = new FragmentFacts(length, runs.Sum(run => run.Entries), runs.Sum(run => run.LineBytes),
+            runs.Min(run => run.Oldest), runs.Max(run => run.Newest));
+        return new ComposedFragment(facts, block, ListOrigins(runs)) { Rented = block.Array, Elements = [.. elements] };
+    }
+
+    public static List<EntryOrigin> ListOrigins(List<EntryRun> runs)
+    {
+        var origins = new List<EntryOrigin>();
+        for (var next = 0; next < runs.Count;)
+        {
+            var origin = runs[next].Origin;
+            var entries = 0;
+            while (next < runs.Count && runs[next].Origin == origin) entries += runs[next++].Entries;
+            origins.Add(new EntryOrigin(origin, entries));
+        }
+
+        return origins;
+    }
+
+    public void Dispose()
+    {
+        foreach (var request in _requests.Values) ArrayPool<byte>.Shared.Return(request);
+        _requests.Clear();
+    }
+
+    private List<EntryRun> Read(Fragment fragment, int runBytesMax)
+    {
+        var request = Decode(fragment);
+        var reader = new PushRequestReader(request.AsSpan(0, fragment.Facts.UncompressedLength));
+        var origins = new OriginReader(fragment);
+        var runs = new List<EntryRun>();
+        var labels = ReadOnlyMemory<byte>.Empty;
+        var stream = 0;
+        EntryRun? run = null;
+        for (var token = reader.Read(); token != PushToken.End; token = reader.Read())
+        {
+            if (token == PushToken.Fault) throw new InvalidDataException(reader.Fault);
+            if (token == PushToken.Stream)
+            {
+                request.AsSpan().Overlaps(reader.Labels, out var labelsStart);
+                labels = request.AsMemory(labelsStart, reader.Labels.Length);
+                stream = StreamElement.Hash(reader.Labels);
+                run = null;
+                continue;
+            }
+
+            var origin = origins.ReadNext();
+            request.AsSpan().Overlaps(reader.EntryContent, out var start);
+            if (run?.Origin == origin && run.TryAdd(reader, start, runBytesMax)) continue;
+            run = new EntryRun(request, start, reader.EntryContent.Length)
+            {
+                Labels = labels, Stream = stream, Origin = origin, Oldest = reader.Timestamp,
+                Newest = reader.Timestamp, LineBytes = reader.Line.Length,
+            };
+            runs.Add(run);
+        }
+
+        return runs;
+    }
+
+    private byte[] Decode(Fragment fragment)
+    {
+        if (_requests.TryGetValue(fragment, out var request)) return request;
+        request = ArrayPool<byte>.Shared.Rent(fragment.Facts.UncompressedLength);
+        if (!SnappyDecoder.TryDecompress(fragment.Body.Span, request, out var length)
+            || length != fragment.Facts.UncompressedLength) throw new InvalidDataException("a broken Snappy block");
+        _requests[fragment] = request;
+        return request;
+    }
+}

@@ -1,0 +1,30 @@
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+
+/// <summary>Loki's default limits, with the margins that Weir keeps from them.</summary>
+/// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
+internal static class LokiLimits
+{
+    /// <summary><c>per_stream_rate_limit</c> is 3 MiB a second.</summary>
+    public const double StreamRate = 3_000_000;
+
+    /// <summary><c>per_stream_rate_limit_burst</c> is 15 MiB.</summary>
+    public const double StreamBurst = 15_000_000;
+
+    /// <summary>The distributor shards a stream when its bytes per second plus the request exceed 1.5 MiB. So a stream
+    /// that was quiet can send this much at once.</summary>
+    public const int UnshardedBurst = 1_300_000;
+
+    /// <summary>Bytes per second at which a stream stays unsharded, in requests of <see cref="PieceBytes"/>.</summary>
+    public const double UnshardedRate = 900_000;
+
+    public const int PieceBytes = 256 * 1024;
+
+    /// <summary>An ingester accepts entries up to an hour behind the newest of their stream.</summary>
+    public static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(30);
+
+    /// <summary>Queries do not ask the ingesters for entries that are older than <c>query_ingesters_within</c>, which
+    /// is three hours, or 2 h 41 min in a single binary. Such entries are invisible until they are flushed.</summary>
+    public static readonly TimeSpan VisibleWithin = TimeSpan.FromMinutes(160);
+
+    public static long ToNanoseconds(TimeSpan span) => span.Ticks * TimeSpan.NanosecondsPerTick;
+}

@@ -1,0 +1,254 @@
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+
+/// <summary>How much proof a push can afford.</summary>
+/// <param name="RequestsMax">Late streams that may get their own request, besides those that Loki has rejected.</param>
+/// <param name="MayWait">A late stream may be paced to keep it unsharded.</param>
+internal sealed record ProofAllowance(int RequestsMax, bool MayWait)
+{
+    public static readonly ProofAllowance Unlimited = new(int.MaxValue, MayWait: true);
+}
+
+/// <summary>Turns the fragments of one push into requests whose answers prove something. Loki reports only the error of
+/// the last stream element. So a late or fast stream gets its own request, as one element. The other streams share a
+/// request that ends with the new ones, or else with the largest. No I/O.</summary>
+/// <remarks>A fragment is encoded again only if a stream has to leave it.</remarks>
+/// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
+internal sealed class RequestComposer
+{
+    /// <summary>A stream with fewer bytes in a push is below any rate limit in real use.</summary>
+    private const int LargeBytesMin = 16 * 1024;
+
+    /// <summary>Clocks, and the lines of one source, differ by less. Nanoseconds.</summary>
+    private const long Skew = 60 * UnixNanoseconds.PerSecond;
+
+    private readonly List<Fragment> _fragments;
+    private readonly EndpointKnowledge _knowledge;
+    private readonly FragmentCutter _cutter;
+    private readonly List<PushedStream> _streams = [];
+    private readonly Dictionary<int, PushedStream> _byHash = [];
+    private readonly Dictionary<Fragment, List<EntryRun>> _runs = [];
+    private StreamElement _lastElement;
+
+    private RequestComposer(List<Fragment> fragments, EndpointKnowledge knowledge, FragmentCutter cutter)
+    {
+        _fragments = fragments;
+        _knowledge = knowledge;
+        _cutter = cutter;
+    }
+
+    /// <param name="allowance">Null if the endpoint needs no proof of late and fast streams.</param>
+    /// <returns>Requests with the same entries. Those with a common stream must be sent in this order.</returns>
+    public static List<ComposedRequest> Compose(
+        List<Fragment> fragments, EndpointKnowledge knowledge, ProofAllowance? allowance, SnappyEncoders encoders,
+        DateTimeOffset now)
+    {
+        using var cutter = new FragmentCutter(encoders);
+        try
+        {
+            var composer = new RequestComposer(fragments, knowledge, cutter);
+            var requests = composer.Compose(allowance, UnixNanoseconds.Of(now));
+            requests.RemoveAll(request => request.Fragments.Count == 0);
+            if (requests.Sum(request => CountEntries(request.Fragments)) == CountEntries(fragments)) return requests;
+        }
+        catch (InvalidDataException)
+        {
+            // The endpoint will reject it.
+        }
+
+        // A fragment is malformed, or is not what its host has declared. Sent alone, it cannot harm the others.
+        return fragments.ConvertAll(fragment => new ComposedRequest([fragment], []));
+    }
+
+    private static long CountEntries(List<Fragment> fragments) => fragments.Sum(one => (long)one.Facts.Entries);
+
+    private List<ComposedRequest> Compose(ProofAllowance? allowance, long now)
+    {
+        CountStreams();
+        _knowledge.Assess(_streams);
+        if (allowance is null) return [ComposeShared(_streams, own: [], largest: null)];
+
+        ReadTimes(now);
+        var own = ChooseOwn(allowance.RequestsMax);
+        var shared = own.Count == 0 ? _streams : [.. _streams.Except(own)];
+        var requests = new List<ComposedRequest>();
+        if (shared.Count > 0) requests.Add(ComposeShared(shared, own, FindMisplacedLargest(shared)));
+        if (own.Count > 0) AddOwnRequests(requests, own, allowance.MayWait);
+        return requests;
+    }
+
+    private void CountStreams()
+    {
+        foreach (var fragment in _fragments)
+        {
+            foreach (var element in _cutter.GetElements(fragment))
+            {
+                var stream = GetStream(element.Stream);
+                stream.Bytes += element.Bytes;
+                stream.Elements++;
+                _lastElement = element;
+            }
+        }
+    }
+
+    /// <summary>Reads the timestamps of the streams, unless the fragments' headers show that all are fresh.</summary>
+    private void ReadTimes(long now)
+    {
+        if (_fragments.TrueForAll(fragment => IsFresh(fragment, now))) return;
+        var lateAfter = LokiLimits.ToNanoseconds(_knowledge.LateAfter);
+        foreach (var fragment in _fragments)
+        {
+            var facts = fragment.Facts;
+            var elements = _cutter.GetElements(fragment);
+            if (elements.Length == 1 && (double)facts.TimestampMax - facts.TimestampMin < lateAfter)
+                GetStream(elements[0].Stream).AddTimes(facts.TimestampMin, facts.TimestampMax);
+            else
+                foreach (var run in GetRuns(fragment)) GetStream(run.Stream).AddTimes(run.Oldest, run.Newest);
+        }
+
+        // The push itself can move a stream's window ahead of the clock.
+        foreach (var stream in _streams)
+            if (stream.Newest > now) stream.LateBefore = Math.Max(stream.LateBefore, stream.Newest - lateAfter);
+    }
+
+    private bool IsFresh(Fragment fragment, long now)
+    {
+        foreach (var element in _cutter.GetElements(fragment))
+            if (fragment.Facts.TimestampMin < GetStream(element.Stream).LateBefore) return false;
+        return fragment.Facts.TimestampMax <= now + Skew;
+    }
+
+    private List<PushedStream> ChooseOwn(int requestsMax)
+    {
+        var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && stream.WasRejected));
+        var late = _streams.FindAll(stream => stream.IsLate && !stream.IsFast && !stream.WasRejected);
+        if (late.Count == 0) return own;
+        own.AddRange(_knowledge.ListDue(late).Take(requestsMax));
+        // A stream that is left alone has its own request at no cost.
+        if (own.Count == _streams.Count - 1) own.AddRange([.. late.Except(own)]);
+        return own;
+    }
+
+    /// <summary>A rate limit below Loki's default shows only if a large stream is the last element, in one piece.
+    /// </summary>
+    private PushedStream? FindMisplacedLargest(List<PushedStream> shared)
+    {
+        var largest = shared.MaxBy(stream => stream.Bytes);
+        if (largest is null || largest.Bytes < LargeBytesMin) return null;
+        if (!largest.IsNew && shared.Exists(stream => stream.IsNew)) return null;
+        var last = GetStream(_lastElement.Stream);
+        var isLastLarge = last.Elements == 1 && last.Bytes > largest.Bytes / 2 && last.IsNew == largest.IsNew;
+        return isLastLarge && shared.Contains(last) ? null : largest;
+    }
+
+    /// <param name="largest">A stream to merge into the last element.</param>
+    private ComposedRequest ComposeShared(List<PushedStream> shared, List<PushedStream> own, PushedStream? largest)
+    {
+        HashSet<PushedStream> removed = largest is null ? [.. own] : [.. own, largest];
+        // At its stream limit, Loki would refuse a new stream before a known one, and answer 204.
+        var fragments = Select(stream => !stream.IsNew && !removed.Contains(stream));
+        fragments.AddRange(Select(stream => stream.IsNew && !removed.Contains(stream)));
+        var merged = largest is null ? [] : ListRuns(stream => stream == largest);
+        if (merged.Count > 0) fragments.Add(_cutter.Write(merged));
+
+        var unproven = shared.Where(stream => stream.IsLate).ToHashSet();
+        return new ComposedRequest(fragments, shared)
+        {
+            Unproven = unproven.Count == 0 ? [] : FragmentCutter.ListOrigins(ListRuns(unproven.Contains)),
+        };
+    }
+
+    /// <summary>The streams take turns, so that neighbouring requests can be sent at the same time.</summary>
+    private void AddOwnRequests(List<ComposedRequest> requests, List<PushedStream> own, bool mayWait)
+    {
+        var cut = new Dictionary<PushedStream, int>();
+        foreach (var stream in own)
+        {
+            var pieceBytes = _knowledge.GetPieceBytes(stream, mayWait);
+            var isReady = stream.Elements == 1 && stream.Bytes <= pieceBytes && !NeedsSorting(stream);
+            var whole = _fragments.Find(one => one.Elements is [var only] && only.Stream == stream.Hash);
+            if (whole is null || !isReady) cut[stream] = pieceBytes;
+            else requests.Add(CreateOwn(stream, whole, stream.Bytes));
+        }
+
+        var runs = own.Exists(NeedsSorting) ? _cutter.ReadEntries(_fragments) : ListRuns(cut.ContainsKey);
+        var byStream = runs.ToLookup(run => GetStream(run.Stream));
+        var pieces = cut.Keys.Select(stream => Cut(stream, byStream[stream], cut[stream])).ToList();
+        for (var turn = 0; pieces.Exists(list => turn < list.Count); turn++)
+            requests.AddRange(pieces.Where(list => turn < list.Count).Select(list => list[turn]));
+    }
+
+    /// <summary>Hosts or replicas that share a stream would push each other's entries out of Loki's window.</summary>
+    private static bool NeedsSorting(PushedStream stream) => stream.IsLate && stream.Disorder > Skew;
+
+    private List<ComposedRequest> Cut(PushedStream stream, IEnumerable<EntryRun> runs, int pieceBytes)
+    {
+        List<EntryRun> ordered = NeedsSorting(stream) ? [.. runs.OrderBy(run => run.Oldest)] : [.. runs];
+        var pieces = new List<ComposedRequest>();
+        for (var next = 0; next < ordered.Count;)
+        {
+            var first = next;
+            var bytes = ordered[next++].Bytes;
+            while (next < ordered.Count && bytes + ordered[next].Bytes <= pieceBytes) bytes += ordered[next++].Bytes;
+            pieces.Add(CreateOwn(stream, _cutter.Write(ordered[first..next]), bytes));
+        }
+
+        return pieces;
+    }
+
+    private static ComposedRequest CreateOwn(PushedStream stream, Fragment fragment, int bytes) =>
+        new([fragment], [stream]) { Own = stream, OwnBytes = bytes };
+
+    /// <summary>The entries of some streams. A fragment that has no other streams stays as it is.</summary>
+    private List<Fragment> Select(Func<PushedStream, bool> isWanted)
+    {
+        var selected = new List<Fragment>();
+        foreach (var fragment in _fragments)
+        {
+            var wanted = CountElements(fragment, isWanted);
+            if (wanted == 0) continue;
+            if (wanted == _cutter.GetElements(fragment).Length)
+            {
+                selected.Add(fragment);
+                continue;
+            }
+
+            var runs = GetRuns(fragment).FindAll(run => isWanted(GetStream(run.Stream)));
+            if (runs.Count > 0) selected.Add(_cutter.Write(runs));
+        }
+
+        return selected;
+    }
+
+    private List<EntryRun> ListRuns(Func<PushedStream, bool> isWanted) =>
+    [
+        .. _fragments.Where(fragment => CountElements(fragment, isWanted) > 0).SelectMany(GetRuns)
+            .Where(run => isWanted(GetStream(run.Stream))),
+    ];
+
+    private int CountElements(Fragment fragment, Func<PushedStream, bool> isWanted)
+    {
+        var count = 0;
+        foreach (var element in _cutter.GetElements(fragment))
+            if (isWanted(GetStream(element.Stream))) count++;
+        return count;
+    }
+
+    private List<EntryRun> GetRuns(Fragment fragment)
+    {
+        if (!_runs.TryGetValue(fragment, out var runs)) _runs[fragment] = runs = _cutter.ReadRuns(fragment);
+        return runs;
+    }
+
+    private PushedStream GetStream(int hash)
+    {
+        if (_byHash.TryGetValue(hash, out var stream)) return stream;
+        stream = new PushedStream(hash);
+        _byHash[hash] = stream;
+        _streams.Add(stream);
+        return stream;
+    }
+}

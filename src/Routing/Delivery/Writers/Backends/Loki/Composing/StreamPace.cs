@@ -1,0 +1,40 @@
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+
+/// <summary>The rate at which a fast stream is sent after Loki has named its limit. It starts below that limit, and
+/// rises while Loki accepts the stream, because sharding or an operator can raise the limit.</summary>
+internal sealed class StreamPace(double limit)
+{
+    private const double StartShare = 0.9;
+
+    // Per second of sending. Each complaint halves it, so that a limit that stays is seldom hit again.
+    private const double GrowthMax = 0.1;
+    private const double GrowthMin = 0.001;
+
+    /// <summary>Seconds for one request, so that a tiny limit does not stop the lane for hours.</summary>
+    private const double IntervalMax = 10;
+
+    private double _growth = GrowthMax;
+    private double _nextAt;
+
+    /// <summary>Bytes per second.</summary>
+    public double Rate { get; private set; } = limit * StartShare;
+
+    public double LimitedAt { get; private set; } = StreamState.Never;
+
+    /// <returns>Seconds to wait before the request.</returns>
+    public double Reserve(int bytes, double now)
+    {
+        var wait = Math.Max(_nextAt - now, 0);
+        _nextAt = now + wait + Math.Min(bytes / Rate, IntervalMax);
+        // Only a pace that holds the stream back has been tested.
+        if (wait > 0) Rate += _growth * bytes;
+        return wait;
+    }
+
+    public void NoteLimited(double namedLimit, double now)
+    {
+        Rate = namedLimit * StartShare;
+        LimitedAt = now;
+        _growth = Math.Max(_growth / 2, GrowthMin);
+    }
+}

@@ -1,0 +1,79 @@
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+
+/// <summary>What the <see cref="EndpointKnowledge"/> remembers of one stream, under its lock. Times are seconds on its
+/// monotonic clock.</summary>
+/// <remarks>Three leaky buckets estimate what Loki has measured of the stream.</remarks>
+internal sealed class StreamState
+{
+    public const double Never = double.NegativeInfinity;
+
+    /// <summary>Loki's estimate of a rate falls by 40 % each second, so older bytes do not matter.</summary>
+    private const double ShardBytesMax = 5 * LokiLimits.UnshardedRate;
+
+    /// <summary>A stream with fewer bytes per second counts as quiet.</summary>
+    private const double QuietRate = 50_000;
+
+    private double _drainedAt;
+
+    public double SentAt { get; private set; } = Never;
+
+    public double AcceptedAt { get; set; } = Never;
+
+    public double ProvenAt { get; set; } = Never;
+
+    public double RejectedAt { get; set; } = Never;
+
+    /// <summary>The newest timestamp that was read from its accepted pushes.</summary>
+    public long Newest { get; set; }
+
+    /// <summary>Seconds that its entries have been behind the clock since <see cref="LaggingSince"/>.</summary>
+    public double Lag { get; set; }
+
+    public double LaggingSince { get; set; }
+
+    /// <summary>Null until it is fast at an endpoint that has named its limit.</summary>
+    public StreamPace? Pace { get; set; }
+
+    /// <summary>Bytes above Loki's rate limit for a stream: the used part of the burst.</summary>
+    public double BurstBytes { get; private set; }
+
+    /// <summary>Bytes above <see cref="LokiLimits.UnshardedRate"/>.</summary>
+    public double ShardBytes { get; private set; }
+
+    /// <summary>Bytes since it was last quiet.</summary>
+    public double BusyBytes { get; private set; }
+
+    public void Drain(double now, double streamRate)
+    {
+        var elapsed = now - _drainedAt;
+        _drainedAt = now;
+        BurstBytes = Math.Max(BurstBytes - elapsed * streamRate, 0);
+        ShardBytes = Math.Max(ShardBytes - elapsed * LokiLimits.UnshardedRate, 0);
+        BusyBytes = Math.Max(BusyBytes - elapsed * QuietRate, 0);
+    }
+
+    /// <summary>Counts a request before it is sent, so that other lanes with this stream wait for their turn.</summary>
+    public void Add(int bytes, double streamBurst)
+    {
+        SentAt = _drainedAt;
+        // More than a burst is kept, so that a stream above the limit stays fast between its requests.
+        BurstBytes = Math.Min(BurstBytes + bytes, 2 * streamBurst);
+        ShardBytes = Math.Min(ShardBytes + bytes, ShardBytesMax);
+        BusyBytes = Math.Min(BusyBytes + bytes, 2 * LokiLimits.UnshardedBurst);
+    }
+
+    /// <summary>A request that was retried has drained from the buckets before Loki measured it.</summary>
+    public void NoteArrived(int bytes)
+    {
+        ShardBytes = Math.Max(ShardBytes, bytes);
+        BusyBytes = Math.Max(BusyBytes, bytes);
+    }
+
+    /// <summary>Seconds until Loki would not shard a request; infinite if the request is too large for that.</summary>
+    public double GetUnshardedWait(int bytes)
+    {
+        if (BusyBytes + bytes <= LokiLimits.UnshardedBurst) return 0;
+        if (bytes > LokiLimits.PieceBytes) return double.PositiveInfinity;
+        return Math.Max(ShardBytes + bytes - LokiLimits.PieceBytes, 0) / LokiLimits.UnshardedRate;
+    }
+}

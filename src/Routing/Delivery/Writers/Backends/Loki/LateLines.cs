@@ -1,0 +1,67 @@
+using System.Text;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki;
+
+/// <summary>How certain a <see cref="LineSearch"/> is of the lines of a request: which rejected ones are certainly
+/// absent from Loki, and which of the others have no proof. Lines are places in <see cref="PushEntries"/>.</summary>
+/// <param name="getVisibleFrom">The oldest timestamp of which a query shows all stored lines.</param>
+internal sealed class LateLines(PendingRequest request, PushEntries entries, Func<long> getVisibleFrom)
+{
+    private readonly List<int> _absent = [];
+    private readonly HashSet<int> _proven = [];
+    private readonly HashSet<int> _unverified = [];
+    private Doubt _doubt = request.Doubt;
+
+    /// <summary>The request has one element, whose entries cannot push each other out of Loki's window.</summary>
+    public bool IsOneElement => request.Composed.Own is not null;
+
+    public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
+
+    public bool IsVisible(PushEntry entry) => entry.Timestamp >= getVisibleFrom();
+
+    /// <summary>Call it for each answer of the search. Doubt about a part counts for the whole request.</summary>
+    public void NoteDoubt(in Settlement settled)
+    {
+        var doubt = PendingRequest.Combine(_doubt, settled);
+        if (doubt > _doubt) _doubt = doubt;
+    }
+
+    /// <summary>Refuses lines that Loki has rejected as too far behind. It rejects a repeat of a stored line in the
+    /// same way, so lines that an earlier attempt may have stored are unconfirmed.</summary>
+    public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(
+        lines, settled, isAbsent: entry => _doubt == Doubt.None || (_doubt == Doubt.NotFound && IsVisible(entry)));
+
+    /// <summary>Refuses lines of a rejected stream that a query has not found.</summary>
+    public void RefuseMissing(int[] lines, in Settlement settled) => Refuse(lines, settled, IsVisible);
+
+    public void NoteProven(IEnumerable<int> lines) => _proven.UnionWith(lines);
+
+    public void NoteUnverified(int[] lines) => _unverified.UnionWith(lines);
+
+    /// <summary>Loki cannot remove duplicates across streams, so only absent lines may go to a time shard.</summary>
+    public int[] ListShardable() => [.. _absent.Where(line => !TimeShards.IsShard(entries[line].Stream)).Order()];
+
+    /// <param name="stored">The lines that count as delivered.</param>
+    public int[] ListUnverified(int[] stored)
+    {
+        var composed = request.Composed;
+        var atRisk = composed.Streams
+            .Where(stream => composed.Own is null ? stream.IsLate || stream.IsFast : request.Departure!.MayHideError)
+            .Select(stream => stream.Hash).ToHashSet();
+        var unproven = entries.ByStream(stored).Where(lines => atRisk.Contains(Hash(entries[lines[0]].Stream)))
+            .SelectMany(lines => lines).Except(_proven);
+        return [.. unproven.Union(stored.Where(_unverified.Contains))];
+    }
+
+    private void Refuse(int[] lines, in Settlement settled, Func<PushEntry, bool> isAbsent)
+    {
+        var (absent, unconfirmed) = entries.Separate(entries.NotRefused(lines), isAbsent);
+        _absent.AddRange(absent);
+        entries.Refuse(absent, settled);
+        entries.Refuse(unconfirmed, settled.AsUnconfirmed());
+    }
+}

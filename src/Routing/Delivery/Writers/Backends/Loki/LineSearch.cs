@@ -1,0 +1,194 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Searching;
+using Weir.Routing.Delivery.Writers.Sending;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki;
+
+/// <summary>The search after a refusal of Loki.</summary>
+/// <remarks>Loki stores what it does not refuse, and tells of one kind of refusal only. So it is asked what it has.
+/// Stored entries are not sent again where that can be avoided: metric queries would count them twice.</remarks>
+internal sealed class LineSearch(PushEntries entries, PushSender sender, RefusalMemory memory, LateLines late)
+    : EntrySearch(entries, sender, memory)
+{
+    /// <summary>Streams of one push that get a request of their own at the stream limit.</summary>
+    private const int AloneMax = 64;
+
+    private int _alone;
+
+    public LateLines Late => late;
+
+    private PoisonLineSearch Poison => field ??= new PoisonLineSearch(this, Entries, Sender);
+
+    public override ValueTask RunAsync(Settlement settled, CancellationToken cancel)
+    {
+        if (settled.Verdict == Verdict.Stuck) Poison.NoteStuck(Entries.All);
+        return base.RunAsync(settled, cancel);
+    }
+
+    /// <summary>Sends a push while the tenant is at its stream limit. Loki reports the error of the last stream only,
+    /// so a 204 proves nothing about a new stream among others.</summary>
+    public async ValueTask SendApartAsync(bool isInDoubt, CancellationToken cancel)
+    {
+        var limit = Memory.StreamLimit;
+        var (active, others) = Entries.Separate(Entries.All, entry => Memory.IsActive(entry.Stream));
+        await SendAsync([active], isInDoubt, cancel);
+        NoteActive(active);
+        if (!Sender.CanLookUp || Entries.ByStream(others).Length == 1)
+            others = await SendAloneAsync(others, isInDoubt, cancel);
+        await SendAsync([others], isInDoubt, cancel);
+        var (_, open) = Entries.Separate(Entries.NotRefused(others), entry => Memory.IsActive(entry.Stream));
+        if (open.Length > 0 && limit is { } answer) await FindAdmittedAsync(open, [], answer, cancel);
+    }
+
+    protected override async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        late.NoteDoubt(settled);
+        switch (settled.Verdict)
+        {
+            case Verdict.Stuck:
+                await Poison.RunAsync(part, settled, cancel);
+                return;
+            case Verdict.Invalid
+                when RefusalText.FindBehind(settled.Detail, Entries, part, late.IsOneElement) is { } behind:
+                await FindBehindAsync(behind, settled, cancel);
+                await VerifyOthersAsync([.. part.Except(behind.Stream)], cancel);
+                return;
+            case Verdict.Invalid when part.Length > 1:
+                await FindInvalidAsync(part, settled, cancel);
+                return;
+            case Verdict.Blocked when Entries.ByStream(part).Length > 1:
+                if (await FindMissingAsync(part, cancel) is { } missing) Entries.Refuse(missing, settled);
+                else await ProveAsync(part, cancel);
+                return;
+            case Verdict.StreamLimit when Entries.ByStream(part).Length > 1:
+                Memory.NoteStreamLimit(settled);
+                var named = RefusalText.FindNewStream(settled.Detail, Entries, part);
+                await FindAdmittedAsync(part, named, settled, cancel);
+                return;
+            case Verdict.StreamLimit:
+                Memory.NoteStreamLimit(settled);
+                Refuse(part, settled);
+                return;
+            case Verdict.Tainted when Entries.Separate(part, entry => entry.HasBlankName) is ([_, ..] bad, var others):
+                Entries.Refuse(bad, settled);
+                await SendAsync([others], settled.IsInDoubt, cancel);
+                return;
+            case Verdict.Tainted:
+                await base.SearchAsync(part, settled, cancel);
+                return;
+            default:
+                Entries.Refuse(part, settled);
+                return;
+        }
+    }
+
+    private async ValueTask FindBehindAsync(BehindEntries behind, Settlement settled, CancellationToken cancel)
+    {
+        Sender.Knowledge.NoteTooFarBehind(LateLines.Hash(Entries[behind.Stream[0]].Stream), behind.OldestAccepted);
+        late.RefuseRejected(behind.Rejected, settled);
+        var open = Entries.NotRefused(behind.Stream);
+        if (open.Length > 0 && !behind.IsExact)
+        {
+            var missing = await FindMissingAsync(open, cancel);
+            if (missing is null) Entries.Refuse(open, settled.AsUnconfirmed());
+            else late.RefuseMissing(missing, settled);
+        }
+
+        late.NoteProven(open);
+    }
+
+    /// <summary>An ingester's error about one stream says nothing about the others, and hides their errors.</summary>
+    private async ValueTask VerifyOthersAsync(int[] others, CancellationToken cancel)
+    {
+        var missing = others.Length == 0 ? null : await FindMissingAsync(others, cancel);
+        if (missing is null)
+        {
+            late.NoteUnverified(others);
+            return;
+        }
+
+        var (absent, unknown) = Entries.Separate(missing, late.IsVisible);
+        late.NoteProven(others.Except(missing));
+        late.NoteUnverified(unknown);
+        await SendAsync(Entries.ByStream(absent), isInDoubt: false, cancel); // to hear why
+    }
+
+    private async ValueTask FindInvalidAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        var named = RefusalText.Find(settled.Detail, Entries, part);
+        Entries.Refuse(named.Refused, settled);
+        int[] open = [.. part.Except(named.Refused).Except(named.Stored)];
+        if (open.Length == 0) return;
+        // When the text lists all invalid entries, a stream that it does not name may still be blocked.
+        switch (await FindMissingAsync(open, cancel))
+        {
+            case { } missing when named.IsWhole:
+                await SendAsync([missing], isInDoubt: false, cancel); // to hear why
+                return;
+            case { } missing:
+                Entries.Refuse(missing, settled);
+                return;
+            case null when named.IsWhole:
+                await ProveAsync(open, cancel);
+                return;
+            default:
+                Entries.Refuse(open, settled.Because(DropReason.PartlyStored));
+                return;
+        }
+    }
+
+    /// <summary>Settles streams that were sent at the stream limit: the endpoint has those that it knew.</summary>
+    /// <param name="named">Entries of the stream that the answer names.</param>
+    private async ValueTask FindAdmittedAsync(int[] part, int[] named, Settlement limit, CancellationToken cancel)
+    {
+        if (await FindMissingAsync(part, cancel) is { } missing)
+        {
+            Entries.Refuse(missing, limit);
+            if (missing.Length > 0) Memory.NoteStreamLimit(limit);
+            NoteActive(part);
+            return;
+        }
+
+        Refuse(named, limit);
+        Entries.Refuse(await SendAloneAsync(Entries.NotRefused(part), isInDoubt: false, cancel), limit.AsUnconfirmed());
+    }
+
+    /// <summary>Gives each stream a request of its own, whose answer is about it alone.</summary>
+    /// <returns>The entries that no request was left for.</returns>
+    private async ValueTask<int[]> SendAloneAsync(int[] part, bool isInDoubt, CancellationToken cancel)
+    {
+        var left = new List<int[]>();
+        foreach (var stream in Entries.ByStream(part).OrderBy(one => Memory.WasRefused(Entries[one[0]].Stream)))
+        {
+            if (_alone >= AloneMax || !Memory.HasSteps)
+            {
+                left.Add(stream);
+                continue;
+            }
+
+            _alone++;
+            await SendAsync([stream], isInDoubt, cancel);
+            NoteActive(stream);
+            if (Entries.NotRefused(stream).Length == 0) Memory.TryStep(); // a stream that is taken costs only once
+        }
+
+        return Join(left);
+    }
+
+    private void NoteActive(int[] part)
+    {
+        foreach (var stream in Entries.ByStream(Entries.NotRefused(part))) Memory.NoteActive(Entries[stream[0]].Stream);
+    }
+
+    private ValueTask ProveAsync(int[] part, CancellationToken cancel) => ProveAsync(
+        part,
+        refuse: (streams, answer) => Refuse(streams, answer),
+        giveUp: (streams, answer) =>
+            Entries.Refuse(streams, answer.Verdict == Verdict.Blocked ? answer : answer.AsUnconfirmed()),
+        cancel);
+
+    private async ValueTask<int[]?> FindMissingAsync(int[] part, CancellationToken cancel) =>
+        Sender.CanLookUp ? await Sender.FindMissingAsync(Entries.Slice(part), cancel) : null;
+}

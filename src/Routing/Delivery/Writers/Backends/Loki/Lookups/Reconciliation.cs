@@ -1,0 +1,241 @@
+using System.Globalization;
+using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+
+/// <summary>The result of a lookup. Metrics use the same words.</summary>
+internal enum LookupOutcome : byte
+{
+    /// <summary>The endpoint has all entries.</summary>
+    Found,
+
+    /// <summary>It has none of them.</summary>
+    Missing,
+
+    /// <summary>It has some of them.</summary>
+    Partly,
+
+    /// <summary>It refuses queries: 401, 403, 405, …</summary>
+    Refused,
+
+    /// <summary>Its answer could not be read.</summary>
+    Failed,
+
+    /// <summary>It could not be reached.</summary>
+    Unreachable,
+
+    /// <summary>The push is too large to compare within the limits.</summary>
+    SkippedOverLimit,
+}
+
+/// <param name="Rest">The entries that were not found, when only a part was.</param>
+/// <param name="Detail">The failure, without secrets.</param>
+internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = null, string Detail = "")
+{
+    /// <inheritdoc cref="QueryAnswer.Failure"/>
+    public FaultKind? Failure { get; init; }
+
+    /// <summary>A failed lookup, as the reason why its push was not sent.</summary>
+    public PushAnswer ToAnswer() =>
+        PushAnswer.CreateUnsent(Failure ?? EndpointFaults.LookupFailed, $"{Detail}, when asked for the last push");
+
+    /// <summary>The answer was 404: from a gateway that is starting, or from an endpoint that only takes pushes.
+    /// </summary>
+    public bool IsNotFound { get; init; }
+}
+
+/// <summary>Asks an endpoint which entries of a push it has stored, when the result of the push is not
+/// known.</summary>
+/// <remarks>Entries are compared by stream, timestamp, line and metadata. When in doubt, an entry counts as missing:
+/// then it may be stored twice, but is never lost.</remarks>
+/// <seealso href="docs/decisions/0015-reconciliation.md"/>
+internal sealed class Reconciliation(
+    LaneKey lane, EndpointSettings endpoint, string tenant, LookupEvents events, SnappyEncoders encoders)
+{
+    // A push of unknown outcome is left alone for twice the shortest backoff, by default a second: an answer of 500, or
+    // a broken connection, may come while the endpoint is still storing it.
+    private const int SettleBackoffs = 2;
+
+    private static readonly TimeSpan SettleTimeMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>Lookups in a row that may fail; then the push is sent again as it is.</summary>
+    public const int FailuresMax = 3;
+
+    /// <summary>Uncompressed bytes of a push that is looked up: four times the default <c>batch_size</c>.</summary>
+    public const int PushBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>Queries that a lookup may take, pages included.</summary>
+    public const int QueriesMax = 32;
+
+    /// <summary>Bytes of all answers of a lookup.</summary>
+    public const int AnswerBytesMax = 16 * 1024 * 1024;
+
+    /// <summary>Entries of a page: what Loki allows by default.</summary>
+    public const int PageEntriesMax = 5000;
+
+    // A page is asked for as large as what is sought and some company of it; tiny ones would only take more queries.
+    private const int PageEntriesMin = 100;
+
+    // How Loki refuses a page: "limit > max_entries_limit_per_query (5000 > 1000)".
+    private const string LimitRefusal = "limit > max_entries_limit";
+
+    private readonly LookupMetrics _metrics =
+        events.LookupMetricsOf(lane.Destination, endpoint.Host, tenant);
+
+    /// <summary>How long a push of unknown outcome is left alone before it is looked up.</summary>
+    public TimeSpan SettleTime { get; } =
+        endpoint.BackoffMin * SettleBackoffs < SettleTimeMax ? endpoint.BackoffMin * SettleBackoffs : SettleTimeMax;
+
+    private int _pageEntriesMax = PageEntriesMax;
+
+    public bool IsOn => Access is { IsOn: true } && endpoint.GetRule(tenant) == TenantRule.Send;
+
+    /// <summary>How long the endpoint, which let nobody read, is not asked yet; zero while it is.</summary>
+    public TimeSpan OffFor => Access?.OffFor ?? TimeSpan.Zero;
+
+    private EndpointLookup? Access => endpoint.GetLookup(tenant);
+
+    /// <summary>Looks up the entries of a push. Waits while too many others are looked up.</summary>
+    public async ValueTask<Lookup> FindAsync(PushBody push, CancellationToken cancel)
+    {
+        var charge = push.Facts.UncompressedLength;
+        if (charge > PushBytesMax) return Conclude(new Lookup(LookupOutcome.SkippedOverLimit), push, 0);
+        await Access!.Gate.EnterAsync(charge, cancel);
+        try
+        {
+            if (!DoubtfulEntries.TryRead(push, out var entries))
+                return Conclude(new Lookup(LookupOutcome.Failed, Detail: "its streams cannot be queried"), push, 0);
+            var stopped = await SearchAsync(entries, cancel);
+            return Conclude(stopped ?? Compare(entries), push, entries.Found);
+        }
+        finally
+        {
+            Access!.Gate.Exit(charge);
+        }
+    }
+
+    /// <summary>Leaves an endpoint alone for a while that takes pushes and has no route for queries.</summary>
+    public void TurnOff(in Lookup lookup)
+    {
+        if (Access!.TurnOff())
+            events.PushLookedUp(lane, lookup with { Outcome = LookupOutcome.Refused }, 0, 0, isOff: true);
+    }
+
+    /// <returns>Null when all was asked; else why not.</returns>
+    private async ValueTask<Lookup?> SearchAsync(DoubtfulEntries entries, CancellationToken cancel)
+    {
+        var selectors = StreamSelectors.Of(entries.Streams);
+        var (queries, bytes) = (QueriesMax, AnswerBytesMax);
+        if (selectors.Count > queries) return new Lookup(LookupOutcome.SkippedOverLimit);
+        foreach (var (selector, streams) in selectors)
+        {
+            var wanted = Math.Max(2 * streams.Sum(stream => stream.Entries), PageEntriesMin);
+            var to = streams.Max(stream => stream.Until) + 1;
+            for (var from = streams.Min(stream => stream.From); from < to;)
+            {
+                if (queries-- == 0) return new Lookup(LookupOutcome.SkippedOverLimit);
+                _metrics.Queries.Increment();
+                var limit = Math.Min(wanted, _pageEntriesMax);
+                var answer = await Access!.Query.QueryAsync(
+                    new LogPageQuery(selector, from, to, limit, bytes), tenant, cancel);
+                if (AllowedEntries(answer) is { } allowed && allowed < limit)
+                {
+                    _pageEntriesMax = allowed;
+                    continue;
+                }
+
+                if (Fault(answer) is { } fault) return fault;
+                bytes -= answer.Body.Length;
+                _metrics.AnswerBytes.Add((long)answer.Body.Length);
+                if (StoredEntries.Read(answer.Body) is not { } page)
+                    return new Lookup(LookupOutcome.Failed, Detail: "the response is not a Loki query result");
+                Mark(entries, streams, page);
+                if (page.Count < limit) break;
+                // The last instant may have more than the page showed; a page of one instant alone cannot be passed.
+                if (page.Until <= from) return new Lookup(LookupOutcome.SkippedOverLimit);
+                from = page.Until;
+            }
+        }
+
+        return null;
+    }
+
+    private static void Mark(DoubtfulEntries entries, IReadOnlyList<DoubtfulStream> streams, StoredEntries page)
+    {
+        var more = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var stored in page.Streams)
+        {
+            foreach (var stream in streams)
+            {
+                if (!stream.IsNamedBy(stored.Labels, more) || (page.IsCategorized && more.Count > 0)) continue;
+                foreach (var entry in stored.Entries)
+                {
+                    var whole = page.IsCategorized ? entry : entry with { Metadata = more };
+                    entries.Mark(stream, whole, page.IsCategorized);
+                }
+            }
+        }
+    }
+
+    private Lookup Compare(DoubtfulEntries entries)
+    {
+        if (entries.Found == entries.Count) return new Lookup(LookupOutcome.Found);
+        return entries.Found == 0
+            ? new Lookup(LookupOutcome.Missing)
+            : new Lookup(LookupOutcome.Partly, entries.Missing(encoders));
+    }
+
+    /// <returns>The page that the endpoint allows, where it refused one for being larger.</returns>
+    private static int? AllowedEntries(in QueryAnswer answer)
+    {
+        if (answer.Status != 400 || !answer.Detail.Contains(LimitRefusal, StringComparison.Ordinal)) return null;
+        var number = answer.Detail.AsSpan(answer.Detail.LastIndexOf("> ", StringComparison.Ordinal) + 2);
+        var end = number.IndexOfAnyExceptInRange('0', '9');
+        return int.TryParse(end < 0 ? number : number[..end], CultureInfo.InvariantCulture, out var allowed)
+            && allowed > 0 ? allowed : null;
+    }
+
+    private static Lookup? Fault(in QueryAnswer answer) => answer.Outcome switch
+    {
+        QueryOutcome.Unreachable =>
+            new Lookup(LookupOutcome.Unreachable, Detail: answer.Detail.TrimEnd('.')) { Failure = answer.Failure },
+        QueryOutcome.Failed =>
+            new Lookup(LookupOutcome.Failed, Detail: answer.Detail.TrimEnd('.')) { Failure = answer.Failure },
+        QueryOutcome.TooLarge => new Lookup(LookupOutcome.SkippedOverLimit),
+        _ => answer.Status switch
+        {
+            200 => null,
+            // The query or the moment, not the asking: its range, its size, the rate; a gateway that knows no route
+            // while it starts (404), a client that was cut off (499). Another try may have better luck.
+            400 or 404 or 408 or 413 or 422 or 425 or 429 or 499 or >= 500 and not 501 =>
+                new Lookup(LookupOutcome.Failed, Detail: LaneErrors.Describe(answer.Status, answer.Detail))
+                {
+                    IsNotFound = answer.Status == 404 || AnswerText.IsWrongPath(answer.Detail),
+                },
+            // 401, 403, 405, 501, a redirect to a login page: it is not for us to read.
+            _ => new Lookup(LookupOutcome.Refused, Detail: LaneErrors.Describe(answer.Status, answer.Detail)),
+        },
+    };
+
+    private Lookup Conclude(Lookup lookup, PushBody push, int found)
+    {
+        _metrics.Outcome(lookup.Outcome).Increment();
+        if (lookup.Outcome is LookupOutcome.Found or LookupOutcome.Missing or LookupOutcome.Partly)
+        {
+            _metrics.Entries("found").Add((long)found);
+            _metrics.Entries("missing").Add((long)(push.Facts.Entries - found));
+            Access!.TurnOn();
+        }
+
+        var isOff = lookup.Outcome == LookupOutcome.Refused && Access!.TurnOff();
+        events.PushLookedUp(lane, lookup, push.Facts.Entries, found, isOff);
+        return lookup;
+    }
+}

@@ -1,0 +1,166 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Searching;
+using Weir.Routing.Delivery.Writers.Sending;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki;
+
+/// <summary>Handles lines that keep getting the same unexplained 500 from Loki.</summary>
+/// <remarks>A partial outage fails whole streams, so other streams prove nothing. A line becomes a dead letter only if
+/// it keeps failing alone while a neighbour of the same stream is accepted. Streams that fail as a whole go to
+/// the <see cref="FailingStreamSearch"/>.</remarks>
+internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, PushSender sender)
+{
+    /// <summary>How often a line must fail right after its neighbour was accepted. Together with
+    /// <see cref="Patience.Usual"/>, it has then failed for at least two minutes.</summary>
+    private const int Confirmations = 6;
+
+    /// <summary>Nanoseconds by which a test line may overtake its stream. Loki's default window is an hour.</summary>
+    private const long AheadMax = 30 * 60 * 1_000_000_000L;
+
+    private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(10);
+
+    // The last accepted line of each stream. Loki accepts that line again without storing it twice.
+    private readonly Dictionary<string, (PushEntries Push, int Place)> _neighbours = new(StringComparer.Ordinal);
+
+    // The lines of all parts that got stuck. Those that no longer wait are settled.
+    private readonly SortedSet<int> _stuck = [];
+
+    /// <summary>Notes a part as it was first pushed, before lookups took out the lines that Loki has.</summary>
+    public void NoteStuck(int[] part) => _stuck.UnionWith(part);
+
+    /// <summary>Returns when every line of the part is stored or refused.</summary>
+    public async ValueTask RunAsync(int[] part, Settlement stuck, CancellationToken cancel)
+    {
+        NoteStuck(part);
+
+        // A lookup or an earlier request may have settled the lines before this part.
+        NoteNeighbours(entries, entries.NotRefused(entries.All[..part[0]]));
+        if (sender.LastAccepted.Decode() is { } recent) NoteNeighbours(recent, recent.All);
+        for (var round = 0; stuck.Verdict == Verdict.Stuck; round++)
+        {
+            part = await SetAsideStreamsAsync(stuck.Rest ?? part, stuck, cancel);
+            if (part.Length > 0) part = await IsolateAsync(part, stuck, round, cancel);
+            if (part.Length == 0) return;
+            stuck = await PushAsync(part, Patience.Usual with { Failures = stuck.Failures }, cancel);
+        }
+
+        await search.ResolveAsync(part, stuck, cancel);
+    }
+
+    /// <returns>The lines that still wait, if no stream was set aside.</returns>
+    private async ValueTask<int[]> SetAsideStreamsAsync(int[] part, Settlement stuck, CancellationToken cancel)
+    {
+        var delivered = new List<int>();
+        var suspects = new StuckPart(entries, part, stuck)
+        {
+            Stored = entries.NotRefused([.. _stuck.Except(part)]),
+            Accepted = places =>
+            {
+                NoteNeighbours(entries, places);
+                delivered.AddRange(places);
+            },
+            FailsAsWholeAsync = async stream =>
+            {
+                var accepted = await TestStreamAsync(stream, cancel);
+                delivered.AddRange(accepted ?? []);
+                return accepted is null;
+            },
+        };
+        await sender.FailingStreams.RunAsync(suspects, cancel);
+        return [.. part.Except(delivered)];
+    }
+
+    /// <returns>The lines that still wait.</returns>
+    private async ValueTask<int[]> IsolateAsync(int[] part, Settlement stuck, int round, CancellationToken cancel)
+    {
+        // One stream is tested in each round, which keeps a total outage cheap.
+        var streams = entries.ByStream(part);
+        var tested = streams[round % streams.Length];
+        if (await TestStreamAsync(tested, cancel) is not { } accepted) return part;
+        var failing = await FindFailingAsync([.. part.Except(accepted)], [entries[tested[0]].Stream], cancel);
+        var suspects = failing.FindAll(lines => lines.Length == 1);
+        for (var done = 0; done < Confirmations && suspects.Count > 0; done++)
+        {
+            await sender.WaitAsync(stuck, ConfirmationInterval, cancel);
+            foreach (var line in suspects.ToArray())
+            {
+                if (!await TestNeighbourAsync(line[0], cancel)) suspects.Remove(line);
+                else if (await SendOnceAsync(line, cancel) is [])
+                {
+                    suspects.Remove(line);
+                    failing.Remove(line);
+                }
+            }
+        }
+
+        entries.Refuse(EntrySearch.Join(suspects), stuck);
+        return entries.NotRefused(EntrySearch.Join(failing));
+    }
+
+    /// <summary>Bisects a part, and settles the lines that do not fail.</summary>
+    /// <param name="healthy">The streams that are known to accept lines. Only these are split.</param>
+    /// <returns>The smallest failing groups that were found.</returns>
+    private async ValueTask<List<int[]>> FindFailingAsync(int[] part, HashSet<string> healthy, CancellationToken cancel)
+    {
+        part = await SendOnceAsync(part, cancel);
+        if (part.Length == 0) return [];
+        if (part.Length > 1 && entries.ByStream(part).Length == 1 && !healthy.Contains(entries[part[0]].Stream))
+        {
+            if (await TestStreamAsync(part, cancel) is not { } accepted) return [part];
+            healthy.Add(entries[part[0]].Stream);
+            part = [.. part.Except(accepted)];
+        }
+
+        if (search.TrySplit(part, byStreamOnly: false) is not [var first, var second]) return [part];
+        return [.. await FindFailingAsync(first, healthy, cancel), .. await FindFailingAsync(second, healthy, cancel)];
+    }
+
+    /// <summary>Tests whether Loki accepts any line of one stream.</summary>
+    /// <returns>The lines that the test has delivered, if any; null when Loki accepted nothing.</returns>
+    private async ValueTask<int[]?> TestStreamAsync(int[] stream, CancellationToken cancel)
+    {
+        if (await TestNeighbourAsync(stream[0], cancel)) return [];
+        // Lines that are too far behind say nothing about the stream, and later ones cannot harm them.
+        for (var areInvalid = true; areInvalid && stream.Length > 0;)
+        {
+            var oldest = stream.Min(place => entries[place].Timestamp);
+            (var near, stream) = entries.Separate(stream, entry => entry.Timestamp - oldest <= AheadMax);
+            foreach (var place in EntrySearch.Spread(near))
+            {
+                var verdict = (await PushAsync([place], Patience.None, cancel)).Verdict;
+                if (verdict == Verdict.Accepted) return [place];
+                areInvalid &= verdict == Verdict.Invalid;
+            }
+        }
+
+        return null;
+    }
+
+    private async ValueTask<bool> TestNeighbourAsync(int place, CancellationToken cancel) =>
+        _neighbours.TryGetValue(entries[place].Stream, out var line)
+        && (await sender.SettleAsync(line.Push.Slice([line.Place]), Patience.None, cancel)).Verdict == Verdict.Accepted;
+
+    /// <returns>The lines that got a 500. The others are settled.</returns>
+    private async ValueTask<int[]> SendOnceAsync(int[] part, CancellationToken cancel)
+    {
+        if (part.Length == 0) return [];
+        var answer = await PushAsync(part, Patience.None, cancel);
+        if (answer.Verdict == Verdict.Stuck) return answer.Rest ?? part;
+        await search.ResolveAsync(part, answer, cancel);
+        NoteNeighbours(entries, entries.NotRefused(part));
+        return [];
+    }
+
+    private async ValueTask<Settlement> PushAsync(int[] part, Patience patience, CancellationToken cancel)
+    {
+        var answer = await sender.SettleAsync(entries.Slice(part) with { IsInDoubt = true }, patience, cancel);
+        if (answer.Verdict == Verdict.Accepted) NoteNeighbours(entries, part);
+        return answer;
+    }
+
+    private void NoteNeighbours(PushEntries push, int[] places)
+    {
+        foreach (var place in places) _neighbours[push[place].Stream] = (push, place);
+    }
+}

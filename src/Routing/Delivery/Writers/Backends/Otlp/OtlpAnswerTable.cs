@@ -1,0 +1,35 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Otlp;
+
+/// <summary>What each answer of a receiver of OTLP means: a table without state. Codes of gRPC come as the status that
+/// HTTP has for them.</summary>
+/// <remarks>A request that is refused for what is in it is not sent again in parts: some receivers, Loki among them,
+/// store the rest of it.</remarks>
+/// <seealso href="docs/reference/answers.md"/>
+internal static class OtlpAnswerTable
+{
+    /// <summary>Stands for a success that says that records were rejected. It does not say which ones.</summary>
+    public const int PartialSuccess = 207;
+
+    public static Decision Decide(in PushAnswer answer)
+    {
+        return answer.Status switch
+        {
+            PartialSuccess => new Decision(Verdict.Refused, DropReason.PartlyStored),
+            AnswerTable.IngestionBlocked => new Decision(Verdict.Refused, DropReason.IngestionBlocked),
+            >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
+            >= 200 and < 300 => new Decision(Verdict.Accepted),
+            408 or 425 or 502 or 503 or 504 => new Decision(Verdict.Failed),
+            413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
+            429 when AnswerText.IsStreamLimit(answer.Detail) =>
+                new Decision(Verdict.Refused, DropReason.StreamLimitReached),
+            429 => new Decision(Verdict.Throttled, DropReason.RateLimited),
+            // Address, credentials, a proxy, or an endpoint that does not speak this: the data is not to blame.
+            401 or 403 or 404 or 405 or 407 or 415 or (>= 300 and < 400) => new Decision(Verdict.Misconfigured),
+            _ => new Decision(Verdict.Refused, DropReason.IngesterError),
+        };
+    }
+}

@@ -1,0 +1,93 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>Finds the samples that are too old for an endpoint that rolls rejected requests back.</summary>
+/// <remarks>An accepted sample puts the older ones of its series out of order, so the limit cannot be bisected. The
+/// search moves upwards, and probes only the oldest undecided sample of a series. A rejection covers all older samples
+/// of all series, so a backlog costs about one small request for each scrape interval.</remarks>
+internal sealed class AgeLimitSearch(
+    PushEntries entries, SampleRequests requests, SampleSplits splits, SampleMemory memory)
+{
+    /// <summary>How far a request may run ahead of undecided samples. Prometheus accepts nothing that is an hour
+    /// older than its newest sample.</summary>
+    public const long LeadMsMax = 30 * 60_000;
+
+    private const long InOrderWindowMs = 60 * 60_000;
+
+    /// <summary>The limit moves with the clock, so the search has to be faster. To advance by this many request times,
+    /// a probe may skip very dense samples of one series. Otherwise the samples of all series would expire.</summary>
+    private const int SpeedMin = 20;
+
+    /// <summary>A search that needs no more probes than this skips nothing.</summary>
+    private const int ExactProbes = 32;
+
+    private int _probes;
+
+    /// <summary>Whether an answer shows that the oldest of these samples is too old for every series.</summary>
+    public bool IsLimit(int[] part, in Settlement answer) =>
+        IsLimit(part.Min(TimeOf), answer, splits.AreOvertaken(part));
+
+    /// <param name="part">Samples that were rejected for the age limit.</param>
+    /// <param name="margin">Samples this close to the limit would expire before the next request.</param>
+    public async ValueTask<Result> RunAsync(
+        int[] part, Settlement rejection, TimeSpan margin, CancellationToken cancel)
+    {
+        int[][] series = [.. entries.ByStream(part).Select(one => one.OrderBy(TimeOf).ToArray())];
+        var areOvertaken = splits.AreOvertaken(part);
+        var stored = new List<int>();
+        var tooOldUntil = part.Min(TimeOf);
+        var undecidedUntil = long.MaxValue;
+        // A window applies only to samples that are out of order, and the oldest sample need not be one.
+        if (SampleRefusal.IsOutsideWindow(rejection) && !areOvertaken && tooOldUntil > long.MinValue) tooOldUntil--;
+        while (ListProbes(series, tooOldUntil, undecidedUntil, areOvertaken) is [_, ..] probes)
+        {
+            var probe = undecidedUntil == long.MaxValue ? probes[^1] : probes[probes.Length / 2];
+            _probes++;
+            var answer = await requests.SendAsync([probe], isInDoubt: false, cancel);
+            if (answer.Verdict == Verdict.Accepted) stored.Add(probe);
+            if (IsLimit(TimeOf(probe), answer, areOvertaken)) tooOldUntil = TimeOf(probe);
+            else undecidedUntil = TimeOf(probe) - 1;
+        }
+
+        var expiredUntil = tooOldUntil + (long)margin.TotalMilliseconds;
+        var (tooOld, open) = entries.Separate([.. part.Except(stored)], sample => sample.Timestamp <= expiredUntil);
+        if (!areOvertaken) memory.TooOldUntil = tooOld.Length > 0 ? tooOldUntil : long.MinValue;
+        var (skipped, rest) = entries.Separate(open, sample =>
+            stored.Exists(probe => TimeOf(probe) > sample.Timestamp && entries[probe].Stream == sample.Stream));
+        return new Result(tooOld, skipped, rest);
+    }
+
+    /// <remarks>With a short out_of_order_time_window, Prometheus also calls a recent sample too old if it is out of
+    /// order. It still accepts older samples that are in order.</remarks>
+    private bool IsLimit(long timestamp, in Settlement answer, bool areOvertaken) => SampleRefusal.IsTooOld(answer)
+        && (!SampleRefusal.IsOutsideWindow(answer) || areOvertaken
+            || timestamp < memory.Time.GetUtcNow().ToUnixTimeMilliseconds() - InOrderWindowMs);
+
+    /// <summary>The undecided samples that can be sent safely, oldest first.</summary>
+    /// <param name="areOvertaken">They are out of order already, so any of them is safe.</param>
+    private int[] ListProbes(int[][] series, long tooOldUntil, long undecidedUntil, bool areOvertaken)
+    {
+        bool IsUndecided(int place) => TimeOf(place) > tooOldUntil && TimeOf(place) <= undecidedUntil;
+
+        int[][] open = [.. series.Select(one => Array.FindAll(one, IsUndecided)).Where(one => one.Length > 0)];
+        if (open.Length == 0) return [];
+        var oldest = open.Min(one => TimeOf(one[0]));
+        var strideMs = _probes < ExactProbes ? 0 : (long)(SpeedMin * requests.RequestTime.TotalMilliseconds);
+        // The remembered limit is probed, not trusted: an operator may have widened the window.
+        var skipUntil = areOvertaken ? long.MaxValue : Math.Max(memory.TooOldUntil, tooOldUntil + strideMs);
+        return
+        [
+            .. open.SelectMany(one => one.Where(place =>
+                    TimeOf(place) <= skipUntil || (place == one[0] && TimeOf(place) - oldest <= LeadMsMax)))
+                .DistinctBy(TimeOf).OrderBy(TimeOf),
+        ];
+    }
+
+    private long TimeOf(int place) => entries[place].Timestamp;
+
+    /// <summary>All samples of a part, except the probes that were stored.</summary>
+    /// <param name="Skipped">Within the limit, but older than a stored probe of their series.</param>
+    public sealed record Result(int[] TooOld, int[] Skipped, int[] Open);
+}

@@ -1,0 +1,41 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>What each answer of a remote-write endpoint means: a table without state.</summary>
+/// <seealso href="docs/reference/answers.md"/>
+internal static class RemoteWriteAnswers
+{
+    // Mimir, for samples that it takes from the other replica of a pair.
+    private const int Deduplicated = 202;
+
+    /// <summary>A success that has written fewer samples than were sent says so in its text, and is none.</summary>
+    public static PushAnswer Check(in PushAnswer answer, int samples) =>
+        answer is { Status: >= 200 and < 300 and not Deduplicated, Written: { } written } && written < samples
+            ? answer with { Detail = $"the endpoint wrote {written} of {samples} samples" }
+            : answer with { Written = null };
+
+    /// <param name="answer">After <see cref="Check"/>.</param>
+    /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
+    public static Decision Decide(in PushAnswer answer, bool retryOnRateLimit)
+    {
+        return answer.Status switch
+        {
+            >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
+            >= 200 and < 300 when answer.Written is { } written =>
+                new Decision(Verdict.Refused, written > 0 ? DropReason.PartlyStored : DropReason.IngesterError),
+            >= 200 and < 300 => new Decision(Verdict.Accepted),
+            408 or 425 => new Decision(Verdict.Failed),
+            409 when SampleRefusal.IsOnlyExemplars(answer.Detail) => new Decision(Verdict.Accepted),
+            413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
+            429 when !retryOnRateLimit => new Decision(Verdict.Refused, DropReason.RateLimited),
+            429 => new Decision(Verdict.Throttled, DropReason.RateLimited),
+            // Address, credentials, a proxy, or an endpoint that does not speak this: the data is not to blame.
+            401 or 403 or 404 or 405 or 407 or 415 or (>= 300 and < 400) => new Decision(Verdict.Misconfigured),
+            >= 400 and < 500 => new Decision(Verdict.Tainted, DropReason.IngesterError),
+            _ => new Decision(Verdict.Failed),
+        };
+    }
+}

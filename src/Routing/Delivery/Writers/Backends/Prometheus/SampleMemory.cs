@@ -1,0 +1,75 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>What a lane has learnt about a remote-write endpoint that rolls rejected requests back.</summary>
+/// <remarks>It only chooses which samples share a request. The endpoint still decides about them.</remarks>
+internal sealed class SampleMemory(TimeProvider time)
+{
+    /// <summary>At most about 4 MiB, and only while samples are being rejected.</summary>
+    private const int SeriesMax = 100_000;
+
+    private static readonly TimeSpan TrackedFor = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
+
+    /// <summary>The time in each <see cref="Period"/> for extra search steps. A nearby endpoint allows more of them.
+    /// </summary>
+    private static readonly TimeSpan ExtraTimeMax = TimeSpan.FromSeconds(20);
+
+    /// <summary>Limits the extra steps to 1,000 a minute.</summary>
+    private static readonly TimeSpan StepTimeMin = TimeSpan.FromMilliseconds(20);
+
+    private Dictionary<long, long>? _newest; // timestamps by the hash of their series
+    private long _rejectedAt;
+    private long _periodStart = time.GetTimestamp();
+    private TimeSpan _extraTime;
+
+    public TimeProvider Time => time;
+
+    /// <summary>The newest timestamp that the last search for the age limit found too old.</summary>
+    public long TooOldUntil { get; set; } = long.MinValue;
+
+    /// <summary>Whether the newest stored timestamp of each series is tracked.</summary>
+    public bool IsTracking => _newest is not null;
+
+    /// <summary>The same in every process.</summary>
+    public static long Hash(string series) => (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes(series.AsSpan()));
+
+    public void NoteRejection()
+    {
+        _newest ??= [];
+        _rejectedAt = time.GetTimestamp();
+    }
+
+    public void ForgetExpired()
+    {
+        if (time.GetElapsedTime(_rejectedAt) >= TrackedFor) _newest = null;
+    }
+
+    /// <returns><see cref="long.MinValue"/> for an unknown series.</returns>
+    public long GetNewest(string series) =>
+        _newest is not null && _newest.TryGetValue(Hash(series), out var newest) ? newest : long.MinValue;
+
+    public void NoteStored(string series, long timestamp)
+    {
+        if (_newest is null) return;
+        var key = Hash(series);
+        if (_newest.TryGetValue(key, out var newest) ? timestamp > newest : _newest.Count < SeriesMax)
+            _newest[key] = timestamp;
+    }
+
+    /// <summary>Pays for a step of two requests.</summary>
+    public bool TryExtraStep(TimeSpan requestTime)
+    {
+        if (time.GetElapsedTime(_periodStart) >= Period)
+        {
+            _periodStart = time.GetTimestamp();
+            _extraTime = TimeSpan.Zero;
+        }
+
+        if (_extraTime >= ExtraTimeMax) return false;
+        _extraTime += 2 * requestTime > StepTimeMin ? 2 * requestTime : StepTimeMin;
+        return true;
+    }
+}

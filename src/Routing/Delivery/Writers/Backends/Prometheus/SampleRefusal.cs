@@ -1,0 +1,73 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>Reads the 4xx of Prometheus, Mimir, Cortex and Thanos.</summary>
+internal static partial class SampleRefusal
+{
+    private const int Conflict = 409; // Thanos
+    private const string OutsideWindow = "too old sample";
+    private const string Future = "timestamp is too far in the future";
+
+    private static readonly string[] AgeWords = ["out of bounds", "too old", "too-old"];
+    private static readonly string[] OrderWords = ["out of order", "out-of-order"];
+
+    /// <summary>Before the time that the endpoint still writes to. It says so also of samples that it has.</summary>
+    /// <remarks>Newer versions of Prometheus also say "out of bounds" of timestamps in the future.</remarks>
+    public static bool IsTooOld(in Settlement answer) => answer.Verdict == Verdict.Tainted
+        && AnswerText.HasAny(answer.Detail, AgeWords) && !answer.Detail.Contains(Future, StringComparison.Ordinal);
+
+    /// <summary>Too old for a Prometheus with an <c>out_of_order_time_window</c>.</summary>
+    public static bool IsOutsideWindow(in Settlement answer) =>
+        answer.Detail.Contains(OutsideWindow, StringComparison.Ordinal);
+
+    /// <summary>Whether a text is one of Prometheus' fixed phrases, which reveal nothing about any series.</summary>
+    public static bool IsFixedPhrase(string text) =>
+        text.Trim() is "out of bounds" or "out of order sample" or OutsideWindow or "out of bounds: " + Future;
+
+    /// <summary>The endpoint has a newer sample of the series.</summary>
+    public static bool IsOutOfOrder(in Settlement answer) => answer.Verdict == Verdict.Tainted && !IsTooOld(answer)
+        && (answer.Status == Conflict || AnswerText.HasAny(answer.Detail, OrderWords));
+
+    /// <summary>Whether the answer comes from an endpoint that keeps the valid samples of a push. Prometheus rolls a
+    /// push of version 1.0 back, and names no series.</summary>
+    public static bool IsRestKept(in Settlement answer) => answer.Status == Conflict
+        || answer.Detail.Contains("series limit", StringComparison.Ordinal) || Series().IsMatch(answer.Detail);
+
+    /// <summary>Thanos lists every kind of item that it rejects. If it lists only exemplars, it has all samples.
+    /// </summary>
+    public static bool IsOnlyExemplars(string text) => text.Length < PushAnswer.DetailMax
+        && RejectedItems().Matches(text) is { Count: > 0 } items
+        && items.All(item => item.Groups["kind"].Value == "exemplars");
+
+    /// <summary>The series that a text names, as <see cref="SeriesText"/> writes them.</summary>
+    public static HashSet<string> FindSeries(string text)
+    {
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        var labels = new List<Label>();
+        foreach (Match match in Series().Matches(text))
+        {
+            labels.Clear();
+            if (match.Groups["labels"] is { Success: true } set
+                && !LabelText.TryParse(Encoding.UTF8.GetBytes(set.Value), labels, out _)) continue;
+            if (match.Groups["name"] is { Length: > 0 } name) labels.Add(new Label(SeriesLabels.Name, name.Value));
+            found.Add(SeriesText.Of([.. labels]));
+        }
+
+        return found;
+    }
+
+    [GeneratedRegex(@"\badd \d+ (?<kind>\w+)")]
+    private static partial Regex RejectedItems();
+
+    // `for series {__name__="up"}`, `series: 'up{job="a"}'`, `series={…}`, or without labels `from series up`.
+    [GeneratedRegex("""
+        series[ :=']+(?<name>[\w:]*)(?<labels>\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\})|from\ series\ (?<name>[\w:]+)(?![\w:{])
+        """)]
+    private static partial Regex Series();
+}

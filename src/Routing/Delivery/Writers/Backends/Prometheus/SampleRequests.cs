@@ -1,0 +1,24 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Sending;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>Sends parts of one push of samples, and measures how long a request takes.</summary>
+internal sealed class SampleRequests(PushEntries entries, PushSender sender, TimeProvider time)
+{
+    private TimeSpan? _fastest;
+
+    /// <summary>Of the fastest request so far, because the others can include retries.</summary>
+    public TimeSpan RequestTime => _fastest ?? TimeSpan.Zero;
+
+    public async ValueTask<Settlement> SendAsync(int[] part, bool isInDoubt, CancellationToken cancel)
+    {
+        var started = time.GetTimestamp();
+        var push = entries.Slice(part) with { IsInDoubt = isInDoubt };
+        var answer = await sender.SettleAsync(push, Patience.Endless, cancel);
+        var elapsed = time.GetElapsedTime(started);
+        if (_fastest is null || elapsed < _fastest) _fastest = elapsed;
+        return answer;
+    }
+}

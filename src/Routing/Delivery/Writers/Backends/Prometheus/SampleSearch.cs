@@ -1,0 +1,349 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Searching;
+using Weir.Routing.Delivery.Writers.Sending;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>The search after a refusal of a remote-write endpoint, which cannot be asked what it has.</summary>
+/// <remarks>An endpoint takes the samples of a series in order, and only the newest one twice. So the oldest sample is
+/// safe to send and tells whether there are newer ones. The newest is safe only when the older ones have had their
+/// chance: after it they are out of order.</remarks>
+internal sealed class SampleSearch : EntrySearch
+{
+    /// <summary>A rejected series with descending timestamps would otherwise be split once for each sample.</summary>
+    private const int OrderSplitsMax = 16;
+
+    /// <summary>Ends after the wait that follows the first failure.</summary>
+    private static readonly Patience Once = Patience.Endless with { IsSingleAttempt = true };
+
+    private readonly bool _isRetaken;
+    private readonly SampleRequests _requests;
+    private readonly SampleSplits _splits;
+    private readonly RepeatCheck _repeats;
+    private readonly AgeLimitSearch _ageLimit;
+    private readonly RollbackSearch _rollback;
+    private int _orderSplits;
+    private bool _wasInDoubt; // only a spot check says that the earlier attempt was not stored
+    private bool _isAgeRuledOut; // the endpoint calls samples too old, but accepts the oldest
+    private int? _overdraftMax; // of the resend budget; null while the search is not charged to it
+
+    /// <param name="isRetaken">An earlier writer may have sent these samples, and later ones too.</param>
+    public SampleSearch(PushEntries entries, PushSender sender, RefusalMemory memory, bool isRetaken)
+        : base(entries, sender, memory)
+    {
+        _isRetaken = isRetaken;
+        _requests = new SampleRequests(entries, sender, memory.Samples.Time);
+        _splits = new SampleSplits(entries, memory.Samples);
+        _repeats = new RepeatCheck(entries, _requests, isRetaken);
+        _ageLimit = new AgeLimitSearch(entries, _requests, _splits, memory.Samples);
+        _rollback = new RollbackSearch(this, entries, _requests, _splits, memory);
+    }
+
+    public override async ValueTask RunAsync(Settlement settled, CancellationToken cancel)
+    {
+        await base.RunAsync(settled, cancel);
+        await ProveRepeatedAsync(cancel);
+        NoteStored(Entries.All);
+    }
+
+    /// <summary>Sends the series that were rejected recently, and samples that are out of order, in requests of their
+    /// own. The other request is then accepted, so a persistent rejection needs no resend.</summary>
+    /// <returns>False, with nothing sent, when no rejection is expected.</returns>
+    public async ValueTask<bool> TrySendApartAsync(CancellationToken cancel)
+    {
+        Memory.Samples.ForgetExpired();
+        var isTracking = Memory.Samples.IsTracking;
+        var (suspects, others) = Entries.Separate(Entries.All, entry => Memory.WasRefused(entry.Stream));
+        if (suspects.Length == 0 && (!isTracking || others.Length == 0)) return false;
+        // Suspects are sent first: after a kill, a push counts as sent if the endpoint has its ordinary series.
+        var answer = suspects.Length == 0 ? default : await Sender.SettleAsync(
+            Entries.Slice(suspects, withMetadata: others.Length == 0), Patience.Endless, cancel);
+        if (others.Length > 0)
+            await SendInOrderAsync(isTracking ? _splits.GroupByOrder(others) : [others], isInDoubt: false, cancel);
+
+        // They are searched last, so that they cannot use up the steps that the ordinary series need.
+        _rollback.IsRejectionExpected = true;
+        await ResolveAsync(suspects, answer, cancel);
+        await ProveRepeatedAsync(cancel);
+        NoteOutcomes(suspects);
+        NoteStored(suspects);
+        return true;
+    }
+
+    /// <summary>Whether a request was rolled back, and neither its age nor an earlier attempt explains that.</summary>
+    public bool IsUnexplained(int[] part, in Settlement answer) => answer.Verdict == Verdict.Tainted
+        && !SampleRefusal.IsRestKept(answer) && !IsAgeLimit(part, answer) && !MayBeRepeated(part, answer);
+
+    /// <summary>Makes dead letters of samples that were rolled back.</summary>
+    public void Reject(int[] part, in Settlement answer) =>
+        Entries.Refuse(part, Judge(answer, answer.IsInDoubt || _wasInDoubt));
+
+    protected override bool TryStep() =>
+        (_overdraftMax is not { } overdraft || Memory.Resends.Samples > -overdraft) && base.TryStep();
+
+    protected override ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel)
+    {
+        Charge(part);
+        return base.ProbeAsync(part, cancel);
+    }
+
+    /// <remarks>If this request fails, the push may have failed too, behind its rejection. A retry could then store a
+    /// newest sample ahead of the older ones.</remarks>
+    protected override async ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel)
+    {
+        var part = Join(streams);
+        while (_repeats.HasUnchecked(part))
+        {
+            var newest = SelectNewest(Entries.ByStream(part));
+            Charge(newest);
+            var answer = await PushAsync(newest, isInDoubt: false, Once, cancel);
+            if (!answer.IsOutdated) return answer;
+            if (answer.Verdict != Verdict.Failed) break;
+            await _repeats.ResendAsync(part, answer, checksEach: Sender.MayHaveFailedSomeSeries, cancel);
+            part = Entries.NotRefused(part);
+            if (part.Length == 0) return answer with { Decision = new Decision(Verdict.Accepted) };
+        }
+
+        return await base.ProbeNewestAsync(Entries.ByStream(part), cancel);
+    }
+
+    protected override (int[] Named, int[] Others) SeparateNamed(int[] part, in Settlement answer)
+    {
+        var named = SampleRefusal.FindSeries(answer.Detail);
+        return Entries.Separate(part, entry => named.Contains(entry.Stream));
+    }
+
+    protected override async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        if (SampleRefusal.IsRestKept(settled) && (part.Length > 1 || settled.IsInDoubt))
+        {
+            // Bisecting costs twice the part. A repeat after a lost answer is no persistent rejection, so it is free.
+            _overdraftMax = settled.IsInDoubt && SampleRefusal.IsOutOfOrder(settled) ? null : 2 * part.Length;
+            await ConfirmAsync(part, settled, cancel);
+            _overdraftMax = null;
+            return;
+        }
+
+        // Nothing of this attempt is stored, so its parts can be sent.
+        if (_isRetaken && settled.IsInDoubt
+            && part.GroupBy(place => Entries[place].Fragment).ToArray() is [_, _, ..] fragments)
+        {
+            // The earlier writer may have joined them in another way: the endpoint has each whole or not at all.
+            await SendAsync(
+                [.. Halve(fragments).Select(half => Join(half.Select(one => one.ToArray())))], true, cancel);
+            return;
+        }
+
+        if (SampleRefusal.IsRestKept(settled)) Refuse(part, settled); // a single sample needs no search
+        else if (IsAgeLimit(part, settled)) await SkipTooOldAsync(part, settled, cancel);
+        else if (await TrySettleByOrderAsync(part, settled, cancel)) return;
+        else if (MayBeRepeated(part, settled)) await CheckRepeatedAsync(part, settled, cancel);
+        else await IsolateAsync(part, settled, cancel);
+    }
+
+    private bool IsAgeLimit(int[] part, in Settlement answer) => !_isAgeRuledOut && _ageLimit.IsLimit(part, answer);
+
+    /// <summary>The endpoint accepts a repeat of a series' newest sample, so only older ones can be the cause.
+    /// </summary>
+    private bool MayBeRepeated(int[] part, in Settlement answer) => answer.IsInDoubt
+        && SampleRefusal.IsOutOfOrder(answer) && (_isRetaken || Array.Exists(part, _repeats.IsFollowed));
+
+    private async ValueTask SkipTooOldAsync(int[] part, Settlement answer, CancellationToken cancel)
+    {
+        var open = part;
+        var margin = TimeSpan.Zero;
+        while (open.Length > 0 && !SampleRefusal.IsRestKept(answer) && IsAgeLimit(open, answer))
+        {
+            var (tooOld, skipped, rest) = await _ageLimit.RunAsync(open, answer, margin, cancel);
+            // If the rest is rejected again, the limit has moved meanwhile, and the next request has to lead it.
+            margin = 2 * (margin + _requests.RequestTime);
+            Reject(tooOld, answer);
+            // If these are out of order, the cause is a probe and not an earlier attempt.
+            await SendAsync([skipped], isInDoubt: false, cancel);
+            _isAgeRuledOut = tooOld.Length == 0;
+            open = rest;
+            if (open.Length > 0) answer = await _requests.SendAsync(open, answer.IsInDoubt, cancel);
+        }
+
+        // Age explains why these series were rejected in earlier pushes, so another rejection is news.
+        if (open.Length > 0) _rollback.IsRejectionExpected = false;
+        await ResolveAsync(open, answer, cancel);
+        NoteOutcomes(part);
+    }
+
+    /// <returns>False, with nothing sent, if the order of the samples explains nothing.</returns>
+    private async ValueTask<bool> TrySettleByOrderAsync(int[] part, Settlement answer, CancellationToken cancel)
+    {
+        if (_isRetaken && answer.IsInDoubt) return false; // they may be overtaken because they are stored
+        var isOvertaken = SampleRefusal.IsOutOfOrder(answer) && _splits.AreOvertaken(part);
+        var groups = _splits.GroupByOrder(part);
+        if (!isOvertaken && (groups.Length == 1 || ++_orderSplits > OrderSplitsMax)) return false;
+        Memory.Samples.NoteRejection();
+        if (isOvertaken) Reject(part, answer);
+        else await SendInOrderAsync(groups, answer.IsInDoubt, cancel);
+        return true;
+    }
+
+    private async ValueTask SendInOrderAsync(int[][] groups, bool isInDoubt, CancellationToken cancel)
+    {
+        var largest = groups.MaxBy(group => group.Length);
+        foreach (var group in groups)
+        {
+            var push = Entries.Slice(group, withMetadata: group == largest) with { IsInDoubt = isInDoubt };
+            await ResolveAsync(group, await Sender.SettleAsync(push, Patience.Usual, cancel), cancel);
+            NoteStored(group);
+        }
+    }
+
+    private async ValueTask CheckRepeatedAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        var series = Entries.ByStream(part).Length;
+        var isWholeFragment = _isRetaken && part.Length == Entries[part[0]].Fragment.Facts.Entries;
+        if (series == 1 || (series == part.Length && isWholeFragment) || !Array.Exists(part, _repeats.IsFollowed))
+        {
+            var open = await _repeats.CheckAsync(part, settled, cancel);
+            if (open.Length < part.Length && Entries.ByStream(open).Length <= 1)
+                await SendAsync([open], isInDoubt: true, cancel); // the refused sample may be gone from it
+            else await IsolateAsync(open, settled, cancel);
+        }
+        else if (_repeats.HasUnchecked(part))
+        {
+            var rest = await _repeats.CheckSeriesAsync(part, settled, Sender.MayHaveFailedSomeSeries, cancel);
+            _wasInDoubt |= !rest.MayBeStored;
+            await SendAsync(rest.Parts, rest.MayBeStored, cancel);
+        }
+        else await IsolateAsync(part, settled, cancel);
+    }
+
+    private async ValueTask IsolateAsync(int[] part, Settlement answer, CancellationToken cancel)
+    {
+        Memory.Samples.NoteRejection();
+        await _rollback.RunAsync(part, answer, cancel);
+        NoteOutcomes(Entries.Separate(part, sample => Memory.WasRefused(sample.Stream)).Matching);
+    }
+
+    private void NoteStored(int[] part)
+    {
+        if (!Memory.Samples.IsTracking) return;
+        foreach (var place in Entries.NotRefused(part)) Memory.Samples.NoteStored(Entries[place].Stream, TimeOf(place));
+    }
+
+    private void Charge(int[] probe)
+    {
+        if (_overdraftMax is not null && probe.Length > 1) Memory.Resends.Spend(probe.Length);
+    }
+
+    /// <summary>Remembers the series whose newest sample is refused, and forgets the others.</summary>
+    private void NoteOutcomes(int[] part)
+    {
+        foreach (var series in Entries.ByStream(part))
+        {
+            if (Entries.NotRefused([series[^1]]) is []) Memory.NoteRefused(Entries[series[0]].Stream);
+            else Memory.ForgetRefused(Entries[series[0]].Stream);
+        }
+    }
+
+    /// <summary>Runs last, when all samples of these series have had their chance.</summary>
+    private ValueTask ProveRepeatedAsync(CancellationToken cancel) => ProveAsync(
+        Entries.Separate(Entries.NotRefused(Entries.All), one => _repeats.IsRepeated(one.Stream)).Matching,
+        isInDoubt: true, cancel);
+
+    /// <summary>Settles a part of which the endpoint says that it has kept all valid samples.</summary>
+    private async ValueTask ConfirmAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        var (named, others) = SeparateNamed(part, settled);
+        var mayResend = _overdraftMax is null || Memory.Resends.Samples > 0;
+        if (named.Length > 0 && Older(others) is [var first, ..]
+            && (await ProbeAsync([first], cancel)).Verdict == Verdict.Accepted)
+        {
+            // It did not have them after all, or it takes any order. Both ways they can be sent again.
+            int[] rest = [.. others.Except([first])];
+            if (mayResend && TryStep())
+            {
+                Memory.Resends.Spend(rest.Length);
+                await SendAsync([rest], settled.IsInDoubt, cancel);
+            }
+            else Entries.Refuse(rest, settled.AsUnconfirmed());
+            await SendAsync([named], settled.IsInDoubt, cancel);
+            return;
+        }
+
+        if (SampleRefusal.IsTooOld(settled))
+        {
+            await RefuseTooOldAsync(part, settled.IsInDoubt, areSeriesValid: false, cancel);
+            NoteOutcomes(part);
+        }
+
+        if (settled.IsInDoubt)
+            await _repeats.ResendAsync(Entries.NotRefused(others), settled, checksEach: false, cancel);
+
+        var open = Entries.NotRefused(others);
+        if (!mayResend) Entries.Refuse(open, AsUnproven(settled, settled.IsInDoubt));
+        else
+        {
+            // If nothing was taken out, the same series together would only get the same answer.
+            var halves = open.Length == part.Length ? TrySplit(open, byStreamOnly: true) : null;
+            foreach (var series in halves ?? [open]) await ProveAsync(series, settled.IsInDoubt, cancel);
+        }
+
+        await ProveAsync(Entries.NotRefused(named), settled.IsInDoubt, cancel);
+        NoteOutcomes(named);
+        await RefuseTooOldAsync(Older(Entries.NotRefused(part)), settled.IsInDoubt, areSeriesValid: true, cancel);
+
+        var isOutOfOrder = SampleRefusal.IsOutOfOrder(settled);
+        var suspects = named.Length > 0 ? named : part;
+        var left = Entries.NotRefused(suspects);
+        var isExplained = (isOutOfOrder && settled.IsInDoubt) || (left.Length < suspects.Length
+            && (named.Length == 0 || left.Length == 0 || SampleRefusal.IsTooOld(settled)));
+        // Else a sample before a newest one was refused. What is out of order in one series may be so in all.
+        if (!isExplained) Entries.Refuse(Older(isOutOfOrder ? part : suspects), settled.AsUnconfirmed());
+    }
+
+    /// <summary>Finds the time before which the endpoint takes nothing. It is the same for all series.</summary>
+    /// <param name="areSeriesValid">The endpoint accepts these series, so any rejection is about the sample.</param>
+    private async ValueTask RefuseTooOldAsync(
+        int[] older, bool isInDoubt, bool areSeriesValid, CancellationToken cancel)
+    {
+        int[] byTime = [.. older.DistinctBy(TimeOf).OrderBy(TimeOf)];
+        Settlement refusal = default;
+        var (low, high) = (0, byTime.Length); // before low they are too old, from high on they are not
+        for (var at = 0; low < high; at = (low + high) / 2)
+        {
+            var answer = await ProbeAsync([byTime[at]], cancel);
+            if (answer.Verdict == Verdict.Accepted || SampleRefusal.IsOutOfOrder(answer)
+                || !(areSeriesValid || SampleRefusal.IsTooOld(answer))) high = at;
+            else (low, refusal) = (at + 1, answer);
+        }
+
+        if (low == 0) return;
+        var until = TimeOf(byTime[low - 1]);
+        Entries.Refuse(Array.FindAll(older, place => TimeOf(place) <= until),
+            SampleRefusal.IsTooOld(refusal) ? Judge(refusal, isInDoubt) : refusal.AsUnconfirmed());
+    }
+
+    private ValueTask ProveAsync(int[] part, bool isInDoubt, CancellationToken cancel) => ProveAsync(
+        part,
+        refuse: (series, answer) => Refuse(IsOvertaken(answer) ? [] : series, Judge(answer, isInDoubt)),
+        giveUp: (series, answer) => Entries.Refuse(IsOvertaken(answer) ? [] : series, AsUnproven(answer, isInDoubt)),
+        cancel);
+
+    /// <summary>The reason for samples among which the search could not find the rejected ones.</summary>
+    private static Settlement AsUnproven(in Settlement answer, bool isInDoubt) =>
+        answer.Because(isInDoubt ? DropReason.Unconfirmed : DropReason.PartlyStored);
+
+    /// <summary>A lane sends in order: where its earlier writer came to later samples, it had stored these.</summary>
+    private bool IsOvertaken(in Settlement answer) => _isRetaken && SampleRefusal.IsOutOfOrder(answer);
+
+    /// <summary>The samples that a newer one of their series follows.</summary>
+    private int[] Older(int[] part) => Join(Entries.ByStream(part).Select(series => series[..^1]));
+
+    private long TimeOf(int place) => Entries[place].Timestamp;
+
+    /// <summary>A sample that an earlier attempt has stored may be too old or out of order by now. So may one that it
+    /// has not.</summary>
+    private static Settlement Judge(in Settlement answer, bool isInDoubt) =>
+        isInDoubt && (SampleRefusal.IsTooOld(answer) || SampleRefusal.IsOutOfOrder(answer))
+            ? answer.AsUnconfirmed() : answer;
+}
