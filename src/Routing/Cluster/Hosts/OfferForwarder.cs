@@ -166,7 +166,7 @@ internal sealed class OfferForwarder : LaneRunner
     }
 
     /// <summary>A writer splits a push of late lines, and needs the lease until its last request.</summary>
-    private bool IsFinishing() => _hasLateOffer && _offer.State != OfferState.Unsent && IsProgressing;
+    private bool IsFinishing() => _hasLateOffer && _offer.State != OfferState.Unsent && Progress.IsProgressing;
 
     private void ReleaseProposal()
     {

@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;

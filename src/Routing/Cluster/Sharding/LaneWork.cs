@@ -10,7 +10,7 @@ internal sealed class LaneWork(
     : IAsyncDisposable
 {
     private readonly Lock _starting = new();
-    private LaneWriter _writer = new(lane, endpoint, context, gate, new Random(context.Random.Next()));
+    private LaneWriter _writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
     private CancellationTokenSource? _stop;
     private Task _run = Task.CompletedTask;
     private bool _isEnded;
@@ -75,7 +75,7 @@ internal sealed class LaneWork(
         await Task.Yield(); // the caller holds a lock
         if (_writer.UntilNextAttempt is var wait && wait > TimeSpan.Zero)
             await Task.Delay(wait, context.Time, cancel);
-        var writer = new LaneWriter(lane, endpoint, context, gate, new Random(context.Random.Next()));
+        var writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
         Volatile.Write(ref _writer, writer);
         await writer.RunAsync(supervisor, cancel);
     }

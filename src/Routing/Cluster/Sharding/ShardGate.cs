@@ -1,5 +1,4 @@
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Sharding;
@@ -42,7 +41,7 @@ internal sealed class LaneGate(ShardGate shard, IPushGate next, TimeProvider tim
 
     public bool IsPushing => Volatile.Read(ref _pushes) > 0;
 
-    public EndpointKnowledge Knowledge => next.Knowledge;
+    public SharedState Shared => next.Shared;
 
     public bool IsOpen => !_isShut && shard.IsHeld && next.IsOpen && (Volatile.Read(ref _drain) is not { } drain
         || (!drain.HasEnded && time.GetElapsedTime(drain.ProvedAliveAt) < BrokerLimits.LeaseMax));

@@ -44,6 +44,19 @@ internal static partial class HostTexts
         return Address().Replace(text, "(address)");
     }
 
+    /// <summary>A later push can have other hosts, or none, so the rejections are redacted now.</summary>
+    /// <inheritdoc cref="OfLetter"/>
+    public static FragmentProgress OfProgress(FragmentProgress progress, bool isJoined, string address)
+    {
+        return new(progress.Ranges.Select(range => range.Why is null ? range : range with { Why = Hide(range.Why) }));
+
+        Rejection Hide(Rejection why)
+        {
+            var letter = new DeadLetter(default, default, default, why.Reason, why.Status, why.Detail, default);
+            return why with { Detail = OfLetter(letter, isJoined, address) };
+        }
+    }
+
     /// <summary>Hosts of 0.3.0 interpret these answers, so their wording is part of the protocol.</summary>
     private static Fault Redact(Fault fault, LaneStatus lane)
     {

@@ -76,6 +76,9 @@ internal sealed class Offer
     /// <summary>Null while it waits for one.</summary>
     public Pusher? Pusher { get; set; }
 
+    /// <summary>Of the fragments whose push was interrupted.</summary>
+    public Dictionary<Fragment, FragmentProgress> Progress { get; } = [];
+
     public WitnessRequest Witness { get; } = new();
 
     /// <summary>Streams that its host should set aside.</summary>
@@ -170,6 +173,7 @@ internal sealed class Offer
             _buffer = null;
             // Akka.Streams keeps the last element of a connection, and the fragments refer to the buffer.
             Fragments = [];
+            Progress.Clear();
             outcome.Finished.Add(_outcomes.TakeWhile(one => one is not null));
             if (_unverified is not null) outcome.Unverified.Add(_unverified.Take(outcome.Finished.Count));
             outcome.Letters.Add(_letters.Where(letter => letter.Fragment < outcome.Finished.Count));

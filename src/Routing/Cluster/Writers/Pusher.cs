@@ -5,7 +5,6 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 
@@ -40,7 +39,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         (_slot, _tenant, _context) = (slot, tenant, context);
         Refusals = new LaneRefusals(slot.Lane, context.Time);
-        _writer = new LaneWriter(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
+        _writer = LaneWriter.Create(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
     }
 
     public LaneKey Key => _slot.Lane;
@@ -63,13 +62,16 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
-    public EndpointKnowledge Knowledge => _tenant.Knowledge;
+    public SharedState Shared => _tenant.Shared;
 
     public TimeSpan? SinceAccepted => _tenant.SinceAccepted;
 
     /// <summary>Hosts of earlier releases have none.</summary>
     public int SetAsideRoom => (int)Math.Min(
         ListWithRoom().Sum(offer => (long)offer.Proposal.SetAsideRoom), FailingStreamsMax);
+
+    /// <summary>The push has fragments of several hosts. Read it under the slot's lock.</summary>
+    private bool IsJoined => _taken.Values.DistinctBy(offer => offer.Host.Id).Count() > 1;
 
     /// <summary>Call it under the slot's lock.</summary>
     public void Begin(IReadOnlyList<Offer> batch)
@@ -149,7 +151,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         lock (_slot.Gate)
         {
-            var isJoined = _taken.Values.DistinctBy(offer => offer.Host.Id).Count() > 1;
+            var isJoined = IsJoined;
             // Entries whose host is not known must not get lost, nor go to another host: each keeps all of its own.
             if (letters.FirstOrDefault(one => one.Account == 0 && one.Facts.Entries > 0) is { } stray)
             {
@@ -173,6 +175,21 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
             foreach (var fragment in fragments)
                 if (_taken.Remove(fragment, out var offer)) offer.Finish(fragment, outcomeOf?.Invoke(fragment));
+        }
+    }
+
+    public FragmentProgress? GetProgress(Fragment fragment)
+    {
+        lock (_slot.Gate) return _taken[fragment].Progress.GetValueOrDefault(fragment);
+    }
+
+    public void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress)
+    {
+        lock (_slot.Gate)
+        {
+            var isJoined = IsJoined;
+            foreach (var (fragment, own) in progress)
+                _taken[fragment].Progress[fragment] = HostTexts.OfProgress(own, isJoined, _slot.Endpoint.Host);
         }
     }
 

@@ -451,7 +451,7 @@ internal sealed class LaneSet(
             ? new SetAsideQueue(lane, _aside, Discards, context.Time) : lane;
         if (fleet is not null && fleet.Forwards(lane.Key)) return fleet.CreateForwarder(queue, context, seeded);
         // A node in a fleet also pushes directly, for fragments that it stored before it joined.
-        return endpoint is null ? null : new LaneWriter(
+        return endpoint is null ? null : LaneWriter.Create(
             queue, endpoint, context, _tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded);
     }
 

@@ -59,6 +59,9 @@ public sealed record EndpointSettings
     /// <summary>What each tenant may send, over all nodes together; null: as much as the endpoint takes.</summary>
     public TenantLimits? TenantLimits { get; init; }
 
+    /// <summary>The path of its URL, where that can tell which backend it is.</summary>
+    internal string Path { get; init; } = "";
+
     /// <summary>Whether late and fast streams get the requests and queries that prove their delivery to Loki.</summary>
     internal bool ProvesPushes { get; init; } = true;
 

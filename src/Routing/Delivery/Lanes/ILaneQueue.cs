@@ -32,6 +32,14 @@ internal interface ILaneQueue
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
         IReadOnlyList<UnverifiedLines>? unverified = null);
 
+    /// <returns>Null unless an earlier push of this taken fragment has left its progress.</returns>
+    FragmentProgress? GetProgress(Fragment fragment) => null;
+
+    /// <summary>Keeps the progress of an unfinished push for the next one. Never waits.</summary>
+    void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress)
+    {
+    }
+
     /// <summary>Fragments count as begun when they are taken. This says that those after an id are not begun after
     /// all, or that those up to it are by now.</summary>
     void NoteBegun(long to)

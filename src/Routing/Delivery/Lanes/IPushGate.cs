@@ -1,4 +1,3 @@
-using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -14,7 +13,7 @@ internal readonly record struct PushTurn(TimeSpan Wait, LaneState State = LaneSt
 internal interface IPushGate
 {
     /// <summary>What the lanes of this endpoint and tenant have learned from their pushes.</summary>
-    EndpointKnowledge Knowledge { get; }
+    SharedState Shared { get; }
 
     PushTurn Enter(int lineBytes);
 

@@ -1,5 +1,3 @@
-using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
-
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>The gate of one lane, or of one slot on a writer: the limits of its tenant, and its
@@ -10,7 +8,7 @@ internal sealed class LaneGate(TenantGate tenant, bool isSide) : IPushGate
 
     public bool IsSide => isSide;
 
-    public EndpointKnowledge Knowledge => tenant.Knowledge;
+    public SharedState Shared => tenant.Shared;
 
     public bool IsOpen => tenant.IsOpen;
 

@@ -1,4 +1,3 @@
-using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -46,7 +45,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     /// <summary>Limits set by an operator. They override the configuration.</summary>
     public TenantLimits? Decided { get; set; }
 
-    public EndpointKnowledge Knowledge { get; } = new(time);
+    public SharedState Shared { get; } = new();
 
     public bool IsOpen => true;
 

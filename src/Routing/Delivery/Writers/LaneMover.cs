@@ -131,7 +131,7 @@ internal sealed class LaneMover(
     private Push CreatePush(EndpointSettings backend, List<Fragment> parts)
     {
         var share = new BackendShare(_lane.Key with { Endpoint = backend.Name }, parts, _lane.Refusals);
-        var writer = new LaneWriter(
+        var writer = LaneWriter.Create(
             share, backend, _context, tenants.Of(share.Key, backend), new Random(random.Next()));
         return new Push(share, writer, new CancellationTokenSource());
     }

@@ -34,10 +34,6 @@ internal abstract class LaneRunner(
 
     protected LaneProgress Progress { get; } = new(lane, context.LaneEvents, context.Time);
 
-    /// <summary>The endpoint accepts requests, at least after short waits for its rate limit.</summary>
-    protected bool IsProgressing =>
-        Progress.State is LaneState.Sending or LaneState.Throttled && UntilNextAttempt < StopGrace.Longest / 2;
-
     /// <summary>How much it takes the next time; 0: one fragment.</summary>
     protected int NextLineBytesMax { get; set; } = lineBytesMax;
 

@@ -102,7 +102,7 @@ internal sealed record LokiCase(string Name, int Status, Verdict Verdict, params
     /// <summary>Feeds the answer to Weir's classifier.</summary>
     public void AssertConclusions(Fragment push, PushAnswer answer)
     {
-        var verdict = AnswerTable.Decide(FragmentKind.LokiPush, answer, retryOnRateLimit: true).Verdict;
+        var verdict = LokiAnswers.Decide(answer, retryOnRateLimit: true).Verdict;
         Assert.True((Status, Verdict) == (answer.Status, verdict), $"{answer.Status}, {verdict}: {answer.Detail}");
         var entries = PushEntries.Read(FragmentKind.LokiPush, [push], Encoders)!;
         var behind = RefusalText.FindBehind(answer.Detail, entries, entries.All, isOneElement: false);

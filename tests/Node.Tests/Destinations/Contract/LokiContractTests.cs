@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -123,7 +124,7 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
         var notFound = await degraded.PushAsync(body, "t", "loki/api/v1/pull");
 
         Assert.Equal((500, Verdict.Failed), (outage.Status, Decide(outage)));
-        Assert.False(AnswerTable.MayBeCausedByData(FragmentKind.LokiPush, outage), outage.Detail);
+        Assert.False(AnswerTable.MayBeCausedByData(outage), outage.Detail);
         Assert.Equal((404, Verdict.Misconfigured), (notFound.Status, Decide(notFound)));
     }
 
@@ -216,7 +217,7 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
     }
 
     private static Verdict Decide(PushAnswer answer) =>
-        AnswerTable.Decide(FragmentKind.LokiPush, answer, retryOnRateLimit: true).Verdict;
+        LokiAnswers.Decide(answer, retryOnRateLimit: true).Verdict;
 
     private static LokiCase Invalid(
         string name, string stored, string refused, string confirmed, params CaseLine[] lines) =>

@@ -1,6 +1,9 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki;
+using Weir.Routing.Delivery.Writers.Backends.Otlp;
+using Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 namespace Weir.Routing.Tests.Delivery.Writers;
 
@@ -16,16 +19,21 @@ public sealed class CommonAnswerTests
     [InlineData(500, "at least 2 live replicas required, could only find 1", "Failed")]
     [InlineData(401, BadTenant, "Refused")]
     [InlineData(401, "no org id", "Misconfigured")]
-    public void The_text_decides_on_every_wire(int status, string text, string verdict) =>
-        Assert.All(Enum.GetValues<FragmentKind>(), kind => Assert.Equal(
-            verdict, AnswerTable.Decide(kind, ScriptedPushClient.Status(status, text), true).Verdict.ToString()));
+    public void The_text_decides_on_every_wire(int status, string text, string verdict)
+    {
+        var answer = ScriptedPushClient.Status(status, text);
+
+        Assert.All(
+            [LokiAnswers.Decide(answer, true), RemoteWriteAnswers.Decide(answer, true), OtlpAnswerTable.Decide(answer)],
+            decision => Assert.Equal(verdict, decision.Verdict.ToString()));
+    }
 
     [Fact]
     public void A_quoted_label_value_is_not_mistaken_for_a_wrong_path()
     {
         var answer = ScriptedPushClient.Status(400, "stream '{error=\"unsupported path requested\"}' is too old");
 
-        Assert.Equal(Verdict.Invalid, AnswerTable.Decide(FragmentKind.LokiPush, answer, true).Verdict);
+        Assert.Equal(Verdict.Invalid, LokiAnswers.Decide(answer, true).Verdict);
     }
 
     [Theory]

@@ -1,6 +1,5 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
-using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Writers;

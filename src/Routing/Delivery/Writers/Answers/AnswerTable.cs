@@ -1,4 +1,3 @@
-using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
@@ -44,16 +43,14 @@ internal enum Verdict : byte
 /// <param name="Reason">The word for counters where entries are given up.</param>
 internal readonly record struct Decision(Verdict Verdict, string Reason = "");
 
-/// <summary>What each answer of an endpoint means: a table without state. It has what all wires share, and Loki's.
-/// </summary>
+/// <summary>The answers that mean the same at every backend: a table without state.</summary>
 internal static class AnswerTable
 {
     public const int IngestionBlocked = 260;
     public const int TooManyRequests = 429;
 
-    /// <param name="kind">What was pushed.</param>
-    /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
-    public static Decision Decide(FragmentKind kind, in PushAnswer answer, bool retryOnRateLimit)
+    /// <returns>Null if the backend has to decide.</returns>
+    public static Decision? DecideCommon(in PushAnswer answer)
     {
         if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
         // The status says to try again, but the same push would never pass.
@@ -63,23 +60,7 @@ internal static class AnswerTable
         if (answer.Status >= 500 && AnswerText.IsOutage(answer.Detail)) return new Decision(Verdict.Failed);
         if (answer.Status == 400 && AnswerText.IsWrongPath(answer.Detail)) return new Decision(Verdict.Misconfigured);
         if (answer.Status >= 400 && AnswerText.IsInvalidTenant(answer.Detail)) return TenantIds.Invalid;
-        if (kind == FragmentKind.RemoteWrite) return RemoteWriteAnswers.Decide(answer, retryOnRateLimit);
-        if (kind != FragmentKind.LokiPush) return OtlpAnswerTable.Decide(answer);
-        return answer.Status switch
-        {
-            IngestionBlocked => new Decision(Verdict.Blocked, DropReason.IngestionBlocked),
-            >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
-            >= 200 and < 300 => new Decision(Verdict.Accepted),
-            400 or 422 => new Decision(Verdict.Invalid, DropReason.IngesterError),
-            408 or 425 => new Decision(Verdict.Failed),
-            413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
-            429 when AnswerText.IsStreamLimit(answer.Detail) =>
-                new Decision(Verdict.StreamLimit, DropReason.StreamLimitReached),
-            429 => new Decision(retryOnRateLimit ? Verdict.Throttled : Verdict.Refused, DropReason.RateLimited),
-            // 401, 403, 404, 405, redirects, what a proxy says: nothing that the data is to blame for.
-            >= 300 and < 500 => new Decision(Verdict.Misconfigured),
-            _ => new Decision(Verdict.Failed),
-        };
+        return null;
     }
 
     public static bool IsRetried(Verdict verdict) =>
@@ -99,9 +80,8 @@ internal static class AnswerTable
 
     /// <summary>Whether a single line, stream or series may cause a failure. 502, 503 and 504 are about the network
     /// or the load.</summary>
-    public static bool MayBeCausedByData(FragmentKind kind, in PushAnswer answer) =>
-        kind is FragmentKind.LokiPush or FragmentKind.RemoteWrite
-        && answer is { Outcome: PushOutcome.Answered, Status: 500 } && !AnswerText.IsOutage(answer.Detail);
+    public static bool MayBeCausedByData(in PushAnswer answer) =>
+        answer is { Outcome: PushOutcome.Answered, Status: 500 } && !AnswerText.IsOutage(answer.Detail);
 
     private static bool IsBadName(in PushAnswer answer) => answer.Status >= 500 && AnswerText.IsBadName(answer.Detail);
 }

@@ -1,4 +1,5 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Answers;
 
@@ -17,14 +18,15 @@ internal readonly record struct Settlement(Decision Decision, int Status, string
     /// <summary>The push was in doubt at some time, whatever a lookup has found since.</summary>
     public bool WasInDoubt { get; init; }
 
-    /// <summary>The endpoint has not decided: see <see cref="Patience.IsOutdated"/>.</summary>
-    public bool IsOutdated { get; init; }
-
     /// <summary>Attempts that failed.</summary>
     public int Failures { get; init; }
 
     /// <summary>For entries of which nobody can tell whether the endpoint has them.</summary>
     public Settlement AsUnconfirmed() => Because(DropReason.Unconfirmed);
+
+    public Rejection ToRejection() => new(Decision.Reason, Status, Detail);
+
+    public PushAnswer ToAnswer() => new(PushOutcome.Answered, Status, default, Detail);
 
     public Settlement Because(string reason) => this with { Decision = Decision with { Reason = reason } };
 }

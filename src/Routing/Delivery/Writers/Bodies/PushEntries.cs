@@ -4,28 +4,31 @@ using Weir.Protocol.Loki;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Bodies;
 
-/// <summary>Why entries become a dead letter.</summary>
-internal sealed record Refusal(string Reason, int Status, string Detail)
-{
-    public static Refusal Of(in Settlement settled) => new(settled.Decision.Reason, settled.Status, settled.Detail);
-}
+/// <summary>Decodes the fragments of one lane.</summary>
+/// <returns>Null when a fragment is malformed.</returns>
+internal delegate PushEntries? EntryDecoder(IReadOnlyList<Fragment> fragments);
 
 /// <summary>What a search has to know of a line, a sample or a record.</summary>
 /// <param name="Stream">Its stream or series as text; "" for records.</param>
 /// <param name="Timestamp">In the unit of the wire.</param>
 /// <param name="Fragment">That it came with.</param>
-internal readonly record struct PushEntry(string Stream, long Timestamp, Fragment Fragment)
+/// <param name="Place">In that fragment.</param>
+internal readonly record struct PushEntry(string Stream, long Timestamp, Fragment Fragment, int Place)
 {
     public int LineBytes { get; init; }
 
     /// <summary>A name of its metadata has no Latin letter or digit: Loki makes only underscores of it.</summary>
     public bool HasBlankName { get; init; }
 }
+
+/// <summary>Entries of one account that become one dead letter.</summary>
+internal sealed record RejectedEntries(Fragment Entries, Rejection Why);
 
 /// <summary>The decoded entries of a push, and which of them are refused. A part of it is an ascending array of their
 /// places.</summary>
@@ -35,7 +38,7 @@ internal sealed class PushEntries
     private readonly byte[] _request;
     private readonly SnappyEncoders _encoders;
     private readonly List<PushEntry> _entries = [];
-    private readonly Dictionary<int, Refusal> _refused = [];
+    private readonly Dictionary<int, Rejection> _refused = [];
     private byte[]? _part;
 
     private PushEntries(FragmentKind kind, byte[] request, SnappyEncoders encoders) =>
@@ -58,7 +61,7 @@ internal sealed class PushEntries
                 || !RequestParts.TryCount(kind, rest[..length], out var count)) return null;
             if (kind == FragmentKind.LokiPush) entries.AddLines(rest[..length], fragment);
             else if (kind == FragmentKind.RemoteWrite) entries.AddSamples(rest[..length], fragment);
-            else entries._entries.AddRange(Enumerable.Repeat(new PushEntry("", 0, fragment), count));
+            else entries.AddRecords(count, fragment);
             rest = rest[length..];
         }
 
@@ -93,10 +96,26 @@ internal sealed class PushEntries
         };
     }
 
-    /// <summary>The first reason of an entry stays.</summary>
-    public void Refuse(int[] part, in Settlement settled)
+    /// <summary>A fragment of only these entries; there must be some.</summary>
+    public ComposedFragment Cut(int[] part)
     {
-        var why = Refusal.Of(settled);
+        var body = Slice(part);
+        return new ComposedFragment(body.Facts, body.Pieces[0], ListOrigins(part));
+    }
+
+    public List<EntryOrigin> ListOrigins(IEnumerable<int> part)
+    {
+        var origins = new List<EntryOrigin>();
+        foreach (var place in part) EntryOrigin.Append(origins, _entries[place].Fragment, _entries[place].Place, 1);
+        return origins;
+    }
+
+    /// <summary>The first reason of an entry stays.</summary>
+    public void Refuse(int[] part, in Settlement settled) => Refuse(part, settled.ToRejection());
+
+    /// <inheritdoc cref="Refuse(int[], in Settlement)"/>
+    public void Refuse(int[] part, Rejection why)
+    {
         foreach (var place in part) _refused.TryAdd(place, why);
     }
 
@@ -109,9 +128,17 @@ internal sealed class PushEntries
     public int[] NotRefused(int[] part) => Array.FindAll(part, place => !_refused.ContainsKey(place));
 
     /// <summary>One dead letter for each account and answer.</summary>
-    public IEnumerable<(PushBody Part, long Account, Refusal Why)> GetRefused() => _refused.Keys.Order()
-        .GroupBy(place => (_entries[place].Fragment.Account, Why: _refused[place]))
-        .Select(same => (Slice([.. same]), same.Key.Account, same.Key.Why));
+    public List<RejectedEntries> ListRefused() =>
+    [
+        .. _refused.Keys.Order().GroupBy(place => (_entries[place].Fragment.Account, Why: _refused[place]))
+            .Select(same => new RejectedEntries(Cut([.. same]), same.Key.Why)),
+    ];
+
+    private void AddRecords(int count, Fragment fragment)
+    {
+        var origins = new OriginReader(fragment);
+        for (var i = 0; i < count; i++) _entries.Add(new PushEntry("", 0, origins.ReadNext(), origins.Place));
+    }
 
     private void AddLines(ReadOnlySpan<byte> request, Fragment fragment)
     {
@@ -123,7 +150,7 @@ internal sealed class PushEntries
             if (token == PushToken.Stream) stream = Encoding.UTF8.GetString(reader.Labels);
             else
             {
-                _entries.Add(new PushEntry(stream, reader.Timestamp, origins.ReadNext())
+                _entries.Add(new PushEntry(stream, reader.Timestamp, origins.ReadNext(), origins.Place)
                 {
                     LineBytes = reader.Line.Length, HasBlankName = HasBlankName(reader.Metadata),
                 });
@@ -134,11 +161,13 @@ internal sealed class PushEntries
     private void AddSamples(ReadOnlySpan<byte> request, Fragment fragment)
     {
         var series = "";
+        var origins = new OriginReader(fragment);
         var reader = new WriteRequestReader(request);
         for (var token = reader.Read(); token < WriteToken.End; token = reader.Read())
         {
             if (token == WriteToken.Series) series = SeriesText.Of(reader.Labels);
-            else if (token != WriteToken.Exemplar) _entries.Add(new PushEntry(series, reader.Timestamp, fragment));
+            else if (token != WriteToken.Exemplar)
+                _entries.Add(new PushEntry(series, reader.Timestamp, origins.ReadNext(), origins.Place));
         }
     }
 

@@ -1,6 +1,6 @@
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Writers.Pushes;
 
 namespace Weir.Routing.Delivery.Writers.Searching;
 
@@ -12,11 +12,11 @@ namespace Weir.Routing.Delivery.Writers.Searching;
 /// that lists all that it refused. This class has what all wires share, and is all that OTLP needs.
 /// </remarks>
 /// <seealso href="docs/decisions/0062-proof-of-delivery.md"/>
-internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory memory)
+internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory memory)
 {
     protected PushEntries Entries => entries;
 
-    protected PushSender Sender => sender;
+    protected IPushPort Port => port;
 
     protected RefusalMemory Memory => memory;
 
@@ -70,12 +70,12 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
     protected async ValueTask SendAsync(int[][] parts, bool isInDoubt, CancellationToken cancel)
     {
         foreach (var part in parts.Where(part => part.Length > 0))
-            await ResolveAsync(part, await PushAsync(part, isInDoubt, Patience.Usual, cancel), cancel);
+            await ResolveAsync(part, await PushAsync(part, isInDoubt, RetryPolicy.Usual, cancel), cancel);
     }
 
     /// <summary>Sends entries to hear the answer, and settles nothing.</summary>
     protected virtual ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel) =>
-        PushAsync(part, isInDoubt: false, Patience.Endless, cancel);
+        PushAsync(part, isInDoubt: false, RetryPolicy.Endless, cancel);
 
     /// <summary>Sends the newest entry of each stream to hear the answer.</summary>
     protected virtual ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel) =>
@@ -132,6 +132,6 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
             ? [others, known] : null;
 
     protected ValueTask<Settlement> PushAsync(
-        int[] part, bool isInDoubt, Patience patience, CancellationToken cancel) =>
-        sender.SettleAsync(entries.Slice(part) with { IsInDoubt = isInDoubt }, patience, cancel);
+        int[] part, bool isInDoubt, RetryPolicy policy, CancellationToken cancel) =>
+        port.SettleAsync(entries.Slice(part) with { IsInDoubt = isInDoubt }, policy, cancel);
 }

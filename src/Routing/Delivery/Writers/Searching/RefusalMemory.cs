@@ -1,12 +1,11 @@
 using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 namespace Weir.Routing.Delivery.Writers.Searching;
 
 /// <summary>What a lane has learnt from refusals, and how much it may spend to learn more. Who sends a bad stream or
 /// series sends it again and again: it is not searched for each time.</summary>
 /// <remarks>It only saves requests and adds checks, so a restart may forget it.</remarks>
-internal sealed class RefusalMemory(TimeProvider time)
+internal class RefusalMemory(TimeProvider time)
 {
     /// <summary>Steps of searches in <see cref="Period"/>, each of one or two requests. What is not found after them is
     /// kept as a whole: a lane must not fall behind because of it.</summary>
@@ -29,13 +28,10 @@ internal sealed class RefusalMemory(TimeProvider time)
     private (Settlement Answer, long At)? _limit;
     private long _refusedAt;
 
-    public ResendBudget Resends { get; } = new();
+    public TimeProvider Time => time;
 
-    public SampleMemory Samples { get; } = new(time);
-
-    /// <summary>Whether the next push is likely to contain entries that the endpoint refuses.</summary>
-    public bool ExpectsRefusals =>
-        Samples.IsTracking || (_refused.Count > 0 && time.GetElapsedTime(_refusedAt) < ExpectedFor);
+    /// <summary>Whether the next push is likely to contain streams that the endpoint refuses.</summary>
+    public bool HasRecentRefusals => _refused.Count > 0 && time.GetElapsedTime(_refusedAt) < ExpectedFor;
 
     /// <summary>The answer that told of the tenant's stream limit lately; else null.</summary>
     public Settlement? StreamLimit

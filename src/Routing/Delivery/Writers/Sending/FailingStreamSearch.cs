@@ -1,8 +1,7 @@
-using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Prometheus;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
@@ -12,7 +11,7 @@ namespace Weir.Routing.Delivery.Writers.Sending;
 /// <remarks>It sends only the oldest waiting entry of a stream. Loki and Prometheus accept a repeat of their newest
 /// entry and store it once, so the search changes no order.</remarks>
 /// <seealso href="docs/reference/answers.md"/>
-internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, IPushGate gate, WriterContext context)
+internal sealed class FailingStreamSearch(BackendContext context, IBackend backend, IPushPort port, IPushGate gate)
 {
     /// <summary>Streams of the push that are tried as witnesses in one search. This bounds its cost in an outage.
     /// </summary>
@@ -25,13 +24,13 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
     /// <summary>The same after a search that found too many streams, which takes hundreds of requests.</summary>
     private static readonly TimeSpan IntervalAfterTooMany = TimeSpan.FromMinutes(5);
 
-    private readonly FragmentKind _kind = FragmentKinds.Of(queue.Key.Destination);
+    private readonly ILaneQueue _queue = context.Queue;
     private (long Since, TimeSpan For) _pause = (context.Time.GetTimestamp(), TimeSpan.Zero);
     private PushBody? _witness; // accepted during the current run
     private Fragment? _answered;
     private int _turn;
 
-    private bool IsDue => queue.SetAsideRoom > 0 && context.Time.GetElapsedTime(_pause.Since) >= _pause.For;
+    private bool IsDue => _queue.SetAsideRoom > 0 && context.Time.GetElapsedTime(_pause.Since) >= _pause.For;
 
     /// <summary>Keeps the end of an answered request of a split push, whose last entry can be a witness.</summary>
     /// <param name="fragment">Null when the push has ended.</param>
@@ -42,33 +41,33 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
         _answered = fragment;
     }
 
-    /// <inheritdoc cref="RunAsync(StuckPart, CancellationToken)"/>
-    public async ValueTask RunAsync(PushBody push, Settlement stuck, CancellationToken cancel)
+    /// <returns>Null unless the request is stuck and a search is due.</returns>
+    public StuckPart? FindDue(PushStep.SetAside step)
     {
-        if (!IsDue) return;
+        var (push, stuck) = step;
+        if (stuck is null || !IsDue) return null;
         var joined = new Fragment(default, [], push.Facts, push.Pieces.SelectMany(piece => piece.ToArray()).ToArray());
-        if (PushEntries.Read(_kind, [joined], context.Encoders) is { } entries)
-            await RunAsync(new StuckPart(entries, entries.All, stuck), cancel);
+        var entries = context.Decode([joined]);
+        return entries is null ? null : new StuckPart(entries, entries.All, stuck.Value);
     }
 
-    /// <summary>Returns if nothing is set aside.</summary>
-    /// <exception cref="PushAbandonedException">Streams were set aside.</exception>
-    public async ValueTask RunAsync(StuckPart stuck, CancellationToken cancel)
+    /// <returns>Whether the queue has set streams aside, and so has taken the push back.</returns>
+    public async ValueTask<bool> TrySetAsideAsync(StuckPart stuck, CancellationToken cancel)
     {
-        if (!IsDue || stuck.Places.Length == 0) return;
+        if (!IsDue || stuck.Places.Length == 0) return false;
         _witness = null;
         var first = await FindAsync(stuck, cancel);
-        if (first.Count == 0) return;
-        await sender.WaitAsync(stuck.Answer, Interval, cancel);
+        if (first.Count == 0) return false;
+        await port.WaitAsync(new PushStep.Wait(Interval, stuck.Answer.ToAnswer()) { Least = Interval }, cancel);
         var failing = await FindAsync(stuck, cancel);
         failing.IntersectWith(first);
-        if (failing.Count == 0 || !queue.TrySetAside(failing)) return;
-        var (destination, endpoint, tenant, _) = queue.Key;
-        context.Events.Log.Write(LogSeverity.Warn, destination,
+        if (failing.Count == 0 || !_queue.TrySetAside(failing)) return false;
+        var (destination, endpoint, tenant, _) = _queue.Key;
+        context.Writer.Events.Log.Write(LogSeverity.Warn, destination,
             "setting aside streams that keep getting a 500 while the endpoint accepts others",
             new("endpoint", endpoint), new("tenant", tenant), new("streams", $"{failing.Count}"),
             new("first", failing.First()), new("detail", stuck.Answer.Detail.Trim()));
-        throw new PushAbandonedException();
+        return true;
     }
 
     private async ValueTask<HashSet<string>> FindAsync(StuckPart stuck, CancellationToken cancel)
@@ -95,7 +94,7 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
     {
         if (_witness is not null) return await TestWitnessAsync(_witness, cancel);
         if (gate.SinceAccepted < Interval) return true;
-        var answered = _answered is null ? null : PushEntries.Read(_kind, [_answered], context.Encoders);
+        var answered = _answered is null ? null : context.Decode([_answered]);
         if (answered?.Count > 0 && await TestWitnessAsync(answered.Slice([answered.Count - 1]), cancel)) return true;
         var entries = stuck.Entries;
         var waiting = streams.Select(stream => entries[stream[0]].Stream).ToHashSet(StringComparer.Ordinal);
@@ -111,16 +110,15 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
             return true;
         }
 
-        return await queue.FindWitnessAsync(cancel) is { } later
+        return await _queue.FindWitnessAsync(cancel) is { } later
             && await TestWitnessAsync(PushBody.Join([later], isInDoubt: false), cancel);
     }
 
     private async ValueTask<bool> TestWitnessAsync(PushBody witness, CancellationToken cancel)
     {
         // "Out of order" means that a failed attempt has stored this series.
-        var answer = await sender.SettleAsync(witness, Patience.None, cancel);
-        var isAccepted = answer.Verdict == Verdict.Accepted
-            || (_kind == FragmentKind.RemoteWrite && SampleRefusal.IsOutOfOrder(answer));
+        var answer = await port.SettleAsync(witness, RetryPolicy.Probe, cancel);
+        var isAccepted = answer.Verdict == Verdict.Accepted || backend.IsOvertaken(answer);
         _witness = isAccepted ? witness : null;
         return isAccepted;
     }
@@ -131,11 +129,11 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
         StuckPart stuck, int[][] streams, List<int[]> failing, CancellationToken cancel)
     {
         int[] oldest = [.. streams.Select(stream => stream[0])];
-        var verdict = (await sender.SettleAsync(stuck.Entries.Slice(oldest), Patience.None, cancel)).Verdict;
+        var verdict = (await port.SettleAsync(stuck.Entries.Slice(oldest), RetryPolicy.Probe, cancel)).Verdict;
         if (verdict == Verdict.Accepted) stuck.Accepted(oldest);
         if (streams.Length == 1 && verdict == Verdict.Stuck) failing.Add(streams[0]);
         if (streams.Length == 1 || verdict is not (Verdict.Stuck or Verdict.TooLarge))
-            return failing.Count <= queue.SetAsideRoom;
+            return failing.Count <= _queue.SetAsideRoom;
         var half = streams.Length / 2;
         return await TryBisectAsync(stuck, streams[..half], failing, cancel)
             && await TryBisectAsync(stuck, streams[half..], failing, cancel);

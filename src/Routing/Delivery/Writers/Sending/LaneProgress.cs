@@ -45,6 +45,10 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
         }
     }
 
+    /// <summary>The endpoint accepts requests, at least after short waits for its rate limit.</summary>
+    public bool IsProgressing =>
+        State is LaneState.Sending or LaneState.Throttled && UntilNextAttempt < StopGrace.Longest / 2;
+
     public void Waiting()
     {
         lock (_gate)

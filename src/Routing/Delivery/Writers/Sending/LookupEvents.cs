@@ -1,7 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,17 +1,17 @@
 using System.Globalization;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Loki;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
 /// <summary>Sends single requests of a lane through its gate, and notes what each answer shows about the endpoint. It
 /// never retries.</summary>
-internal sealed class RequestSender(
-    EndpointSettings endpoint, string tenant, IPushGate gate, WriterControls writer, LaneMetrics metrics,
-    TimeProvider time)
+internal sealed class RequestSender(BackendContext lane, IBackend backend, IPushGate gate, WriterControls writer)
+    : IEndpointLink
 {
     /// <summary>The weight of the latest request in <see cref="Latency"/>.</summary>
     private const double LatencyWeight = 0.2;
@@ -19,31 +19,40 @@ internal sealed class RequestSender(
     private static readonly TimeSpan ResponsiveFor = TimeSpan.FromSeconds(10);
 
     private readonly Func<bool> _mayLeave = () => gate.IsOpen;
+    private readonly RequestSizeLimit _sizeLimit = new(lane.Endpoint.Timeout);
     private long? _answeredAt; // null after a failure
     private int _inFlight;
 
-    public RequestSizeLimit SizeLimit { get; } = new(endpoint.Timeout);
+    public LaneMetrics Metrics { get; } =
+        lane.Writer.LaneEvents.MetricsOf(lane.Lane.Destination, lane.Endpoint.Host, lane.Tenant);
 
-    /// <summary>A moving average over answered requests.</summary>
+    public int BytesMax => _sizeLimit.Bytes;
+
+    public int ParallelMax => 8;
+
     public TimeSpan Latency { get; private set; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The last request was recent, and did not fail.</summary>
-    public bool IsResponsive => _answeredAt is { } at && time.GetElapsedTime(at) < ResponsiveFor;
+    public bool IsResponsive => _answeredAt is { } at && lane.Time.GetElapsedTime(at) < ResponsiveFor;
 
     /// <summary>A request is in flight, or the lease allows another. Any thread may read it.</summary>
     public bool CanContinue => Volatile.Read(ref _inFlight) > 0 || gate.IsOpen;
 
     /// <param name="repeats">Earlier attempts with this body.</param>
-    public async ValueTask<PushAnswer> SendAsync(PushBody body, int repeats, CancellationToken cancel)
+    /// <param name="onSent">Called with 0 when the gate has let the request pass.</param>
+    public async ValueTask<PushAnswer> SendAsync(
+        PushBody body, int repeats, Action<int>? onSent, CancellationToken cancel)
     {
         await writer.ResumedAsync(cancel);
         await EnterAsync(body.Facts.LineBytes, cancel);
+        onSent?.Invoke(0);
         return Note(body, await ExchangeAsync(body, repeats, cancel));
     }
 
     /// <summary>Sends requests at the same time, and returns when all have ended, also after a cancellation.</summary>
-    /// <returns>The answers of the first requests. A cancellation kept the others from being sent.</returns>
-    public async ValueTask<List<PushAnswer>> SendAllAsync(List<PushBody> bodies, CancellationToken cancel)
+    /// <param name="onSent">Called with the index of each request that the gate lets pass.</param>
+    /// <returns>The answers of the requests that were sent; null for one that was cancelled.</returns>
+    public async ValueTask<List<PushAnswer?>> SendAllAsync(
+        List<PushBody> bodies, Action<int> onSent, CancellationToken cancel)
     {
         await writer.ResumedAsync(cancel);
         var exchanges = new List<Task<Exchange>>();
@@ -52,6 +61,7 @@ internal sealed class RequestSender(
             foreach (var body in bodies)
             {
                 await EnterAsync(body.Facts.LineBytes, cancel);
+                onSent(exchanges.Count);
                 exchanges.Add(ExchangeAsync(body, repeats: 0, cancel));
             }
         }
@@ -66,10 +76,9 @@ internal sealed class RequestSender(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
-        var answers = new List<PushAnswer>();
-        var interrupted = new PushAnswer(PushOutcome.Unknown, 0, default, "the request was cancelled");
+        var answers = new List<PushAnswer?>();
         foreach (var exchange in exchanges)
-            answers.Add(exchange.IsCanceled ? interrupted : Note(bodies[answers.Count], await exchange));
+            answers.Add(exchange.IsCanceled ? null : Note(bodies[answers.Count], await exchange));
         return answers;
     }
 
@@ -77,9 +86,28 @@ internal sealed class RequestSender(
     public async ValueTask AwaitReleaseAsync(CancellationToken cancel)
     {
         await writer.ResumedAsync(cancel);
-        if (endpoint.GetRule(tenant) == TenantRule.Send) return;
+        if (lane.Endpoint.GetRule(lane.Tenant) == TenantRule.Send) return;
         await EnterAsync(0, cancel);
         gate.Leave(0);
+    }
+
+    public void Report(PushStep.Report report)
+    {
+        var (body, settled, lookup) = report;
+        var isStored = settled.Verdict is Verdict.Accepted or Verdict.Invalid;
+        writer.Progress.Settled(isStored ? body.Bytes : 0);
+        if (!isStored) return;
+
+        // It takes pushes and knows no queries: that is no gateway that is still starting.
+        if (lookup.IsNotFound) backend.Lookup!.TurnOff(lookup);
+        Metrics.SentBytes.Add((long)body.Bytes);
+        if (settled.Verdict != Verdict.Accepted) return;
+
+        gate.NoteAccepted();
+        backend.NoteAccepted(body, settled);
+        Metrics.NewestSent?.Set(body.Facts.TimestampMax / 1e9);
+        var age = lane.Time.GetUtcNow() - UnixNanoseconds.ToTime(body.Facts.TimestampMax);
+        Metrics.Propagation.Observe(Math.Max(age.TotalSeconds, 0));
     }
 
     private async ValueTask EnterAsync(int lineBytes, CancellationToken cancel)
@@ -94,18 +122,19 @@ internal sealed class RequestSender(
     /// <summary>The only step that runs for several requests at a time.</summary>
     private async Task<Exchange> ExchangeAsync(PushBody body, int repeats, CancellationToken cancel)
     {
-        var started = time.GetTimestamp();
+        var tenant = lane.Tenant;
+        var started = lane.Time.GetTimestamp();
         Interlocked.Increment(ref _inFlight);
         try
         {
-            var answer = await (endpoint.Client switch
+            var answer = await (lane.Endpoint.Client switch
             {
                 IPlainPushClient client when body.Plain.Count > 0 =>
                     client.PushPlainAsync(body.Plain, tenant, cancel, _mayLeave),
                 var client when repeats > 0 => client.PushAgainAsync(body.Pieces, tenant, repeats, cancel, _mayLeave),
                 var client => client.PushAsync(body.Pieces, tenant, cancel, _mayLeave),
             });
-            return new Exchange(answer, time.GetElapsedTime(started));
+            return new Exchange(answer, lane.Time.GetElapsedTime(started));
         }
         finally
         {
@@ -117,21 +146,13 @@ internal sealed class RequestSender(
     private PushAnswer Note(PushBody body, Exchange exchange)
     {
         var (answer, elapsed) = exchange;
-        metrics.RequestDuration(answer.Status == 0 ? "failed" : answer.Status.ToString(CultureInfo.InvariantCulture))
+        Metrics.RequestDuration(answer.Status == 0 ? "failed" : answer.Status.ToString(CultureInfo.InvariantCulture))
             .Observe(elapsed.TotalSeconds);
-        metrics.RequestSize.Observe(body.Bytes);
-        SizeLimit.Note(answer, body.Facts.UncompressedLength, elapsed);
-        _answeredAt = answer.Status is > 0 and < 500 ? time.GetTimestamp() : null;
+        Metrics.RequestSize.Observe(body.Bytes);
+        _sizeLimit.Note(answer, body.Facts.UncompressedLength, elapsed);
+        _answeredAt = answer.Status is > 0 and < 500 ? lane.Time.GetTimestamp() : null;
         if (_answeredAt is not null) Latency += (elapsed - Latency) * LatencyWeight;
-        if (answer.Status is >= 200 and < 300) gate.Knowledge.ReportsEveryError = answer.CoversAllStreams;
-        if (answer.Status != AnswerTable.TooManyRequests) return answer;
-
-        var limit = StreamRateLimit.Read(answer.Detail);
-        if (limit is null) return answer;
-        gate.Knowledge.NoteRateLimit(limit.Streams, limit.Rate);
-        // Loki sends no Retry-After. A retry before its bucket has refilled would again be stored only in part.
-        return answer.RetryAfter > TimeSpan.Zero ? answer
-            : answer with { RetryAfter = limit.GetRefillTime(body.Facts.UncompressedLength) };
+        return backend.Review(body, answer);
     }
 
     private sealed record Exchange(PushAnswer Answer, TimeSpan Elapsed);

@@ -20,6 +20,9 @@ internal sealed class StopGrace : IDisposable
 
     public CancellationToken Token => _ended.Token;
 
+    /// <summary>Cancels the push without a stop.</summary>
+    public void EndNow() => _ended.Cancel();
+
     public void Dispose()
     {
         _isDisposed = true;

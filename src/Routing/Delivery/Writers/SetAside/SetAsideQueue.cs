@@ -31,6 +31,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     private readonly List<Fragment> _taken = [];
     private readonly Dictionary<long, Fragment> _parts = []; // the set-aside entries of taken fragments, by their id
     private readonly Dictionary<long, Fragment> _discarded = []; // likewise
+    private readonly Dictionary<long, int[]> _places = []; // the entries that the runner got of a fragment that was cut
+    private readonly Dictionary<long, FragmentProgress> _progress = [];
     private readonly List<Fragment> _finished = [];
     private readonly List<Acknowledgement> _acknowledged = []; // of _finished, as the next two
     private readonly List<DeadLetter> _letters = [];
@@ -59,6 +61,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
             _scan = null;
             _parts.Clear();
             _discarded.Clear();
+            _places.Clear();
             if (Key.IsSetAside) await aside.LoadStreamAsync(Key, cancel);
             if (PartitionNumber.HasBarrier(Key.Partition)) await aside.AdoptAsync(lane, cancel);
             var kept = discards.List(Key, _taken[0].Id) is [] ? _taken : [.. _taken.Select(Discard).OfType<Fragment>()];
@@ -77,6 +80,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         IReadOnlyList<UnverifiedLines>? unverified = null)
     {
         _handed -= fragments.Count;
+        _progress.Clear();
         if (_parts.Count + _discarded.Count == 0)
         {
             _taken.RemoveRange(0, fragments.Count);
@@ -98,6 +102,18 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         _letters.AddRange(letters);
         _finished.AddRange(whole);
         _taken.RemoveRange(0, whole.Count);
+    }
+
+    public FragmentProgress? GetProgress(Fragment fragment)
+    {
+        var progress = _progress.GetValueOrDefault(fragment.Id);
+        return _places.TryGetValue(fragment.Id, out var places) ? progress?.Select(places) : progress;
+    }
+
+    public void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress)
+    {
+        foreach (var (fragment, own) in progress)
+            _progress[fragment.Id] = _places.TryGetValue(fragment.Id, out var places) ? own.Spread(places) : own;
     }
 
     public bool TrySetAside(IReadOnlyCollection<string> streams)
@@ -127,6 +143,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     {
         lane.Rewind([.. _finished, .. _taken]);
         _taken.Clear();
+        _progress.Clear();
         ClearFinished();
     }
 
@@ -162,9 +179,9 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         if (marks.Length == 0 || aside.Decode(Key, [fragment]) is not { } entries) return fragment;
         var streams = entries.All.Select(place => entries[place].Stream).Distinct()
             .Where(stream => Array.Exists(marks, mark => mark.Streams.IsMatch(stream))).ToHashSet();
-        if (streams.Count == 0) return fragment;
+        var (gone, kept) = LeaveOut(fragment, entries, streams);
+        if (gone.Length == 0) return fragment;
 
-        var (gone, kept) = entries.Separate(entries.All, entry => streams.Contains(entry.Stream));
         _discarded[fragment.Id] = CreatePart(fragment, entries.Slice(gone));
         return kept.Length > 0 ? CreatePart(fragment, entries.Slice(kept)) : null;
     }
@@ -177,7 +194,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         foreach (var fragment in fragments)
         {
             if (streams.Count == 0 || aside.Decode(Key, [fragment]) is not { } entries
-                || entries.Separate(entries.All, one => streams.Contains(one.Stream)) is not ([_, ..] own, var others))
+                || LeaveOut(fragment, entries, streams) is not ([_, ..] own, var others))
             {
                 rests.Add(fragment);
                 continue;
@@ -193,6 +210,19 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         if (added == 0 || waiting == 0 || waiting + added <= SetAsideLimits.BytesMax) return rests;
         throw new SetAsideException(
             $"the streams that are set aside have reached the limit of {SetAsideLimits.BytesMax >> 20} MiB");
+    }
+
+    /// <summary>Separates the entries of some streams, except those that an interrupted push has settled.</summary>
+    private (int[] LeftOut, int[] Kept) LeaveOut(Fragment fragment, PushEntries entries, HashSet<string> streams)
+    {
+        var progress = GetProgress(fragment);
+        var (leftOut, kept) = entries.Separate(
+            entries.All, entry => streams.Contains(entry.Stream) && progress?.Find(entry.Place).IsWaiting != false);
+        if (leftOut.Length == 0) return (leftOut, kept);
+
+        var earlier = _places.GetValueOrDefault(fragment.Id);
+        _places[fragment.Id] = earlier is null ? kept : Array.ConvertAll(kept, place => earlier[place]);
+        return (leftOut, kept);
     }
 
     private static Fragment CreatePart(Fragment whole, PushBody part) =>

@@ -1,5 +1,3 @@
-using Weir.Protocol.Fragments;
-using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 
@@ -7,7 +5,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
 /// <summary>The last small pushes that Loki accepted. The last line of a stream can be sent again to test whether Loki
 /// still accepts that stream. A large push usually has enough lines of its own to test with.</summary>
-internal sealed class LastAccepted(FragmentKind kind, SnappyEncoders encoders)
+internal sealed class LastAccepted(EntryDecoder decode)
 {
     /// <summary>Compressed. Each lane that is in use holds up to this much.</summary>
     private const int BytesMax = 4096;
@@ -18,7 +16,7 @@ internal sealed class LastAccepted(FragmentKind kind, SnappyEncoders encoders)
     public void Keep(PushBody push)
     {
         var bytes = push.Bytes;
-        if (kind != FragmentKind.LokiPush || bytes > BytesMax) return;
+        if (bytes > BytesMax) return;
         while (_bytes + bytes > BytesMax) _bytes -= _pushes.Dequeue().Body.Length;
         var (body, length) = (new byte[bytes], 0);
         foreach (var piece in push.Pieces)
@@ -33,5 +31,5 @@ internal sealed class LastAccepted(FragmentKind kind, SnappyEncoders encoders)
 
     /// <summary>Decodes the lines of these pushes, in the order in which they were accepted.</summary>
     public PushEntries? Decode() =>
-        PushEntries.Read(kind, [.. _pushes.Select(push => new Fragment(default, [], push.Facts, push.Body))], encoders);
+        decode([.. _pushes.Select(push => new Fragment(default, [], push.Facts, push.Body))]);
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
@@ -9,15 +10,15 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 /// <summary>How certain a <see cref="LineSearch"/> is of the lines of a request: which rejected ones are certainly
 /// absent from Loki, and which of the others have no proof. Lines are places in <see cref="PushEntries"/>.</summary>
 /// <param name="getVisibleFrom">The oldest timestamp of which a query shows all stored lines.</param>
-internal sealed class LateLines(PendingRequest request, PushEntries entries, Func<long> getVisibleFrom)
+internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntries entries, Func<long> getVisibleFrom)
 {
     private readonly List<int> _absent = [];
     private readonly HashSet<int> _proven = [];
     private readonly HashSet<int> _unverified = [];
-    private Doubt _doubt = request.Doubt;
+    private Doubt _doubt = doubt;
 
     /// <summary>The request has one element, whose entries cannot push each other out of Loki's window.</summary>
-    public bool IsOneElement => request.Composed.Own is not null;
+    public bool IsOneElement => request.Own is not null;
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
 
@@ -26,8 +27,8 @@ internal sealed class LateLines(PendingRequest request, PushEntries entries, Fun
     /// <summary>Call it for each answer of the search. Doubt about a part counts for the whole request.</summary>
     public void NoteDoubt(in Settlement settled)
     {
-        var doubt = PendingRequest.Combine(_doubt, settled);
-        if (doubt > _doubt) _doubt = doubt;
+        var combined = PushPart.Combine(_doubt, settled);
+        if (combined > _doubt) _doubt = combined;
     }
 
     /// <summary>Refuses lines that Loki has rejected as too far behind. It rejects a repeat of a stored line in the
@@ -48,9 +49,9 @@ internal sealed class LateLines(PendingRequest request, PushEntries entries, Fun
     /// <param name="stored">The lines that count as delivered.</param>
     public int[] ListUnverified(int[] stored)
     {
-        var composed = request.Composed;
-        var atRisk = composed.Streams
-            .Where(stream => composed.Own is null ? stream.IsLate || stream.IsFast : request.Departure!.MayHideError)
+        var mayHideError = request.Departure?.MayHideError ?? true;
+        var atRisk = request.Streams
+            .Where(stream => request.Own is null ? stream.IsLate || stream.IsFast : mayHideError)
             .Select(stream => stream.Hash).ToHashSet();
         var unproven = entries.ByStream(stored).Where(lines => atRisk.Contains(Hash(entries[lines[0]].Stream)))
             .SelectMany(lines => lines).Except(_proven);

@@ -1,16 +1,16 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Searching;
-using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
 /// <summary>The search after a refusal of Loki.</summary>
 /// <remarks>Loki stores what it does not refuse, and tells of one kind of refusal only. So it is asked what it has.
 /// Stored entries are not sent again where that can be avoided: metric queries would count them twice.</remarks>
-internal sealed class LineSearch(PushEntries entries, PushSender sender, RefusalMemory memory, LateLines late)
-    : EntrySearch(entries, sender, memory)
+internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBackend loki, LateLines late)
+    : EntrySearch(entries, port, loki.Memory)
 {
     /// <summary>Streams of one push that get a request of their own at the stream limit.</summary>
     private const int AloneMax = 64;
@@ -19,7 +19,7 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
 
     public LateLines Late => late;
 
-    private PoisonLineSearch Poison => field ??= new PoisonLineSearch(this, Entries, Sender);
+    private PoisonLineSearch Poison => field ??= new PoisonLineSearch(this, Entries, Port, loki.LastAccepted);
 
     public override ValueTask RunAsync(Settlement settled, CancellationToken cancel)
     {
@@ -35,7 +35,7 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
         var (active, others) = Entries.Separate(Entries.All, entry => Memory.IsActive(entry.Stream));
         await SendAsync([active], isInDoubt, cancel);
         NoteActive(active);
-        if (!Sender.CanLookUp || Entries.ByStream(others).Length == 1)
+        if (!loki.Lookup.IsOn || Entries.ByStream(others).Length == 1)
             others = await SendAloneAsync(others, isInDoubt, cancel);
         await SendAsync([others], isInDoubt, cancel);
         var (_, open) = Entries.Separate(Entries.NotRefused(others), entry => Memory.IsActive(entry.Stream));
@@ -86,7 +86,7 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
 
     private async ValueTask FindBehindAsync(BehindEntries behind, Settlement settled, CancellationToken cancel)
     {
-        Sender.Knowledge.NoteTooFarBehind(LateLines.Hash(Entries[behind.Stream[0]].Stream), behind.OldestAccepted);
+        loki.Knowledge.NoteTooFarBehind(LateLines.Hash(Entries[behind.Stream[0]].Stream), behind.OldestAccepted);
         late.RefuseRejected(behind.Rejected, settled);
         var open = Entries.NotRefused(behind.Stream);
         if (open.Length > 0 && !behind.IsExact)
@@ -190,5 +190,5 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
         cancel);
 
     private async ValueTask<int[]?> FindMissingAsync(int[] part, CancellationToken cancel) =>
-        Sender.CanLookUp ? await Sender.FindMissingAsync(Entries.Slice(part), cancel) : null;
+        loki.Lookup.IsOn ? await loki.Lookup.FindMissingAsync(Entries.Slice(part), cancel) : null;
 }

@@ -1,7 +1,7 @@
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Searching;
-using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
@@ -9,10 +9,11 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 /// <remarks>A partial outage fails whole streams, so other streams prove nothing. A line becomes a dead letter only if
 /// it keeps failing alone while a neighbour of the same stream is accepted. Streams that fail as a whole go to
 /// the <see cref="FailingStreamSearch"/>.</remarks>
-internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, PushSender sender)
+internal sealed class PoisonLineSearch(
+    EntrySearch search, PushEntries entries, IPushPort port, LastAccepted lastAccepted)
 {
     /// <summary>How often a line must fail right after its neighbour was accepted. Together with
-    /// <see cref="Patience.Usual"/>, it has then failed for at least two minutes.</summary>
+    /// <see cref="RetryPolicy.Usual"/>, it has then failed for at least two minutes.</summary>
     private const int Confirmations = 6;
 
     /// <summary>Nanoseconds by which a test line may overtake its stream. Loki's default window is an hour.</summary>
@@ -36,13 +37,13 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
 
         // A lookup or an earlier request may have settled the lines before this part.
         NoteNeighbours(entries, entries.NotRefused(entries.All[..part[0]]));
-        if (sender.LastAccepted.Decode() is { } recent) NoteNeighbours(recent, recent.All);
+        if (lastAccepted.Decode() is { } recent) NoteNeighbours(recent, recent.All);
         for (var round = 0; stuck.Verdict == Verdict.Stuck; round++)
         {
             part = await SetAsideStreamsAsync(stuck.Rest ?? part, stuck, cancel);
             if (part.Length > 0) part = await IsolateAsync(part, stuck, round, cancel);
             if (part.Length == 0) return;
-            stuck = await PushAsync(part, Patience.Usual with { Failures = stuck.Failures }, cancel);
+            stuck = await PushAsync(part, RetryPolicy.Usual with { Failures = stuck.Failures }, cancel);
         }
 
         await search.ResolveAsync(part, stuck, cancel);
@@ -67,7 +68,7 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
                 return accepted is null;
             },
         };
-        await sender.FailingStreams.RunAsync(suspects, cancel);
+        await port.SetAsideAsync(suspects, cancel);
         return [.. part.Except(delivered)];
     }
 
@@ -82,7 +83,7 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
         var suspects = failing.FindAll(lines => lines.Length == 1);
         for (var done = 0; done < Confirmations && suspects.Count > 0; done++)
         {
-            await sender.WaitAsync(stuck, ConfirmationInterval, cancel);
+            await port.WaitAsync(new(ConfirmationInterval, stuck.ToAnswer()) { Least = ConfirmationInterval }, cancel);
             foreach (var line in suspects.ToArray())
             {
                 if (!await TestNeighbourAsync(line[0], cancel)) suspects.Remove(line);
@@ -128,7 +129,7 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
             (var near, stream) = entries.Separate(stream, entry => entry.Timestamp - oldest <= AheadMax);
             foreach (var place in EntrySearch.Spread(near))
             {
-                var verdict = (await PushAsync([place], Patience.None, cancel)).Verdict;
+                var verdict = (await PushAsync([place], RetryPolicy.Probe, cancel)).Verdict;
                 if (verdict == Verdict.Accepted) return [place];
                 areInvalid &= verdict == Verdict.Invalid;
             }
@@ -137,24 +138,27 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
         return null;
     }
 
-    private async ValueTask<bool> TestNeighbourAsync(int place, CancellationToken cancel) =>
-        _neighbours.TryGetValue(entries[place].Stream, out var line)
-        && (await sender.SettleAsync(line.Push.Slice([line.Place]), Patience.None, cancel)).Verdict == Verdict.Accepted;
+    private async ValueTask<bool> TestNeighbourAsync(int place, CancellationToken cancel)
+    {
+        if (!_neighbours.TryGetValue(entries[place].Stream, out var line)) return false;
+        var answer = await port.SettleAsync(line.Push.Slice([line.Place]), RetryPolicy.Probe, cancel);
+        return answer.Verdict == Verdict.Accepted;
+    }
 
     /// <returns>The lines that got a 500. The others are settled.</returns>
     private async ValueTask<int[]> SendOnceAsync(int[] part, CancellationToken cancel)
     {
         if (part.Length == 0) return [];
-        var answer = await PushAsync(part, Patience.None, cancel);
+        var answer = await PushAsync(part, RetryPolicy.Probe, cancel);
         if (answer.Verdict == Verdict.Stuck) return answer.Rest ?? part;
         await search.ResolveAsync(part, answer, cancel);
         NoteNeighbours(entries, entries.NotRefused(part));
         return [];
     }
 
-    private async ValueTask<Settlement> PushAsync(int[] part, Patience patience, CancellationToken cancel)
+    private async ValueTask<Settlement> PushAsync(int[] part, RetryPolicy policy, CancellationToken cancel)
     {
-        var answer = await sender.SettleAsync(entries.Slice(part) with { IsInDoubt = true }, patience, cancel);
+        var answer = await port.SettleAsync(entries.Slice(part) with { IsInDoubt = true }, policy, cancel);
         if (answer.Verdict == Verdict.Accepted) NoteNeighbours(entries, part);
         return answer;
     }

@@ -16,7 +16,7 @@ internal static class OtlpAnswerTable
 
     public static Decision Decide(in PushAnswer answer)
     {
-        return answer.Status switch
+        return AnswerTable.DecideCommon(answer) ?? answer.Status switch
         {
             PartialSuccess => new Decision(Verdict.Refused, DropReason.PartlyStored),
             AnswerTable.IngestionBlocked => new Decision(Verdict.Refused, DropReason.IngestionBlocked),

@@ -21,7 +21,7 @@ internal static class RemoteWriteAnswers
     /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
     public static Decision Decide(in PushAnswer answer, bool retryOnRateLimit)
     {
-        return answer.Status switch
+        return AnswerTable.DecideCommon(answer) ?? answer.Status switch
         {
             >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
             >= 200 and < 300 when answer.Written is { } written =>

@@ -1,6 +1,5 @@
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
@@ -9,7 +8,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 /// <remarks>It separates jobs and senders first, then timestamps, because rejected samples tend to be the oldest, and
 /// only then halves the series blindly.</remarks>
 internal sealed class RollbackSearch(
-    SampleSearch search, PushEntries entries, SampleRequests requests, SampleSplits splits, RefusalMemory memory)
+    SampleSearch search, PushEntries entries, SampleRequests requests, SampleSplits splits, SampleMemory memory)
 {
     /// <summary>Steps of a push that need no budget, so that a job that has used it up costs no other job its samples.
     /// </summary>
@@ -132,7 +131,7 @@ internal sealed class RollbackSearch(
     private bool TryBlindStep() => memory.TryStep() || (_rejections < RejectionsMax && TryExtraStep());
 
     private bool TryExtraStep() => !(IsRejectionExpected && _rejections >= ExpectedRejectionsMax)
-        && memory.Samples.TryExtraStep(requests.RequestTime);
+        && memory.TryExtraStep(requests.RequestTime);
 
     private sealed record Rejected(int[] Part, Settlement Answer);
 }

@@ -1,11 +1,12 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using Weir.Routing.Delivery.Writers.Searching;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 /// <summary>What a lane has learnt about a remote-write endpoint that rolls rejected requests back.</summary>
 /// <remarks>It only chooses which samples share a request. The endpoint still decides about them.</remarks>
-internal sealed class SampleMemory(TimeProvider time)
+internal sealed class SampleMemory(TimeProvider time) : RefusalMemory(time)
 {
     /// <summary>At most about 4 MiB, and only while samples are being rejected.</summary>
     private const int SeriesMax = 100_000;
@@ -25,7 +26,10 @@ internal sealed class SampleMemory(TimeProvider time)
     private long _periodStart = time.GetTimestamp();
     private TimeSpan _extraTime;
 
-    public TimeProvider Time => time;
+    public ResendBudget Resends { get; } = new();
+
+    /// <summary>The current push has got a 500 that single series may have caused.</summary>
+    public bool MayHaveFailedSomeSeries { get; set; }
 
     /// <summary>The newest timestamp that the last search for the age limit found too old.</summary>
     public long TooOldUntil { get; set; } = long.MinValue;
@@ -39,12 +43,12 @@ internal sealed class SampleMemory(TimeProvider time)
     public void NoteRejection()
     {
         _newest ??= [];
-        _rejectedAt = time.GetTimestamp();
+        _rejectedAt = Time.GetTimestamp();
     }
 
     public void ForgetExpired()
     {
-        if (time.GetElapsedTime(_rejectedAt) >= TrackedFor) _newest = null;
+        if (Time.GetElapsedTime(_rejectedAt) >= TrackedFor) _newest = null;
     }
 
     /// <returns><see cref="long.MinValue"/> for an unknown series.</returns>
@@ -62,9 +66,9 @@ internal sealed class SampleMemory(TimeProvider time)
     /// <summary>Pays for a step of two requests.</summary>
     public bool TryExtraStep(TimeSpan requestTime)
     {
-        if (time.GetElapsedTime(_periodStart) >= Period)
+        if (Time.GetElapsedTime(_periodStart) >= Period)
         {
-            _periodStart = time.GetTimestamp();
+            _periodStart = Time.GetTimestamp();
             _extraTime = TimeSpan.Zero;
         }
 

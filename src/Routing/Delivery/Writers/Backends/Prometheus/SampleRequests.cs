@@ -1,11 +1,11 @@
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
-using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Delivery.Writers.Pushes;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
 /// <summary>Sends parts of one push of samples, and measures how long a request takes.</summary>
-internal sealed class SampleRequests(PushEntries entries, PushSender sender, TimeProvider time)
+internal sealed class SampleRequests(PushEntries entries, IPushPort port, TimeProvider time)
 {
     private TimeSpan? _fastest;
 
@@ -16,7 +16,7 @@ internal sealed class SampleRequests(PushEntries entries, PushSender sender, Tim
     {
         var started = time.GetTimestamp();
         var push = entries.Slice(part) with { IsInDoubt = isInDoubt };
-        var answer = await sender.SettleAsync(push, Patience.Endless, cancel);
+        var answer = await port.SettleAsync(push, RetryPolicy.Endless, cancel);
         var elapsed = time.GetElapsedTime(started);
         if (_fastest is null || elapsed < _fastest) _fastest = elapsed;
         return answer;

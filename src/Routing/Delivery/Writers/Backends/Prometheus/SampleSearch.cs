@@ -1,8 +1,8 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Searching;
-using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
 
@@ -15,10 +15,8 @@ internal sealed class SampleSearch : EntrySearch
     /// <summary>A rejected series with descending timestamps would otherwise be split once for each sample.</summary>
     private const int OrderSplitsMax = 16;
 
-    /// <summary>Ends after the wait that follows the first failure.</summary>
-    private static readonly Patience Once = Patience.Endless with { IsSingleAttempt = true };
-
     private readonly bool _isRetaken;
+    private readonly SampleMemory _memory;
     private readonly SampleRequests _requests;
     private readonly SampleSplits _splits;
     private readonly RepeatCheck _repeats;
@@ -30,14 +28,15 @@ internal sealed class SampleSearch : EntrySearch
     private int? _overdraftMax; // of the resend budget; null while the search is not charged to it
 
     /// <param name="isRetaken">An earlier writer may have sent these samples, and later ones too.</param>
-    public SampleSearch(PushEntries entries, PushSender sender, RefusalMemory memory, bool isRetaken)
-        : base(entries, sender, memory)
+    public SampleSearch(PushEntries entries, IPushPort port, SampleMemory memory, bool isRetaken)
+        : base(entries, port, memory)
     {
         _isRetaken = isRetaken;
-        _requests = new SampleRequests(entries, sender, memory.Samples.Time);
-        _splits = new SampleSplits(entries, memory.Samples);
+        _memory = memory;
+        _requests = new SampleRequests(entries, port, memory.Time);
+        _splits = new SampleSplits(entries, memory);
         _repeats = new RepeatCheck(entries, _requests, isRetaken);
-        _ageLimit = new AgeLimitSearch(entries, _requests, _splits, memory.Samples);
+        _ageLimit = new AgeLimitSearch(entries, _requests, _splits, memory);
         _rollback = new RollbackSearch(this, entries, _requests, _splits, memory);
     }
 
@@ -53,13 +52,13 @@ internal sealed class SampleSearch : EntrySearch
     /// <returns>False, with nothing sent, when no rejection is expected.</returns>
     public async ValueTask<bool> TrySendApartAsync(CancellationToken cancel)
     {
-        Memory.Samples.ForgetExpired();
-        var isTracking = Memory.Samples.IsTracking;
+        _memory.ForgetExpired();
+        var isTracking = _memory.IsTracking;
         var (suspects, others) = Entries.Separate(Entries.All, entry => Memory.WasRefused(entry.Stream));
         if (suspects.Length == 0 && (!isTracking || others.Length == 0)) return false;
         // Suspects are sent first: after a kill, a push counts as sent if the endpoint has its ordinary series.
-        var answer = suspects.Length == 0 ? default : await Sender.SettleAsync(
-            Entries.Slice(suspects, withMetadata: others.Length == 0), Patience.Endless, cancel);
+        var answer = suspects.Length == 0 ? default : await Port.SettleAsync(
+            Entries.Slice(suspects, withMetadata: others.Length == 0), RetryPolicy.Endless, cancel);
         if (others.Length > 0)
             await SendInOrderAsync(isTracking ? _splits.GroupByOrder(others) : [others], isInDoubt: false, cancel);
 
@@ -81,7 +80,7 @@ internal sealed class SampleSearch : EntrySearch
         Entries.Refuse(part, Judge(answer, answer.IsInDoubt || _wasInDoubt));
 
     protected override bool TryStep() =>
-        (_overdraftMax is not { } overdraft || Memory.Resends.Samples > -overdraft) && base.TryStep();
+        (_overdraftMax is not { } overdraft || _memory.Resends.Samples > -overdraft) && base.TryStep();
 
     protected override ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel)
     {
@@ -98,10 +97,10 @@ internal sealed class SampleSearch : EntrySearch
         {
             var newest = SelectNewest(Entries.ByStream(part));
             Charge(newest);
-            var answer = await PushAsync(newest, isInDoubt: false, Once, cancel);
-            if (!answer.IsOutdated) return answer;
+            var answer = await PushAsync(newest, isInDoubt: false, RetryPolicy.Once, cancel);
+            if (!AnswerTable.IsRetried(answer.Verdict)) return answer;
             if (answer.Verdict != Verdict.Failed) break;
-            await _repeats.ResendAsync(part, answer, checksEach: Sender.MayHaveFailedSomeSeries, cancel);
+            await _repeats.ResendAsync(part, answer, checksEach: _memory.MayHaveFailedSomeSeries, cancel);
             part = Entries.NotRefused(part);
             if (part.Length == 0) return answer with { Decision = new Decision(Verdict.Accepted) };
         }
@@ -180,7 +179,7 @@ internal sealed class SampleSearch : EntrySearch
         var isOvertaken = SampleRefusal.IsOutOfOrder(answer) && _splits.AreOvertaken(part);
         var groups = _splits.GroupByOrder(part);
         if (!isOvertaken && (groups.Length == 1 || ++_orderSplits > OrderSplitsMax)) return false;
-        Memory.Samples.NoteRejection();
+        _memory.NoteRejection();
         if (isOvertaken) Reject(part, answer);
         else await SendInOrderAsync(groups, answer.IsInDoubt, cancel);
         return true;
@@ -192,7 +191,7 @@ internal sealed class SampleSearch : EntrySearch
         foreach (var group in groups)
         {
             var push = Entries.Slice(group, withMetadata: group == largest) with { IsInDoubt = isInDoubt };
-            await ResolveAsync(group, await Sender.SettleAsync(push, Patience.Usual, cancel), cancel);
+            await ResolveAsync(group, await Port.SettleAsync(push, RetryPolicy.Usual, cancel), cancel);
             NoteStored(group);
         }
     }
@@ -210,7 +209,7 @@ internal sealed class SampleSearch : EntrySearch
         }
         else if (_repeats.HasUnchecked(part))
         {
-            var rest = await _repeats.CheckSeriesAsync(part, settled, Sender.MayHaveFailedSomeSeries, cancel);
+            var rest = await _repeats.CheckSeriesAsync(part, settled, _memory.MayHaveFailedSomeSeries, cancel);
             _wasInDoubt |= !rest.MayBeStored;
             await SendAsync(rest.Parts, rest.MayBeStored, cancel);
         }
@@ -219,20 +218,20 @@ internal sealed class SampleSearch : EntrySearch
 
     private async ValueTask IsolateAsync(int[] part, Settlement answer, CancellationToken cancel)
     {
-        Memory.Samples.NoteRejection();
+        _memory.NoteRejection();
         await _rollback.RunAsync(part, answer, cancel);
         NoteOutcomes(Entries.Separate(part, sample => Memory.WasRefused(sample.Stream)).Matching);
     }
 
     private void NoteStored(int[] part)
     {
-        if (!Memory.Samples.IsTracking) return;
-        foreach (var place in Entries.NotRefused(part)) Memory.Samples.NoteStored(Entries[place].Stream, TimeOf(place));
+        if (!_memory.IsTracking) return;
+        foreach (var place in Entries.NotRefused(part)) _memory.NoteStored(Entries[place].Stream, TimeOf(place));
     }
 
     private void Charge(int[] probe)
     {
-        if (_overdraftMax is not null && probe.Length > 1) Memory.Resends.Spend(probe.Length);
+        if (_overdraftMax is not null && probe.Length > 1) _memory.Resends.Spend(probe.Length);
     }
 
     /// <summary>Remembers the series whose newest sample is refused, and forgets the others.</summary>
@@ -254,7 +253,7 @@ internal sealed class SampleSearch : EntrySearch
     private async ValueTask ConfirmAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
         var (named, others) = SeparateNamed(part, settled);
-        var mayResend = _overdraftMax is null || Memory.Resends.Samples > 0;
+        var mayResend = _overdraftMax is null || _memory.Resends.Samples > 0;
         if (named.Length > 0 && Older(others) is [var first, ..]
             && (await ProbeAsync([first], cancel)).Verdict == Verdict.Accepted)
         {
@@ -262,7 +261,7 @@ internal sealed class SampleSearch : EntrySearch
             int[] rest = [.. others.Except([first])];
             if (mayResend && TryStep())
             {
-                Memory.Resends.Spend(rest.Length);
+                _memory.Resends.Spend(rest.Length);
                 await SendAsync([rest], settled.IsInDoubt, cancel);
             }
             else Entries.Refuse(rest, settled.AsUnconfirmed());

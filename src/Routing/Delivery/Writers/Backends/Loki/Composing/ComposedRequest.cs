@@ -1,11 +1,17 @@
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
 /// <summary>One request of a push to Loki: shared by several streams, or the own request of a stream at risk.</summary>
-/// <param name="Fragments">Joined, they are the body.</param>
-internal sealed record ComposedRequest(List<Fragment> Fragments, IReadOnlyList<PushedStream> Streams)
+internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<PushedStream> streams)
+    : PushRequest(fragments)
 {
+    public IReadOnlyList<PushedStream> Streams => streams;
+
+    public override IEnumerable<int> OrderKeys => streams.Select(stream => stream.Hash);
+
     /// <summary>The late or fast stream that is its only element; null for a shared request.</summary>
     public PushedStream? Own { get; init; }
 
@@ -14,6 +20,16 @@ internal sealed record ComposedRequest(List<Fragment> Fragments, IReadOnlyList<P
 
     /// <summary>The entries of late streams in a shared request. No answer proves them.</summary>
     public IReadOnlyList<EntryOrigin> Unproven { get; init; } = [];
+
+    /// <summary>When its entries that were fresh at its composition become late; null if that does not matter.
+    /// </summary>
+    public DateTimeOffset? LateAt { get; set; }
+
+    /// <summary><see cref="EndpointKnowledge.RateLimits"/> at its composition; null if it is paced already.</summary>
+    public int? RateLimits { get; set; }
+
+    /// <summary>Null until it is counted against the limits of its streams.</summary>
+    public Departure? Departure { get; set; }
 
     public int GetBytes(PushedStream stream) => Own is null ? stream.Bytes : OwnBytes;
 }

@@ -19,6 +19,9 @@ internal sealed class EntryRun(byte[] request, int start, int firstLength)
 
     public required Fragment Origin { get; init; }
 
+    /// <summary>The place of its first entry in the origin.</summary>
+    public required int First { get; init; }
+
     public required long Oldest { get; init; }
 
     public required long Newest { get; set; }

@@ -58,14 +58,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     public static List<EntryOrigin> ListOrigins(List<EntryRun> runs)
     {
         var origins = new List<EntryOrigin>();
-        for (var next = 0; next < runs.Count;)
-        {
-            var origin = runs[next].Origin;
-            var entries = 0;
-            while (next < runs.Count && runs[next].Origin == origin) entries += runs[next++].Entries;
-            origins.Add(new EntryOrigin(origin, entries));
-        }
-
+        foreach (var run in runs) EntryOrigin.Append(origins, run.Origin, run.First, run.Entries);
         return origins;
     }
 
@@ -98,10 +91,11 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
 
             var origin = origins.ReadNext();
             request.AsSpan().Overlaps(reader.EntryContent, out var start);
-            if (run?.Origin == origin && run.TryAdd(reader, start, runBytesMax)) continue;
+            var follows = run?.Origin == origin && run.First + run.Entries == origins.Place;
+            if (follows && run!.TryAdd(reader, start, runBytesMax)) continue;
             run = new EntryRun(request, start, reader.EntryContent.Length)
             {
-                Labels = labels, Stream = stream, Origin = origin, Oldest = reader.Timestamp,
+                Labels = labels, Stream = stream, Origin = origin, First = origins.Place, Oldest = reader.Timestamp,
                 Newest = reader.Timestamp, LineBytes = reader.Line.Length,
             };
             runs.Add(run);

@@ -22,9 +22,5 @@ internal static class LokiLimits
     /// <summary>An ingester accepts entries up to an hour behind the newest of their stream.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(30);
 
-    /// <summary>Queries do not ask the ingesters for entries that are older than <c>query_ingesters_within</c>, which
-    /// is three hours, or 2 h 41 min in a single binary. Such entries are invisible until they are flushed.</summary>
-    public static readonly TimeSpan VisibleWithin = TimeSpan.FromMinutes(160);
-
     public static long ToNanoseconds(TimeSpan span) => span.Ticks * TimeSpan.NanosecondsPerTick;
 }

@@ -4,52 +4,12 @@ using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
-
-/// <summary>The result of a lookup. Metrics use the same words.</summary>
-internal enum LookupOutcome : byte
-{
-    /// <summary>The endpoint has all entries.</summary>
-    Found,
-
-    /// <summary>It has none of them.</summary>
-    Missing,
-
-    /// <summary>It has some of them.</summary>
-    Partly,
-
-    /// <summary>It refuses queries: 401, 403, 405, …</summary>
-    Refused,
-
-    /// <summary>Its answer could not be read.</summary>
-    Failed,
-
-    /// <summary>It could not be reached.</summary>
-    Unreachable,
-
-    /// <summary>The push is too large to compare within the limits.</summary>
-    SkippedOverLimit,
-}
-
-/// <param name="Rest">The entries that were not found, when only a part was.</param>
-/// <param name="Detail">The failure, without secrets.</param>
-internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = null, string Detail = "")
-{
-    /// <inheritdoc cref="QueryAnswer.Failure"/>
-    public FaultKind? Failure { get; init; }
-
-    /// <summary>A failed lookup, as the reason why its push was not sent.</summary>
-    public PushAnswer ToAnswer() =>
-        PushAnswer.CreateUnsent(Failure ?? EndpointFaults.LookupFailed, $"{Detail}, when asked for the last push");
-
-    /// <summary>The answer was 404: from a gateway that is starting, or from an endpoint that only takes pushes.
-    /// </summary>
-    public bool IsNotFound { get; init; }
-}
 
 /// <summary>Asks an endpoint which entries of a push it has stored, when the result of the push is not
 /// known.</summary>
@@ -68,8 +28,7 @@ internal sealed class Reconciliation(
     /// <summary>Lookups in a row that may fail; then the push is sent again as it is.</summary>
     public const int FailuresMax = 3;
 
-    /// <summary>Uncompressed bytes of a push that is looked up: four times the default <c>batch_size</c>.</summary>
-    public const int PushBytesMax = 4 * 1024 * 1024;
+    public const int PushBytesMax = ILookup.BytesMax;
 
     /// <summary>Queries that a lookup may take, pages included.</summary>
     public const int QueriesMax = 32;
@@ -96,9 +55,6 @@ internal sealed class Reconciliation(
     private int _pageEntriesMax = PageEntriesMax;
 
     public bool IsOn => Access is { IsOn: true } && endpoint.GetRule(tenant) == TenantRule.Send;
-
-    /// <summary>How long the endpoint, which let nobody read, is not asked yet; zero while it is.</summary>
-    public TimeSpan OffFor => Access?.OffFor ?? TimeSpan.Zero;
 
     private EndpointLookup? Access => endpoint.GetLookup(tenant);
 

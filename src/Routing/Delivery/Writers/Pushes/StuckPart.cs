@@ -1,7 +1,7 @@
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Bodies;
 
-namespace Weir.Routing.Delivery.Writers.Sending;
+namespace Weir.Routing.Delivery.Writers.Pushes;
 
 /// <summary>The entries of a push that keep getting the same 500.</summary>
 internal sealed record StuckPart(PushEntries Entries, int[] Places, Settlement Answer)

@@ -1,35 +1,40 @@
 using System.Text.RegularExpressions;
 using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Delivery.Writers.Sending;
+namespace Weir.Routing.Delivery.Writers.Pushes;
 
 /// <summary>Tells a 400 about the data from one that a gateway gives to every request, as nginx does for plain HTTP on
-/// a TLS port. If an empty push gets the same answer, no entry is to blame.</summary>
-internal sealed partial class GatewayCheck(RequestSender requests, TimeProvider time)
+/// a TLS port. If an empty push gets the same answer, no entry is to blame. No I/O.</summary>
+internal sealed partial class GatewayCheck
 {
     /// <summary>A search repeats the same rejection many times.</summary>
     private static readonly TimeSpan TrustedFor = TimeSpan.FromMinutes(1);
 
     private string? _aboutData; // the last text that an empty push did not get
-    private long _checkedAt;
+    private TimeSpan _checkedAt;
 
-    /// <returns>The decision about the push that got the answer.</returns>
-    public async ValueTask<Decision> ReviewAsync(Decision decision, PushAnswer answer, CancellationToken cancel)
+    /// <summary>Whether an empty push has to be sent before the decision counts.</summary>
+    public bool IsNeeded(Decision decision, in PushAnswer answer, TimeSpan now)
     {
         var blamesData = decision.Verdict is Verdict.Invalid or Verdict.Tainted or Verdict.Refused;
-        if (answer.Status != 400 || !blamesData || decision == TenantIds.Invalid) return decision;
-        // Without a text, a server that also rejects empty pushes could not be told from a gateway.
-        if (string.IsNullOrWhiteSpace(answer.Detail) || AnswerText.IsAboutData(answer.Detail)) return decision;
-        var text = RemoveIds(answer.Detail);
-        if (text == _aboutData && time.GetElapsedTime(_checkedAt) < TrustedFor) return decision;
+        if (!blamesData || decision == TenantIds.Invalid || answer.Status != 400) return false;
 
-        var empty = await requests.SendAsync(PushBody.Empty, repeats: 0, cancel);
+        // Without a text, a server that also rejects empty pushes could not be told from a gateway.
+        if (string.IsNullOrWhiteSpace(answer.Detail) || AnswerText.IsAboutData(answer.Detail)) return false;
+        return RemoveIds(answer.Detail) != _aboutData || now - _checkedAt >= TrustedFor;
+    }
+
+    /// <param name="empty">The answer to the empty push.</param>
+    /// <returns>The decision about the push that got <paramref name="answer"/>.</returns>
+    public Decision Review(Decision decision, in PushAnswer answer, in PushAnswer empty, TimeSpan now)
+    {
         if (AnswerTable.IsDown(empty)) return new Decision(Verdict.Failed);
+
+        var text = RemoveIds(answer.Detail);
         if (empty.Status == 400 && RemoveIds(empty.Detail) == text) return new Decision(Verdict.Misconfigured);
         _aboutData = text;
-        _checkedAt = time.GetTimestamp();
+        _checkedAt = now;
         return decision;
     }
 

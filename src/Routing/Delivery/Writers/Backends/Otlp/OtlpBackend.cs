@@ -1,0 +1,30 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Delivery.Writers.Searching;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Otlp;
+
+/// <summary>Any receiver of OTLP. It accepts or rejects a request as a whole.</summary>
+internal sealed class OtlpBackend(BackendContext lane, IPushPort port) : IBackend
+{
+    private readonly RefusalMemory _memory = new(lane.Time);
+
+    public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt) =>
+        RequestSizes.Join(fragments, lane.Endpoint);
+
+    public Decision Decide(in PushAnswer answer) => OtlpAnswerTable.Decide(answer);
+
+    public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
+    {
+        if (settled.Verdict == Verdict.Accepted) return Conclusion.Stored;
+        var halves = Conclusion.TryHalve(part.Request, settled);
+        if (halves is not null) return halves;
+
+        var entries = settled.Verdict == Verdict.Refused ? null : lane.Decode(part.Request.Fragments);
+        if (entries is null) return Conclusion.Reject(part.Request, settled, lane.Decode);
+        await new EntrySearch(entries, port, _memory).RunAsync(settled, cancel);
+        return Conclusion.From(entries);
+    }
+}

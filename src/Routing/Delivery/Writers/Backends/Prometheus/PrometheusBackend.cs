@@ -1,0 +1,80 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>Prometheus and other receivers of remote write. They accept the samples of a series only in order, and
+/// cannot be asked what they have.</summary>
+internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : IBackend
+{
+    // After a kill, later samples at the endpoint are the sign that earlier ones were stored. So they must not get
+    // there before a dead letter of the earlier ones is durable, which takes a group commit of 100 ms.
+    private static readonly TimeSpan LetterCommitTime = TimeSpan.FromMilliseconds(250);
+
+    private readonly SampleMemory _memory = new(lane.Time);
+    private bool _hasLoggedExemplars;
+
+    public ServerErrorRule ServerErrors => ServerErrorRule.RetryInOrder;
+
+    public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt)
+    {
+        _memory.Resends.Earn(fragments.Sum(fragment => fragment.Facts.Entries));
+        return RequestSizes.Join(fragments, lane.Endpoint);
+    }
+
+    public PushAnswer Review(PushBody body, PushAnswer answer)
+    {
+        _memory.MayHaveFailedSomeSeries |=
+            AnswerTable.MayBeCausedByData(answer) && Decide(answer).Verdict == Verdict.Failed;
+        return RemoteWriteAnswers.Check(answer, body.Facts.Entries);
+    }
+
+    public Decision Decide(in PushAnswer answer) => RemoteWriteAnswers.Decide(answer, lane.Endpoint.RetryOnRateLimit);
+
+    public bool IsOvertaken(in Settlement settled) => SampleRefusal.IsOutOfOrder(settled);
+
+    public bool ExpectsRejection(PushPart part) =>
+        part.Doubt == Doubt.None && (_memory.IsTracking || _memory.HasRecentRefusals);
+
+    public async ValueTask<Conclusion?> SendApartAsync(PushPart part, CancellationToken cancel)
+    {
+        var entries = lane.Decode(part.Request.Fragments);
+        if (entries is null) return null;
+        var isSent = await new SampleSearch(entries, port, _memory, part.IsRetaken).TrySendApartAsync(cancel);
+        return isSent ? Conclusion.From(entries) : null;
+    }
+
+    public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
+    {
+        if (settled.Verdict == Verdict.Accepted) return Conclusion.Stored;
+
+        // The first half of stored samples would be out of order, which only a search of the whole can explain.
+        var halves = settled.IsInDoubt ? null : Conclusion.TryHalve(part.Request, settled);
+        if (halves is not null) return halves;
+
+        var entries = settled.Verdict == Verdict.Refused ? null : lane.Decode(part.Request.Fragments);
+        if (entries is null) return Conclusion.Reject(part.Request, settled, lane.Decode);
+        await new SampleSearch(entries, port, _memory, part.IsRetaken).RunAsync(settled, cancel);
+        return Conclusion.From(entries);
+    }
+
+    public void NoteAccepted(PushBody body, in Settlement settled)
+    {
+        if (settled.Status < 400 || _hasLoggedExemplars) return;
+        _hasLoggedExemplars = true;
+        lane.Writer.Events.Log.Write(LogSeverity.Warn, lane.Lane.Destination,
+            "the endpoint stores all samples but rejects some exemplars, which are not kept",
+            new("endpoint", lane.Lane.Endpoint), new("tenant", lane.Tenant),
+            new("detail", LaneErrors.Describe(settled.Status, settled.Detail)));
+    }
+
+    public TimeSpan EndPush(PushResult result)
+    {
+        _memory.MayHaveFailedSomeSeries = false;
+        return result.Rejected.Count > 0 ? LetterCommitTime : TimeSpan.Zero;
+    }
+}

@@ -1,0 +1,47 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>What became of the entries of a part. Those that it does not list are stored.</summary>
+internal sealed record Conclusion
+{
+    public static readonly Conclusion Stored = new();
+
+    public IReadOnlyList<RejectedEntries> Rejected { get; init; } = [];
+
+    public IReadOnlyList<EntryOrigin> Unverified { get; init; } = [];
+
+    /// <summary>Groups of entries that are composed again, and take the place of the part.</summary>
+    public IReadOnlyList<List<Fragment>> Resent { get; init; } = [];
+
+    /// <summary>Requests with entries that the endpoint certainly lacks. They follow the other parts.</summary>
+    public IReadOnlyList<PushRequest> Redirected { get; init; } = [];
+
+    /// <summary>The result of a search.</summary>
+    public static Conclusion From(PushEntries entries) => new() { Rejected = entries.ListRefused() };
+
+    /// <summary>Rejects all entries. Fragments of the queue are not decoded for that.</summary>
+    public static Conclusion Reject(PushRequest request, Settlement settled, EntryDecoder decode)
+    {
+        var rejected = new List<RejectedEntries>();
+        foreach (var fragment in request.Fragments)
+        {
+            // A composed fragment can have entries of several accounts.
+            var entries = fragment is ComposedFragment ? decode([fragment]) : null;
+            entries?.Refuse(entries.All, settled);
+            rejected.AddRange(entries?.ListRefused() ?? [new RejectedEntries(fragment, settled.ToRejection())]);
+        }
+
+        return new Conclusion { Rejected = rejected };
+    }
+
+    /// <returns>Null unless the request was too large and has several fragments.</returns>
+    public static Conclusion? TryHalve(PushRequest request, in Settlement settled)
+    {
+        var half = request.Fragments.Count / 2;
+        if (half == 0 || settled.Verdict != Verdict.TooLarge || settled.Rest is not null) return null;
+        return new Conclusion { Resent = [request.Fragments[..half], request.Fragments[half..]] };
+    }
+}

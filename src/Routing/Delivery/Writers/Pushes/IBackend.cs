@@ -1,0 +1,68 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>How a backend's 500 is handled if it may be about single entries or streams.</summary>
+internal enum ServerErrorRule : byte
+{
+    /// <summary>As any outage.</summary>
+    Retry,
+
+    /// <summary>The request is retried whole, because later entries would put its own out of order. Failing streams
+    /// are set aside.</summary>
+    RetryInOrder,
+
+    /// <summary>The request ends as <see cref="Verdict.Stuck"/>, and the backend searches it.</summary>
+    Search,
+}
+
+/// <summary>The rules of one kind of server: how requests are composed, and what their answers mean. Each lane has its
+/// own instance, and calls it from one task at a time.</summary>
+internal interface IBackend
+{
+    /// <summary>Null if it cannot be asked what it has stored.</summary>
+    ILookup? Lookup => null;
+
+    ServerErrorRule ServerErrors => ServerErrorRule.Retry;
+
+    /// <returns>Requests with the same entries. Those with a common stream are sent in this order.</returns>
+    List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt);
+
+    Decision Decide(in PushAnswer answer);
+
+    /// <summary>Finds out what became of each entry of an answered part, with further requests if necessary.</summary>
+    ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel);
+
+    /// <summary>Whether it would be composed differently now.</summary>
+    bool IsStale(PushRequest request) => false;
+
+    /// <summary>Counts requests that will be sent together against the backend's limits.</summary>
+    /// <returns>The wait before they may be sent.</returns>
+    TimeSpan Reserve(IReadOnlyList<PushPart> parts) => TimeSpan.Zero;
+
+    /// <summary>Whether <see cref="SendApartAsync"/> should get the part instead of a plain attempt.</summary>
+    bool ExpectsRejection(PushPart part) => false;
+
+    /// <summary>Sends the entries that are likely to be rejected apart from the others.</summary>
+    /// <returns>Null, with nothing sent, if there are none.</returns>
+    ValueTask<Conclusion?> SendApartAsync(PushPart part, CancellationToken cancel) => default;
+
+    /// <summary>Joins stuck requests for one search.</summary>
+    PushRequest Join(IReadOnlyList<PushRequest> requests) =>
+        new([.. requests.SelectMany(request => request.Fragments)]);
+
+    /// <summary>Sees every answer first, to learn from it and to complete it.</summary>
+    PushAnswer Review(PushBody body, PushAnswer answer) => answer;
+
+    void NoteAccepted(PushBody body, in Settlement settled)
+    {
+    }
+
+    /// <summary>Whether a rejection shows that the endpoint has stored a later entry of the stream.</summary>
+    bool IsOvertaken(in Settlement settled) => false;
+
+    /// <returns>The wait before the next push.</returns>
+    TimeSpan EndPush(PushResult result) => TimeSpan.Zero;
+}

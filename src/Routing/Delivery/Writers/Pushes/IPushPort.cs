@@ -1,0 +1,35 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>What a lane has measured of the way to its endpoint.</summary>
+internal interface IEndpointLink
+{
+    /// <summary>The last request was recent, and did not fail.</summary>
+    bool IsResponsive { get; }
+
+    /// <summary>Uncompressed bytes that can be sent without a timeout.</summary>
+    int BytesMax { get; }
+
+    /// <summary>Requests of one push at a time.</summary>
+    int ParallelMax { get; }
+
+    /// <summary>A moving average over answered requests.</summary>
+    TimeSpan Latency { get; }
+}
+
+/// <summary>The I/O that a backend's searches can use. Each call is cancelled if the queue takes the push back.
+/// </summary>
+internal interface IPushPort
+{
+    IEndpointLink Link { get; }
+
+    /// <summary>Sends a request until the endpoint has decided, or the policy ends its attempts.</summary>
+    ValueTask<Settlement> SettleAsync(PushBody body, RetryPolicy policy, CancellationToken cancel);
+
+    ValueTask WaitAsync(PushStep.Wait wait, CancellationToken cancel);
+
+    /// <summary>Looks for streams that keep failing, and sets them aside.</summary>
+    ValueTask SetAsideAsync(StuckPart stuck, CancellationToken cancel);
+}

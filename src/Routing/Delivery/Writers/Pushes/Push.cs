@@ -1,0 +1,250 @@
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <param name="Elapsed">A reading of a monotonic clock.</param>
+/// <param name="Clock">The wall clock, to which the timestamps of entries refer.</param>
+internal readonly record struct PushTime(TimeSpan Elapsed, DateTimeOffset Clock);
+
+/// <summary>A state machine that delivers some fragments of a lane, until each entry is stored, unverified or rejected.
+/// It says what to do next, and gets the results. No I/O.</summary>
+/// <remarks>Only first attempts run in parallel. Retries, lookups and searches run one at a time.</remarks>
+/// <seealso href="ARCHITECTURE.md"/>
+internal sealed class Push
+{
+    private readonly PushContext _context;
+    private readonly List<Fragment> _fragments;
+    private readonly PushPlan _plan;
+    private readonly Queue<PushStep> _steps = new();
+    private readonly Queue<AnsweredPart> _answered = new(); // of the last parallel requests
+    private PushStep.Attempt? _attempt;
+    private PushStep? _last;
+    private Settlement _stuck; // the answer that postponed parts wait with
+    private bool _hasDecision; // about the last request
+
+    /// <param name="doubt">About the fragments that have no progress.</param>
+    public Push(
+        PushContext context, List<Fragment> fragments, Doubt doubt, Func<Fragment, FragmentProgress?> getProgress,
+        PushTime now)
+    {
+        _context = context;
+        _fragments = fragments;
+        _plan = new PushPlan(context, Result);
+        ApplyAgeLimit(now);
+        for (var first = 0; first < fragments.Count;)
+        {
+            var isNew = getProgress(fragments[first]) is null;
+            var end = fragments.FindIndex(first, fragment => getProgress(fragment) is null != isNew);
+            var group = fragments[first..(end < 0 ? fragments.Count : end)];
+            if (isNew) _plan.Add(group, doubt);
+            else PushProgress.Restore(group, getProgress, context.Decode, _plan, Result);
+            IsSplit |= !isNew;
+            first += group.Count;
+        }
+    }
+
+    public PushResult Result { get; } = new();
+
+    /// <summary>It takes several requests, so starting over would repeat some that were answered.</summary>
+    public bool IsSplit { get; private set; }
+
+    /// <summary>Answers have arrived and are not evaluated yet. An interruption would put their parts in doubt.
+    /// </summary>
+    public bool HasAnswers => _attempt?.Attempts.IsAnswered ?? _answered.Count > 0;
+
+    public PushStep Next(PushTime now)
+    {
+        ApplyAgeLimit(now);
+        while (_steps.Count == 0)
+        {
+            if (_attempt is not null) Continue(_attempt);
+            else if (_answered.TryDequeue(out var answered)) BeginAttempts(answered.Part, answered.Answer, now);
+            else if (_plan.Parts.Count == 0) _steps.Enqueue(new PushStep.Finish());
+            else Schedule(_plan.Parts[0], now);
+        }
+
+        _last = _steps.Dequeue();
+        if (_last is PushStep.Search search) search.Part.State = PartState.Searching;
+        return _last;
+    }
+
+    /// <summary>A request of the current step leaves this node.</summary>
+    /// <param name="index">Among the parts of that step.</param>
+    public void OnSent(int index)
+    {
+        var part = _last is PushStep.SendAll all ? all.Parts[index] : _attempt!.Part;
+        part.State = PartState.Sent;
+    }
+
+    /// <param name="answers">For the first parts; the others were not sent. Null for a cancelled request.</param>
+    public void OnAnswers(PushStep.SendAll step, IReadOnlyList<PushAnswer?> answers)
+    {
+        var rejected = new List<AnsweredPart>();
+        AnsweredPart? failed = null;
+        for (var i = 0; i < answers.Count; i++)
+        {
+            var part = step.Parts[i];
+            if (answers[i] is not PushAnswer answer)
+            {
+                Requeue(part, mayBeStored: true);
+                continue;
+            }
+
+            var verdict = _context.Decide(answer).Verdict;
+            if (verdict == Verdict.Accepted) _answered.Enqueue(new AnsweredPart(part, answer));
+            else if (!AnswerTable.IsRetried(verdict)) rejected.Add(new AnsweredPart(part, answer));
+            else
+            {
+                Requeue(part, AnswerTable.MayBeStored(answer));
+                failed ??= new AnsweredPart(part, answer);
+            }
+        }
+
+        rejected.ForEach(_answered.Enqueue);
+        // One of the failed requests backs off for all of them.
+        if (failed is not null) _answered.Enqueue(failed);
+    }
+
+    /// <param name="missing">Places in the body of the step; null if the endpoint does not tell.</param>
+    public void OnLookup(PushStep.LookUpAll step, int[]? missing)
+    {
+        var places = missing?.ToHashSet();
+        var first = 0;
+        for (var i = 0; i < step.Parts.Count; i++)
+        {
+            var part = step.Parts[i];
+            var entries = step.Entries[i];
+            part.Doubt = places is null ? Doubt.Unresolved : Doubt.NotFound;
+            if (places is null || entries is null) continue;
+
+            var own = Array.FindAll(entries.All, place => places.Contains(first + place));
+            if (own.Length < entries.Count) _plan.Replace(part, own.Length == 0 ? [] : [[entries.Cut(own)]]);
+            first += entries.Count;
+        }
+    }
+
+    /// <param name="conclusion">Null if the backend was asked to send the part, and has not.</param>
+    public void OnConclusion(PushStep.Search step, Conclusion? conclusion, PushTime now)
+    {
+        if (conclusion is null)
+        {
+            BeginAttempts(step.Part, answer: null, now);
+            return;
+        }
+
+        _hasDecision = step.Settled?.Verdict != Verdict.TooLarge;
+        _plan.Conclude(step.Part, conclusion);
+    }
+
+    /// <summary>Where a later push of the same fragments has to continue if this one ends now.</summary>
+    public Dictionary<Fragment, FragmentProgress> GetProgress() =>
+        PushProgress.Capture(_fragments, _plan, Result, MayBeStored);
+
+    private static void Requeue(PushPart part, bool mayBeStored)
+    {
+        part.State = PartState.Queued;
+        if (mayBeStored) part.Doubt = Doubt.Open;
+    }
+
+    private static bool MayBeStored(PushPart part) =>
+        part.Doubt != Doubt.None || part.State is PartState.Sent or PartState.Searching;
+
+    private void ApplyAgeLimit(PushTime now)
+    {
+        var ageMax = _context.Endpoint.AgeMax;
+        if (ageMax > TimeSpan.Zero) _plan.KeptFrom = UnixNanoseconds.Of(now.Clock - ageMax);
+    }
+
+    private bool NeedsLookup(PushPart part) =>
+        part.Doubt == Doubt.Open && part.State == PartState.Queued && _context.CanLookUp;
+
+    private void Schedule(PushPart first, PushTime now)
+    {
+        IsSplit |= _plan.Parts.Count > 1 || first.Request.AvoidsDoubt;
+        if (first.State == PartState.Postponed)
+        {
+            // Streams that keep failing are searched together, because a search takes minutes.
+            _steps.Enqueue(new PushStep.Search(_plan.JoinFirst(), _stuck with { Rest = null }));
+        }
+        else if (first.Request.AvoidsDoubt && !_context.Link.IsResponsive && _last is not PushStep.AwaitEndpoint)
+            _steps.Enqueue(new PushStep.AwaitEndpoint());
+        else if (_hasDecision && NeedsLookup(first)) _steps.Enqueue(PlanLookup());
+        else ScheduleRequests(first, now);
+    }
+
+    private void ScheduleRequests(PushPart first, PushTime now)
+    {
+        // An endpoint that may be down gets one request at a time, so that a failure leaves few entries in doubt.
+        var backend = _context.Backend;
+        var parts = _context.Link.IsResponsive
+            ? _plan.ListParallel(part => !NeedsLookup(part) && !backend.ExpectsRejection(part)) : [first];
+        var wait = backend.Reserve(parts);
+        if (wait > TimeSpan.Zero) _steps.Enqueue(new PushStep.Pace(wait));
+
+        if (parts.Count > 1) _steps.Enqueue(new PushStep.SendAll(parts));
+        else if (backend.ExpectsRejection(first)) _steps.Enqueue(new PushStep.Search(first, Settled: null));
+        else BeginAttempts(first, answer: null, now);
+    }
+
+    private PushStep.LookUpAll PlanLookup()
+    {
+        var parts = new List<PushPart>();
+        var bytes = 0L;
+        foreach (var part in _plan.Parts.Where(NeedsLookup))
+        {
+            bytes += part.Request.Bytes;
+            if (bytes > ILookup.BytesMax && parts.Count > 0) break;
+            parts.Add(part);
+        }
+
+        // Hosts declare the number of their entries, and one wrong number must not shift the others' places.
+        var decoded = parts.ConvertAll(part => _context.Decode(part.Request.Fragments));
+        int[] places = [.. Enumerable.Range(0, decoded.Sum(entries => entries?.Count ?? 0))];
+        var body = PushBody.Join([.. parts.SelectMany(part => part.Request.Fragments)], isInDoubt: false);
+        return new PushStep.LookUpAll(parts, decoded, body with { Places = places });
+    }
+
+    private void BeginAttempts(PushPart part, PushAnswer? answer, PushTime now)
+    {
+        // One request of a push waits out a 500 for all of them.
+        var hasPostponed = _plan.Parts[^1].State == PartState.Postponed;
+        var policy = hasPostponed ? part.Retry with { Mode = RetryMode.Probe } : part.Retry;
+        var attempts = new RequestAttempts(_context, part.CreateBody(), policy, answer, now.Elapsed);
+        _attempt = new PushStep.Attempt(part, attempts);
+    }
+
+    private void Continue(PushStep.Attempt attempt)
+    {
+        var (part, attempts) = attempt;
+        var settled = attempts.Result;
+        part.Doubt = PushPart.Combine(part.Doubt, settled);
+        part.State = attempts.IsAnswered ? PartState.Sent : PartState.Queued;
+        if (attempts.SendsEntries && _plan.IsStale(part))
+        {
+            _attempt = null;
+            _hasDecision = false;
+            var fragments = part.Request.Fragments;
+            part.Retry = part.Retry with { Failures = settled.Failures, IsResumed = true };
+            _plan.Replace(part, [settled.Rest is null ? fragments : [_context.Decode(fragments)!.Cut(settled.Rest)]]);
+        }
+        else if (attempts.Step is not PushStep.Finish) _steps.Enqueue(attempt);
+        else if (settled.Verdict == Verdict.Stuck && _plan.Parts.Count > 1)
+        {
+            _attempt = null;
+            _hasDecision = true;
+            _stuck = settled;
+            _plan.Postpone(part);
+        }
+        else
+        {
+            _attempt = null;
+            _steps.Enqueue(new PushStep.Search(part, settled));
+        }
+    }
+
+    private sealed record AnsweredPart(PushPart Part, PushAnswer Answer);
+}

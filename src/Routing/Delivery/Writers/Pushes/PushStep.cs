@@ -1,0 +1,56 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>The I/O that a <see cref="Push"/> or its <see cref="RequestAttempts"/> need next.</summary>
+internal abstract record PushStep
+{
+    /// <summary>Send the first attempts of several parts at the same time.</summary>
+    public sealed record SendAll(List<PushPart> Parts) : PushStep;
+
+    /// <summary>Carry out the next step of one part's attempts.</summary>
+    public sealed record Attempt(PushPart Part, RequestAttempts Attempts) : PushStep;
+
+    /// <summary>Let the backend conclude a part.</summary>
+    /// <param name="Settled">Null if the backend sends it, because it expects a rejection.</param>
+    public sealed record Search(PushPart Part, Settlement? Settled) : PushStep;
+
+    /// <summary>Ask for several parts in doubt together, which takes far fewer queries.</summary>
+    public sealed record LookUpAll(List<PushPart> Parts, List<PushEntries?> Entries, PushBody Body) : PushStep;
+
+    /// <summary>Send empty requests while the endpoint is down.</summary>
+    public sealed record AwaitEndpoint : PushStep;
+
+    /// <summary>Wait while the lane is paused or its tenant is held.</summary>
+    public sealed record AwaitRelease : PushStep;
+
+    /// <param name="Repeats">Earlier attempts with this body.</param>
+    public sealed record Send(PushBody Body, int Repeats) : PushStep;
+
+    public sealed record LookUp(PushBody Body, bool HasFailed) : PushStep;
+
+    /// <summary>Wait without any trouble.</summary>
+    public sealed record Pace(TimeSpan Duration) : PushStep;
+
+    /// <summary>Wait, and show the cause as the lane's state.</summary>
+    public sealed record Wait(TimeSpan Duration, PushAnswer Cause, LaneState State = LaneState.Retrying) : PushStep
+    {
+        /// <summary>An operator can end the wait early, but not before this time.</summary>
+        public TimeSpan Least { get; init; }
+
+        /// <summary>The request that is retried afterwards, for metrics.</summary>
+        public PushBody? Retried { get; init; }
+    }
+
+    /// <summary>After a 500, let the queue take back a stream that is set aside.</summary>
+    /// <param name="Stuck">If set, also look for further streams to set aside.</param>
+    public sealed record SetAside(PushBody Body, Settlement? Stuck) : PushStep;
+
+    /// <summary>Count the endpoint's decision in the lane's state and metrics.</summary>
+    public sealed record Report(PushBody Body, Settlement Settled, Lookup LastLookup) : PushStep;
+
+    public sealed record Finish : PushStep;
+}

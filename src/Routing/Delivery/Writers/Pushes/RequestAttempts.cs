@@ -1,0 +1,262 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>The retry rules: a state machine that sends one request until the endpoint has decided about it. If a
+/// lookup finds a part of it stored, only the rest is sent again. No I/O.</summary>
+/// <remarks>Its state is the <see cref="Step"/> that it waits for. Times are readings of a monotonic clock.</remarks>
+internal sealed class RequestAttempts
+{
+    // 429 answers in a row after which a push is halved: its size may exceed a burst that the answer does not state.
+    private const int ThrottlesBeforeSplit = 8;
+
+    // Only a person can correct this, so the first wait is ten times as long.
+    private const int MisconfiguredFactor = 10;
+
+    private const int ErrorsBeforeStuck = 4;
+
+    /// <summary>Longer than an ingester takes to restart: meanwhile some streams fail and others do not.</summary>
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>The longest wait that an endpoint may ask for.</summary>
+    private static readonly TimeSpan RetryAfterMax = TimeSpan.FromHours(1);
+
+    /// <summary>How long one entry above a second's rate waits for the burst to fill. It may be above the burst too.
+    /// </summary>
+    private static readonly TimeSpan BurstWaitMax = TimeSpan.FromMinutes(2);
+
+    private static readonly PushAnswer Unsent = new(PushOutcome.NotSent, 0, default, "");
+    private static readonly PushAnswer FoundStored = new(PushOutcome.Answered, 204, default, "found stored");
+
+    private readonly PushContext _context;
+    private readonly PushBody _whole;
+    private readonly RetryPolicy _policy;
+    private readonly TimeSpan _startedAt;
+    private readonly Queue<PushStep> _steps = new();
+    private PushBody _body; // the entries that were not found stored
+    private PushAnswer _answer = Unsent;
+    private Decision _decision = new(Verdict.Failed);
+    private Lookup _lookup;
+    private bool _wasInDoubt;
+    private int _sent;
+    private int _failures;
+    private int _throttles;
+    private int _refusals;
+    private ErrorStreak? _streak;
+
+    /// <param name="answer">To a first attempt that was made together with other requests.</param>
+    public RequestAttempts(PushContext context, PushBody body, RetryPolicy policy, PushAnswer? answer, TimeSpan now)
+    {
+        _context = context;
+        _whole = body;
+        _body = body;
+        _policy = policy;
+        _startedAt = now;
+        _wasInDoubt = body.IsInDoubt;
+        _sent = policy.Failures;
+        _failures = policy.Failures;
+        if (policy.IsResumed) _lookup = new Lookup(LookupOutcome.Failed);
+
+        var tenant = context.Lane.Tenant;
+        if (!TenantChoice.IsSendable(tenant))
+        {
+            _answer = Unsent with { Detail = TenantIds.DescribeRejection(tenant) };
+            Finish(TenantIds.Invalid);
+        }
+        else if (answer is not null) Receive(answer.Value, now);
+        else
+        {
+            if (NeedsLookup && !policy.IsResumed) _steps.Enqueue(new PushStep.Pace(context.Backend.Lookup!.SettleTime));
+            _steps.Enqueue(new PushStep.AwaitRelease());
+        }
+    }
+
+    public PushStep Step => _steps.Peek();
+
+    /// <summary>The next step sends the entries, and not an empty request.</summary>
+    public bool SendsEntries => Step is PushStep.Send send && ReferenceEquals(send.Body, _body);
+
+    /// <summary>The last answer may have stored entries, and no further attempt is planned.</summary>
+    public bool IsAnswered => !AnswerTable.IsRetried(_decision.Verdict);
+
+    /// <summary>What is known so far. It is final at <see cref="PushStep.Finish"/>.</summary>
+    public Settlement Result => new(_decision, _answer.Status, _answer.Detail)
+    {
+        Rest = ReferenceEquals(_body.Pieces, _whole.Pieces) ? null : _body.Places,
+        IsInDoubt = _body.IsInDoubt,
+        WasInDoubt = _wasInDoubt,
+        Failures = _failures,
+    };
+
+    private bool NeedsLookup => _body.IsInDoubt && _context.CanLookUp;
+
+    /// <summary>Ends a step that has no result.</summary>
+    public void OnDone()
+    {
+        if (_steps.Dequeue() is not PushStep.AwaitRelease) return;
+        if (NeedsLookup) _steps.Enqueue(new PushStep.LookUp(_body, _lookup.Outcome == LookupOutcome.Failed));
+        else Send();
+    }
+
+    public void OnLookup(Lookup lookup, TimeSpan now)
+    {
+        _steps.Dequeue();
+        _lookup = lookup;
+        if (lookup.Outcome == LookupOutcome.Found || lookup.IsServerDown)
+        {
+            _answer = lookup.IsServerDown ? lookup.ToAnswer() : FoundStored;
+            Apply(_context.Decide(_answer), now);
+            return;
+        }
+
+        if (lookup.Outcome is LookupOutcome.Missing or LookupOutcome.Partly)
+            _body = (lookup.Rest ?? _body) with { IsInDoubt = false };
+        Send();
+    }
+
+    public void OnAnswer(PushAnswer answer, TimeSpan now)
+    {
+        var isAboutEntries = SendsEntries;
+        _steps.Dequeue();
+        if (isAboutEntries)
+        {
+            Receive(answer, now);
+            return;
+        }
+
+        var decision = _context.Gateway.Review(_decision, _answer, empty: answer, now);
+        // The check has failed, and the rejection may be from a server that stores the valid entries.
+        if (decision.Verdict == Verdict.Failed) NoteDoubt();
+        Apply(decision, now);
+    }
+
+    private void Send()
+    {
+        // A search needs the answer to its test, whatever the size.
+        var mayBeSplit = _policy.Mode == RetryMode.UntilStuck && _body.CanBeSplit;
+        if (mayBeSplit && _body.Facts.UncompressedLength > _context.Link.BytesMax)
+        {
+            _answer = Unsent;
+            Finish(new Decision(Verdict.TooLarge, DropReason.IngesterError));
+        }
+        else _steps.Enqueue(new PushStep.Send(_body, _sent));
+    }
+
+    private void Receive(PushAnswer answer, TimeSpan now)
+    {
+        _sent++;
+        _answer = answer;
+        _decision = _context.Decide(answer);
+        if (AnswerTable.MayBeStored(answer)) NoteDoubt();
+        if (_context.Gateway.IsNeeded(_decision, answer, now)) _steps.Enqueue(new PushStep.Send(PushBody.Empty, 0));
+        else Apply(_decision, now);
+    }
+
+    private void Apply(Decision decision, TimeSpan now)
+    {
+        _decision = decision;
+        var retriesMax = _context.Endpoint.RetriesMax;
+        switch (decision.Verdict)
+        {
+            case Verdict.Throttled:
+                Throttle(now);
+                break;
+            case Verdict.Misconfigured:
+                var slow = _context.Backoff with { Min = _context.Backoff.Min * MisconfiguredFactor };
+                Retry(LaneState.Misconfigured, slow.Delay(++_refusals, _context.Random));
+                break;
+            case Verdict.Failed when retriesMax > 0 && _failures >= retriesMax:
+                _answer = _answer with { Detail = LaneErrors.Describe(_answer.Status, _answer.Detail) };
+                Finish(new Decision(Verdict.Refused, DropReason.IngesterError));
+                break;
+            case Verdict.Failed:
+                Fail(now);
+                break;
+            default:
+                _steps.Enqueue(new PushStep.Report(_body, Result, _lookup));
+                Finish(decision);
+                break;
+        }
+    }
+
+    private void Throttle(TimeSpan now)
+    {
+        var isOften = ++_throttles >= ThrottlesBeforeSplit;
+        var isLarge = AnswerText.IsAboveRate(_answer.Detail);
+        var asked = _answer.RetryAfter;
+        if (_body.CanBeSplit && (isLarge || isOften))
+        {
+            if (asked > TimeSpan.Zero) Wait(LaneState.Throttled, asked);
+            Finish(_decision with { Verdict = Verdict.TooLarge });
+        }
+        else if (isLarge && isOften && now - _startedAt >= BurstWaitMax)
+            Finish(_decision with { Verdict = Verdict.Refused });
+        else if (asked > TimeSpan.Zero) Retry(LaneState.Throttled, asked);
+        else Retry(LaneState.Throttled, _context.Backoff.Delay(_throttles, _context.Random));
+    }
+
+    private void Fail(TimeSpan now)
+    {
+        _failures++;
+        var rule = _context.Backend.ServerErrors;
+        var isSetAside = _context.Lane.IsSetAside;
+        if (rule == ServerErrorRule.Retry || !AnswerTable.MayBeCausedByData(_answer)) _streak = null;
+        else
+        {
+            var isStuck = CountError(now) && !isSetAside;
+            var isProbe = _policy.Mode == RetryMode.Probe;
+            var searchesStreams = isStuck && !isProbe && rule == ServerErrorRule.RetryInOrder;
+            _steps.Enqueue(new PushStep.SetAside(_body, searchesStreams ? Result : null));
+            if (isStuck && !searchesStreams && (isProbe || _policy.Mode == RetryMode.UntilStuck))
+            {
+                Finish(new Decision(Verdict.Stuck, DropReason.ServerError));
+                return;
+            }
+        }
+
+        var delay = isSetAside ? SetAsideLimits.RetryEvery : _context.Backoff.Delay(_failures, _context.Random);
+        Retry(LaneState.Retrying, delay > _answer.RetryAfter ? delay : _answer.RetryAfter);
+    }
+
+    /// <returns>Whether the same 500 has lasted long enough to suspect the entries.</returns>
+    private bool CountError(TimeSpan now)
+    {
+        _streak = _streak?.Text == _answer.Detail
+            ? _streak with { Count = _streak.Count + 1 } : new ErrorStreak(_answer.Detail, Count: 1, now);
+        return _policy.Mode == RetryMode.Probe
+            || (_streak.Count >= ErrorsBeforeStuck && now - _streak.Since >= StuckAfter);
+    }
+
+    private void Retry(LaneState state, TimeSpan delay)
+    {
+        Wait(state, delay);
+        if (_policy.Mode == RetryMode.Once) Finish(_decision);
+        else _steps.Enqueue(new PushStep.AwaitRelease());
+    }
+
+    private void Wait(LaneState state, TimeSpan delay)
+    {
+        // Before that time, a query may not show yet what the endpoint has stored.
+        var least = NeedsLookup ? _context.Backend.Lookup!.SettleTime : TimeSpan.Zero;
+        var duration = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, least.Ticks, RetryAfterMax.Ticks));
+        _steps.Enqueue(new PushStep.Wait(duration, _answer, state) { Least = least, Retried = _body });
+    }
+
+    private void NoteDoubt()
+    {
+        _body = _body with { IsInDoubt = true };
+        _wasInDoubt = true;
+    }
+
+    private void Finish(Decision decision)
+    {
+        _decision = decision;
+        _steps.Enqueue(new PushStep.Finish());
+    }
+
+    /// <summary>Equal 500s in a row.</summary>
+    private sealed record ErrorStreak(string Text, int Count, TimeSpan Since);
+}

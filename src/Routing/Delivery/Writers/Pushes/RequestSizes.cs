@@ -1,0 +1,28 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>Keeps joined fragments within the limits of one request.</summary>
+internal static class RequestSizes
+{
+    // A lane counts lines, an endpoint also labels and metadata. Servers commonly take 4 MiB, and add to each entry.
+    private const int BytesMax = 2 * 1024 * 1024;
+
+    /// <summary>Uncompressed.</summary>
+    public static long GetBytesMax(EndpointSettings endpoint) => Math.Max(BytesMax, 2L * endpoint.BatchBytes);
+
+    /// <summary>Halves the fragments until each group fits, or is a single fragment.</summary>
+    public static List<List<Fragment>> Split(List<Fragment> fragments, EndpointSettings endpoint)
+    {
+        var fits = fragments.Sum(fragment => (long)fragment.Facts.Entries) <= endpoint.EntriesMax
+            && fragments.Sum(fragment => (long)fragment.Facts.UncompressedLength) <= GetBytesMax(endpoint);
+        var half = fragments.Count / 2;
+        if (fits || half == 0) return [fragments];
+        return [.. Split(fragments[..half], endpoint), .. Split(fragments[half..], endpoint)];
+    }
+
+    /// <summary>Composes requests without decoding anything.</summary>
+    public static List<PushRequest> Join(List<Fragment> fragments, EndpointSettings endpoint) =>
+        Split(fragments, endpoint).ConvertAll(group => new PushRequest(group));
+}

@@ -1,0 +1,23 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Sending;
+
+/// <summary>What a backend knows of its lane.</summary>
+/// <param name="Shared">With the other lanes of the endpoint and tenant.</param>
+internal sealed record BackendContext(
+    ILaneQueue Queue, EndpointSettings Endpoint, SharedState Shared, WriterContext Writer, Random Random)
+{
+    public LaneKey Lane => Queue.Key;
+
+    /// <summary>That the pushes are sent for.</summary>
+    public string Tenant => Endpoint.ResolveTenant(Lane.Tenant);
+
+    public TimeProvider Time => Writer.Time;
+
+    /// <inheritdoc cref="EntryDecoder"/>
+    public PushEntries? Decode(IReadOnlyList<Fragment> fragments) =>
+        PushEntries.Read(FragmentKinds.Of(Lane.Destination), fragments, Writer.Encoders);
+}

@@ -1,0 +1,198 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Sending;
+
+/// <summary>How a writer shows its state and waits.</summary>
+/// <param name="ResumedAsync">Returns when the lane is not paused.</param>
+/// <param name="DelayAsync">Waits; an operator can end it early, but not before the last argument has passed.</param>
+internal sealed record WriterControls(
+    LaneProgress Progress, Func<CancellationToken, ValueTask> ResumedAsync,
+    Func<TimeSpan, CancellationToken, TimeSpan, Task> DelayAsync);
+
+/// <summary>Does the I/O that the pushes of one lane ask for, on a node, a writer or a RabbitMQ consumer.</summary>
+internal sealed class PushDriver : IPushPort
+{
+    private readonly ILaneQueue _queue;
+    private readonly WriterControls _writer;
+    private readonly TimeProvider _time;
+    private readonly long _createdAt;
+    private readonly RequestSender _requests;
+    private readonly PushContext _context;
+    private readonly FailingStreamSearch _failingStreams;
+    private StopGrace? _grace; // of the current push
+
+    public PushDriver(
+        BackendContext lane, IPushGate gate, WriterControls writer,
+        Func<BackendContext, IPushPort, IBackend> createBackend)
+    {
+        _queue = lane.Queue;
+        _writer = writer;
+        _time = lane.Time;
+        _createdAt = _time.GetTimestamp();
+        Backend = createBackend(lane, this);
+        _requests = new RequestSender(lane, Backend, gate, writer);
+        _failingStreams = new FailingStreamSearch(lane, Backend, this, gate);
+        _context = new PushContext
+        {
+            Lane = lane.Lane, Endpoint = lane.Endpoint, Backend = Backend, Link = _requests, Decode = lane.Decode,
+            Random = lane.Random,
+        };
+    }
+
+    public IBackend Backend { get; }
+
+    public IEndpointLink Link => _requests;
+
+    public LaneMetrics Metrics => _requests.Metrics;
+
+    /// <summary>A push of several requests is in progress. Any thread may read it.</summary>
+    public bool IsSplit
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
+    private PushTime Now => new(_time.GetElapsedTime(_createdAt), _time.GetUtcNow());
+
+    /// <summary>Runs one push. If it does not finish, the queue gets its progress.</summary>
+    /// <returns>Null if the queue has taken the fragments back, to leave a set-aside stream out.</returns>
+    public async ValueTask<PushResult?> RunAsync(List<Fragment> fragments, bool isInDoubt, CancellationToken stop)
+    {
+        var push = new Push(_context, fragments, isInDoubt ? Doubt.Open : Doubt.None, _queue.GetProgress, Now);
+        using var grace = new StopGrace(IsFinishing, _time, stop);
+        _grace = grace;
+        try
+        {
+            for (var step = push.Next(Now); step is not PushStep.Finish; step = push.Next(Now))
+            {
+                IsSplit = push.IsSplit;
+                var isEvaluating = push.HasAnswers || step is PushStep.Search;
+                if (!isEvaluating) grace.Token.ThrowIfCancellationRequested();
+                await RunAsync(push, step, grace.Token);
+            }
+
+            return push.Result;
+        }
+        catch (OperationCanceledException) when (grace.Token.IsCancellationRequested)
+        {
+            if (push.IsSplit) _queue.NoteProgress(push.GetProgress());
+            stop.ThrowIfCancellationRequested();
+            return null;
+        }
+        finally
+        {
+            IsSplit = false;
+            _failingStreams.KeepAnswered(null);
+        }
+    }
+
+    public async ValueTask<Settlement> SettleAsync(PushBody body, RetryPolicy policy, CancellationToken cancel)
+    {
+        var attempts = new RequestAttempts(_context, body, policy, answer: null, Now.Elapsed);
+        while (attempts.Step is not PushStep.Finish) await RunAsync(attempts, onSent: null, cancel);
+        return attempts.Result;
+    }
+
+    public async ValueTask WaitAsync(PushStep.Wait wait, CancellationToken cancel)
+    {
+        _writer.Progress.Troubled(wait.State, AnswerFaults.Create(_queue.Key, wait.Cause), wait.Duration);
+        await _writer.DelayAsync(wait.Duration, cancel, wait.Least);
+        if (wait.Retried is null) return;
+        Metrics.Retries.Increment();
+        Metrics.RetriedEntries?.Add((long)wait.Retried.Facts.Entries);
+    }
+
+    public async ValueTask SetAsideAsync(StuckPart stuck, CancellationToken cancel)
+    {
+        if (await _failingStreams.TrySetAsideAsync(stuck, cancel)) _grace!.EndNow();
+        cancel.ThrowIfCancellationRequested();
+    }
+
+    private bool IsFinishing() => IsSplit && _writer.Progress.IsProgressing && _requests.CanContinue;
+
+    private async ValueTask RunAsync(Push push, PushStep step, CancellationToken cancel)
+    {
+        switch (step)
+        {
+            case PushStep.Attempt attempt:
+                await RunAsync(attempt.Attempts, push.OnSent, cancel);
+                break;
+            case PushStep.SendAll all:
+                var bodies = all.Parts.ConvertAll(part => part.CreateBody());
+                push.OnAnswers(all, await _requests.SendAllAsync(bodies, push.OnSent, cancel));
+                break;
+            case PushStep.LookUpAll lookUp:
+                push.OnLookup(lookUp, await Backend.Lookup!.FindMissingAsync(lookUp.Body, cancel));
+                break;
+            case PushStep.Search search:
+                push.OnConclusion(search, await SearchAsync(search, cancel), Now);
+                break;
+            case PushStep.AwaitEndpoint:
+                await AwaitEndpointAsync(cancel);
+                break;
+            case PushStep.Pace pace:
+                await Task.Delay(pace.Duration, _time, cancel);
+                break;
+        }
+    }
+
+    private async ValueTask RunAsync(RequestAttempts attempts, Action<int>? onSent, CancellationToken cancel)
+    {
+        switch (attempts.Step)
+        {
+            case PushStep.Send send:
+                attempts.OnAnswer(await _requests.SendAsync(send.Body, send.Repeats, onSent, cancel), Now.Elapsed);
+                return;
+            case PushStep.LookUp lookUp:
+                attempts.OnLookup(await Backend.Lookup!.FindAsync(lookUp.Body, lookUp.HasFailed, cancel), Now.Elapsed);
+                return;
+            case PushStep.AwaitRelease:
+                await _requests.AwaitReleaseAsync(cancel);
+                break;
+            case PushStep.Pace pace:
+                await Task.Delay(pace.Duration, _time, cancel);
+                break;
+            case PushStep.Wait wait:
+                await WaitAsync(wait, cancel);
+                break;
+            case PushStep.SetAside setAside:
+                if (_queue.TryReturnSetAside()) _grace!.EndNow();
+                cancel.ThrowIfCancellationRequested();
+                var stuck = _failingStreams.FindDue(setAside);
+                if (stuck is not null) await SetAsideAsync(stuck, cancel);
+                break;
+            case PushStep.Report report:
+                _requests.Report(report);
+                break;
+        }
+
+        attempts.OnDone();
+    }
+
+    private async ValueTask<Conclusion?> SearchAsync(PushStep.Search search, CancellationToken cancel)
+    {
+        var (part, settled) = search;
+        var conclusion = settled is null
+            ? await Backend.SendApartAsync(part, cancel)
+            : await Backend.ConcludeAsync(part, settled.Value, cancel);
+        if (IsSplit && conclusion?.Resent.Count == 0) _failingStreams.KeepAnswered(part.Request.Fragments[^1]);
+        return conclusion;
+    }
+
+    private async ValueTask AwaitEndpointAsync(CancellationToken cancel)
+    {
+        if (!TenantChoice.IsSendable(_queue.Key.Tenant)) return;
+        var retriesMax = _context.Endpoint.RetriesMax;
+        for (var failures = 1; retriesMax == 0 || failures <= retriesMax; failures++)
+        {
+            var answer = await _requests.SendAsync(PushBody.Empty, repeats: 0, onSent: null, cancel);
+            if (!AnswerTable.IsDown(answer)) return;
+            var delay = _context.Backoff.Delay(failures, _context.Random);
+            await WaitAsync(new PushStep.Wait(delay, answer) { Retried = PushBody.Empty }, cancel);
+        }
+    }
+}
