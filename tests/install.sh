@@ -56,6 +56,7 @@ if [[ ${1:-all} != fast && ${1:-all} != simulations ]]; then
   need prometheus-alertmanager prometheus-alertmanager
   need /usr/sbin/nginx nginx
   need caddy caddy
+  need /usr/sbin/haproxy haproxy
   need kcat kcat
   need debootstrap debootstrap
   need systemd-nspawn systemd-container

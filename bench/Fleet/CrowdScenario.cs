@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Weir.Bench.Throughput;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Cluster.Paths;
 
 namespace Weir.Bench.Fleet;
 
@@ -33,6 +35,7 @@ internal static class CrowdScenario
             await MeasureAsync("joining", () => Parallel.ForEachAsync(
                 hosts, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, (host, _) => host.JoinAsync()));
             await MeasureAsync("reports alone", () => Task.Delay(duration / 2));
+            await MeasureAsync("cluster check", () => CheckAsync(fleet, count));
             await MeasureAsync("first lines", () => OfferAsync(duration / 2));
             latencies.Take();
             await MeasureAsync("lines", () => OfferAsync(duration));
@@ -67,6 +70,25 @@ internal static class CrowdScenario
                 + $"| {cost.PeakMebibytes} MB | {(now.Reports - before.Reports) / seconds:F0} "
                 + $"| {(now.Fragments - before.Fragments) / seconds:F0} | {(sink.Requests - pushes) / seconds:F0} |");
         }
+    }
+
+    private static async Task CheckAsync(LocalFleet fleet, int hosts)
+    {
+        var url = new Uri($"http://{fleet.AdminAddress}{CheckReport.FleetRoute}");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var started = await http.PostAsync(url, null);
+        if (started.StatusCode == System.Net.HttpStatusCode.NotFound) return; // a writer of 0.6.0
+        CheckReport report;
+        do
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(500));
+            report = JsonText.Read<CheckReport>(await http.GetByteArrayAsync(url));
+        }
+        while (report.IsRunning);
+
+        var passed = report.Groups.Where(group => !group.IsWriter && group.Paths[0].Cause.Length == 0)
+            .Sum(group => group.Count);
+        if (passed != hosts) throw new InvalidDataException($"{passed} of {hosts} hosts have passed the check");
     }
 
     private static async Task TimeStatusAsync(Setup setup, LocalFleet fleet)

@@ -9,12 +9,13 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Bench.Fleet;
 
 /// <summary>The host's side of the protocol, without sources and spool: a certificate, a connection, a link with
-/// reports, and the offers of one lane. It answers no requests, and takes any failure for the end of the run.</summary>
+/// reports, and the offers of one lane. It answers only path checks, and any failure ends the run.</summary>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposable
 {
@@ -22,6 +23,8 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     private readonly LogLines _lines = new(FedFile.LineBytes, number);
     private readonly DateTimeOffset _startedAt = TimeProvider.System.GetUtcNow();
     private readonly CancellationTokenSource _stop = new();
+    private readonly SemaphoreSlim _sending = new(1);
+    private Func<NodeMessage, Task> _answerCheckAsync = _ => Task.CompletedTask;
     private WriterChannel? _channel;
     private FleetDirectory _directory = new();
     private Task _linked = Task.CompletedTask;
@@ -38,12 +41,22 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var issued = X509CertificateLoader.LoadCertificate((await EnrolAsync(key)).Span);
-        _channel = new WriterChannel(token.Addresses[0], Trust.Of(token),
-            SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true));
+        var own = SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true);
+        _channel = new WriterChannel(token.Addresses[0], Trust.Of(token), own);
         var link = new Links.LinksClient(_channel.Grpc).Attend(cancellationToken: _stop.Token);
         await link.RequestStream.WriteAsync(new LinkMessage { Hello = new Hello { Protocol = OfferLimits.Protocol } });
         while (_directory.Endpoints.Count == 0) await ListenAsync(link.ResponseStream);
-        _linked = Task.WhenAll(ReportAsync(link.RequestStream, NodeCertificates.IdOf(issued.PublicKey)), KeepAsync());
+        var id = NodeCertificates.IdOf(issued.PublicKey);
+        WriterProbe probe = (address, cancel) => WriterChannel.ProbeAsync(address, Trust.Of(token), own, null, cancel);
+        var tests = new PathTests(
+            async cancel => [await probe.ConfirmAsync(token.Addresses[0], cancel)], TimeProvider.System, _stop.Token);
+        _answerCheckAsync = async asked =>
+        {
+            var report = await tests.AnswerAsync(asked.Request, _stop.Token);
+            var answer = new Answer { Id = asked.Request.Id, Json = ByteString.CopyFrom(report.Json.Span) };
+            await SendAsync(link.RequestStream, asked.From, new NodeMessage { From = id, Answer = answer });
+        };
+        _linked = Task.WhenAll(ReportAsync(link.RequestStream, id), KeepAsync());
 
         async Task KeepAsync()
         {
@@ -69,6 +82,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         await _linked.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _channel?.Dispose();
         _stop.Dispose();
+        _sending.Dispose();
     }
 
     private async Task<ByteString> EnrolAsync(ECDsa key)
@@ -87,7 +101,17 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         if (!await link.MoveNext()) throw new InvalidDataException($"the writer has ended the link of {_name}");
         if (link.Current.Refusal is { } refusal) throw new InvalidDataException(refusal.Text);
         _directory = link.Current.Directory ?? _directory;
-        if (link.Current.Envelope is { } envelope) Counts.Follow(NodeMessage.Parser.ParseFrom(envelope.Message));
+        if (link.Current.Envelope is not { } envelope) return;
+        var message = NodeMessage.Parser.ParseFrom(envelope.Message);
+        Counts.Follow(message);
+        if (message.Request is { HasCheckPaths: true }) await _answerCheckAsync(message);
+    }
+
+    private async Task SendAsync(IAsyncStreamWriter<LinkMessage> link, string to, NodeMessage message)
+    {
+        await _sending.WaitAsync(_stop.Token);
+        await link.WriteAsync(new LinkMessage { Envelope = new() { To = to, Message = message.ToByteString() } });
+        _sending.Release();
     }
 
     /// <summary>The rates of a host with lines always change, so it reports as often as it may.</summary>
@@ -99,15 +123,14 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
             {
                 From = id, StartedAtMs = _startedAt.ToUnixTimeMilliseconds(), State = Describe(++Reports),
             };
-            await link.WriteAsync(new LinkMessage { Envelope = new Envelope { Message = message.ToByteString() } });
+            await SendAsync(link, "", message);
             var reported = Stopwatch.GetTimestamp();
             do
             {
                 await Task.Delay(MembershipLimits.PublishUnheardEvery, _stop.Token);
                 if (!Counts.IsDue) continue;
                 message.AlertCounts = Counts.CreateReport(_directory.Endpoints[0].Destination);
-                var envelope = new Envelope { To = Counts.Evaluator, Message = message.ToByteString() };
-                await link.WriteAsync(new LinkMessage { Envelope = envelope });
+                await SendAsync(link, Counts.Evaluator, message);
             }
             while (Stopwatch.GetElapsedTime(reported).TotalMilliseconds < _directory.ReportGapMs);
         }

@@ -47,6 +47,7 @@ using Weir.Node.Sources.Syslog;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
@@ -81,6 +82,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(NodeForgotten))]
 [JsonSerializable(typeof(List<EnrolledHost>))]
 [JsonSerializable(typeof(HostPage))]
+[JsonSerializable(typeof(CheckReport))]
 [JsonSerializable(typeof(List<HistoryEntry>))]
 [JsonSerializable(typeof(TenantLimited))]
 [JsonSerializable(typeof(List<ListedToken>))]
@@ -194,12 +196,15 @@ internal sealed partial class JsonTypes : JsonSerializerContext
             options.TypeInfoResolverChain.Add(Default);
             WriteAsText<ActorState>(options);
             WriteAsText<CardinalityAction>(options);
+            WriteAsText<CheckVerdict>(options);
             WriteAsText<ConfigurationOutcome>(options);
             WriteAsText<LaneState>(options);
             WriteAsText<LedgerGrouping>(options);
             WriteAsText<LedgerKind>(options);
             WriteAsText<LineLevel>(options);
             WriteAsText<MemberCondition>(options);
+            WriteAsText<Protocol.Cluster.PathKind>(options);
+            WriteAsText<Protocol.Cluster.PathState>(options);
             WriteAsText<PlanOutcome>(options);
             WriteAsText<ProblemLevel>(options);
         }

@@ -12,6 +12,7 @@ public enum Need
     Docker26,
     Faketime,
     FormerRelease,
+    Haproxy,
     Java,
     Journald,
     JournalRemote,

@@ -50,6 +50,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.Namespaces => FindLacking(Need.Root) ?? Package("iproute2", "ip") ?? Package("nftables", "nft"),
         Need.NativeBuild => Environment.GetEnvironmentVariable("WEIR_BINARY") is { Length: > 0 }
             ? null : "the native build: WEIR_BINARY names it, and ./test.sh builds it",
+        Need.Haproxy => Package("haproxy", "/usr/sbin/haproxy"),
         Need.Nginx => Package("nginx", "/usr/sbin/nginx"),
         Need.BlackboxExporter => Package("prometheus-blackbox-exporter", "prometheus-blackbox-exporter"),
         Need.Pushgateway => Package("prometheus-pushgateway", "prometheus-pushgateway"),

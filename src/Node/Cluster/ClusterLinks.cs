@@ -69,6 +69,9 @@ internal sealed record ClusterLinks(
     /// <summary>Routes that only this kind of node has.</summary>
     public IReadOnlyList<IAdminRoutes> Routes { get; init; } = [];
 
+    /// <summary>Tests the node's paths for <c>weir cluster check</c>; null outside a fleet.</summary>
+    public INodeService? PathTests { get; init; }
+
     /// <summary>Gets each request of the admin endpoint first; null: nothing does.</summary>
     public Func<HttpContext, RequestDelegate, Task>? Front { get; init; }
 

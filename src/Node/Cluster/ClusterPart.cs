@@ -59,6 +59,7 @@ internal sealed class ClusterPart
             self, running, delivery.SeriesTaps, isStandalone: !ties.IsLinked && ties.Broker is null, time);
         Service.Extensions[Protocol.Cluster.Request.WhatOneofCase.ConfirmDelivery] =
             new AuditConfirmation(spool, events.Ledger, time);
+        if (ties.PathTests is { } tests) Service.Extensions[Protocol.Cluster.Request.WhatOneofCase.CheckPaths] = tests;
         Participation = new Participation(
             new ParticipationParts(
                 self, ties.Messages, Describe, Service, delivery.Pauses, delivery.Taps)

@@ -11,6 +11,8 @@ internal sealed class FleetLoops(Supervisor supervisor) : IAsyncDisposable
 
     public Supervisor Supervisor => supervisor;
 
+    public CancellationToken Stopping => _stop.Token;
+
     public void Start(string name, Func<CancellationToken, Task> run) =>
         _running.Add(supervisor.CreateChild(name, "loop").RunAsync(run, RestartPolicy.Forever, _stop.Token));
 

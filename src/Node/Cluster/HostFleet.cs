@@ -7,12 +7,14 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Hosts;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
@@ -30,6 +32,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     private readonly HostLink _link;
     private readonly LedgerReporter _ledger;
     private readonly FleetLoops _loops;
+    private readonly SpareWriters _spares;
+    private readonly PathTests _paths;
     private readonly TaskCompletionSource _enrolled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeDelivery? _delivery;
     private volatile FleetDirectory? _told;
@@ -43,6 +47,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         _side = new HostSide(member, streams, () => _link!.Trouble?.Fault, events, time, settings.Proxy);
         _link = new HostLink(_side.Calls, _side.Route.Addresses, _side.Route.Refusals, time, Random.Shared);
         _loops = new FleetLoops(new Supervisor("writers", "link", events, time));
+        _spares = new SpareWriters(() => member.Addresses, _side.Calls.ProbeAsync, time, Random.Shared);
+        _paths = new PathTests(_spares.TestAsync, time, _loops.Stopping);
     }
 
     public FragmentRoute Route => _side.Route;
@@ -60,7 +66,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         return new ClusterLinks(_link)
         {
             Id = _member.Id, Name = _settings.NodeName, Roles = [NodeSelf.Agent], IsLinked = true,
-            Supervisors = [_loops.Supervisor], Routes = [this], Troubles = FindTroubles,
+            Supervisors = [_loops.Supervisor], Routes = [this], Troubles = FindTroubles, PathTests = _paths,
             IsCutOff = () => _link.Trouble is not null,
             IsUndefined = destination => _link.Trouble is null && _told is { } told
                 && _side.Route.Match(destination, told.Endpoints).Count == 0,
@@ -82,6 +88,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             _enrolled.TrySetResult();
             await _link.RunAsync(this, cancel);
         });
+        _loops.Start("writer search", cancel => _side.SearchAsync(_time, cancel));
+        _loops.Start("spare writers", _spares.RunAsync);
         if (_settings.HasToken) _loops.Start("token", WatchTokenAsync);
         return Task.CompletedTask;
     }
@@ -95,7 +103,9 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         routes.Map("/api/v1/hosts/{**rest}", refuse);
         routes.Map("/api/v1/tokens/{**rest}", refuse);
         routes.Map("/api/v1/history", refuse);
+        routes.MapPost(CheckReport.FleetRoute, refuse);
         routes.Map("/api/v1/tenants/{name}/limit", refuse);
+        routes.MapPost(CheckReport.HostRoute, CheckOwnPathsAsync);
     }
 
     public void TakeDirectory(FleetDirectory directory, string writer, bool isNewLink)
@@ -104,6 +114,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             _events.Log.Write(LogSeverity.Info, "cluster", "connected to a writer", new LogField("writer", writer));
         _told = directory;
         _side.Learn(directory);
+        _spares.Follow(directory);
     }
 
     public void TakeCertificate(ByteString certificate) => _side.Renew(certificate);
@@ -135,6 +146,18 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
                 .Sum(position => position.Held?.Count ?? 0),
         },
     };
+
+    private async Task CheckOwnPathsAsync(HttpContext context)
+    {
+        var startedAt = _time.GetUtcNow();
+        var paths = await _paths.RunAsync();
+        var reached = paths.Where(path => path.State == PathState.Working).DistinctBy(path => path.Writer).Count();
+        await AdminServer.JsonAsync(context, new CheckReport(startedAt, IsRunning: false, Tested: 1, Nodes: 1)
+        {
+            Summary = [$"Only this host was tested. It reaches {Amount.Of(reached, "writer")}."],
+            Groups = PathGroups.Create([new CheckedNode(_member.Id, _settings.NodeName) { Paths = paths }], _ => ""),
+        });
+    }
 
     private async Task EnrolAsync(CancellationToken cancel)
     {
@@ -181,6 +204,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     {
         if (_link.Trouble is var (fault, since) && _time.GetUtcNow() - since >= ClusterHealth.GraceMax)
             yield return ComponentState.Create("cluster.writers", fault, since);
+        if (_link.Trouble is null && _spares.Note is { } note)
+            yield return ComponentState.Create("cluster.spare_writers", note, note.Since!.Value);
         if (_link.Notice is var (notice, noticedAt))
             yield return ComponentState.Create($"cluster.{notice.Reason}", Refusals.ReadFault(notice), noticedAt);
     }

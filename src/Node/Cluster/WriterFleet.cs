@@ -6,6 +6,7 @@ using Weir.Node.Cluster.Writers;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
@@ -47,6 +48,8 @@ internal sealed class WriterFleet : IFleet
     private readonly TokenAccess _access;
     private readonly WriterRevisions _revisions;
     private readonly TenantGates _gates;
+    private readonly CheckRoutes _check;
+    private readonly PeerWatch _peerWatch;
     private readonly OpenLinks _open = new();
     private readonly CancellationTokenSource _leave = new();
     private Attached? _attached;
@@ -79,6 +82,7 @@ internal sealed class WriterFleet : IFleet
             {
                 Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true,
                 SupportsRevisions = true, SupportsRolloutControls = true, IsExpected = true,
+                ActorAddress = $"{_address.Host}:{_address.ActorPort}",
             },
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
@@ -90,6 +94,8 @@ internal sealed class WriterFleet : IFleet
         _access = new TokenAccess(_keys, _tokens, _door, _history, _sync.Ready, Refusals, time);
         _revisions = new WriterRevisions(
             member.Folder, _decisions, _sync, _known, _cluster, _side.Calls, events.Log, time);
+        _check = new CheckRoutes(_known, _hosts, time);
+        _peerWatch = new PeerWatch(_known, _side.Calls.ProbeAsync, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
     }
@@ -120,8 +126,9 @@ internal sealed class WriterFleet : IFleet
             Routes =
             [
                 new DecisionRoutes(_decisions, _known, _hosts, _sync, _cluster.FlushAsync),
-                new TokenRoutes(_tokens, _sync), _history, _revisions.CreateRoutes(directories),
+                new TokenRoutes(_tokens, _sync), _history, _revisions.CreateRoutes(directories), _check,
             ],
+            PathTests = new PathTests(TestPathsAsync, _time, _attached.Loops.Stopping),
             Troubles = FindTroubles, ReadMembership = _cluster.ReadMembership,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             FindCurrentRevision = _revisions.FindCurrent,
@@ -138,15 +145,16 @@ internal sealed class WriterFleet : IFleet
         _members = node.Participation.Members;
         _hosts.Follow(_members);
         var peers = new PeerLinks(
-            _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _time);
+            _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _known.IsRunning,
+            _time);
         FollowCluster(peers, node.Participation.Presence);
         FollowDecisions();
         _server = new WriterServer(
             _address.Listen, _keys, _door, new OfferService(_door, intake, _sync.Ready),
             new LinkService(_door, router, _open, _cluster, _hosts, Refusals, _time),
             new EnrolmentService(_keys, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
-            new PeerService(_member.Id, _door, _decisions, _tokens, _sync, _keys, _rotation), _access, node.Routes,
-            _revisions.CreateService(_door));
+            new PeerService(_member.Id, _door, _decisions, _tokens, _sync, _keys, _rotation, intake.Detours), _access,
+            node.Routes, _revisions.CreateService(_door));
         await _server.StartAsync(stop);
         _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
             new("address", _address.Advertised), new("actor_port", _address.ActorPort));
@@ -156,6 +164,10 @@ internal sealed class WriterFleet : IFleet
         loops.Start("decisions", _sync.LoadAsync);
         _revisions.Start(node.Participation, loops.Start);
         loops.Start("other writers", peers.RunAsync);
+        loops.Start("peer addresses", _peerWatch.RunAsync);
+        loops.Start("writer search", cancel => _side.SearchAsync(_time, cancel));
+        loops.Start("detours", cancel => intake.Detours.RunAsync(new DetourPeers(_known, _side.Calls, _time), cancel));
+        loops.Start("check", cancel => _check.RunAsync(node.Participation, _sync.Ready, cancel));
         _clustering = loops.Supervisor.CreateChild("membership", "loop").RunAsync(
             _cluster.RunAsync, RestartPolicy.Forever, _leave.Token);
     }
@@ -252,12 +264,17 @@ internal sealed class WriterFleet : IFleet
     /// <summary>The writer's own lanes learn their endpoints once it has tried to read its journal.</summary>
     private Fault? DescribeStartup() => _journal.Tried.IsCompleted ? null : LinkFaults.NoOwner.Create();
 
+    private Task<List<PathResult>> TestPathsAsync(CancellationToken cancel) =>
+        new WriterPaths(_known, _attached!.Intake, _members!, _keys, _side.Calls.ProbeAsync, _time).TestAsync(cancel);
+
     private IEnumerable<ComponentState> FindTroubles()
     {
         var directories = _attached!.Directories;
         Dictionary<string, Fault?> faults = new()
         {
             ["cluster.writers"] = _cluster.Trouble,
+            ["cluster.peers"] = _peerWatch.Fault,
+            ["cluster.detours"] = _attached.Intake.Detours.Fault,
             ["cluster.key"] = _keys.Trouble,
             ["cluster.rejected_hosts"] = _hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }),
             ["cluster.decisions"] = _sync.Trouble,

@@ -48,7 +48,9 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         try
         {
             using var response = await _server.SendAsync(request, either.Token);
-            return await read(response, either.Token);
+            var answer = await read(response, either.Token);
+            return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
+                ? answer with { Address = address } : answer;
         }
         catch (HttpRequestException fault)
         {

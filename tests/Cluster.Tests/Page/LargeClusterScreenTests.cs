@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
 using Microsoft.Playwright;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Paths;
 using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 
@@ -36,7 +39,7 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         var alone = await http.GetStringAsync(new Uri($"{address}api/v1/cluster?limit=1"));
         // Playwright swallows exceptions in a route's handler.
         Assert.NotEmpty(CreateAnswer(alone, new Uri(address, "?limit=1"), writerCanPage));
-        await page.RouteAsync(url => url.Contains("/api/v1/cluster", StringComparison.Ordinal), route =>
+        await page.RouteAsync(url => url.Contains("/api/v1/cluster?", StringComparison.Ordinal), route =>
             route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), writerCanPage) }));
         await page.RouteAsync("**/api/v1/hosts?*", route =>
             route.FulfillAsync(new() { Body = CreateInventory(new Uri(route.Request.Url)) }));
@@ -64,6 +67,38 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         await inventory.GetByRole(AriaRole.Searchbox).FillAsync("db");
         await inventory.GetByRole(AriaRole.Checkbox).CheckAsync();
         await Expect(inventory).ToContainTextAsync("filter=db&all=true&offset=0");
+        await page.CloseAsync();
+    }
+
+    [Fact]
+    public async Task The_paths_of_a_check_are_drawn_and_failing_ones_are_marked()
+    {
+        var address = await (await trial.StartAsync()).AddressAsync();
+        var page = await trial.Browser.OpenAsync();
+        await page.GotoAsync($"{address}#/cluster");
+        await Expect(page.GetByText("One node. No other has joined it.")).ToBeVisibleAsync();
+        using var http = new HttpClient();
+        var alone = await http.GetStringAsync(new Uri($"{address}api/v1/cluster?limit=1"));
+        var report = new CheckReport(null, IsRunning: false, 0, 0);
+        PathView[] paths =
+        [
+            new(PathKind.Writer, "w1", "w1:12346", PathState.Working, ""),
+            new(PathKind.Writer, "w2", "w2:12346", PathState.Failing, "<b>timeout</b>"),
+        ];
+        await page.RouteAsync(url => url.Contains("/api/v1/cluster?", StringComparison.Ordinal), route =>
+            route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), canPage: true) }));
+        await page.RouteAsync($"**{CheckReport.FleetRoute}", route =>
+        {
+            if (route.Request.Method == "POST") report = report with { Groups = [new(false, 212, ["web-1"], paths)] };
+            return route.FulfillAsync(new() { Body = JsonText.Write(report) });
+        });
+
+        await page.ReloadAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Test all paths" }).ClickAsync();
+
+        var drawn = page.GetByRole(AriaRole.List, new() { Name = "Paths from 212 hosts" });
+        await Expect(drawn.Locator(".working")).ToContainTextAsync("w1:12346");
+        await Expect(drawn.Locator(".failing")).ToContainTextAsync("Failing: <b>timeout</b>");
         await page.CloseAsync();
     }
 

@@ -71,6 +71,9 @@ internal sealed partial class Machine : IAsyncDisposable
     public Task DropFromAsync(params IEnumerable<string> addresses) =>
         FirewallAsync($"add rule ip cuts input ip saddr {{ {string.Join(", ", addresses)} }} drop");
 
+    /// <param name="match">Of nftables, for packets that arrive here.</param>
+    public Task DropAsync(string match) => FirewallAsync($"add rule ip cuts input {match} drop");
+
     public Task HealAsync() => FirewallAsync("flush chain ip cuts input");
 
     /// <summary>Lets the tests reach a port of this machine's loopback, at the same port of theirs.</summary>

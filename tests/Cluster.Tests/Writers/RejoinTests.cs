@@ -135,6 +135,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
         (await host.ClusterAsync("leave", "--force")).Expect(0, "has left");
 
         invalid.Expect(2, "--cluster.proxy-url is invalid");
+        Assert.Contains("--cluster.proxy-url", status, StringComparison.Ordinal);
         Assert.DoesNotContain(ConnectProxy.Password, host.Log + status + invalid.Errors, StringComparison.Ordinal);
         await writer.ShowsAsync("/api/v1/hosts", "name", "h", "is_revoked", "true");
     });

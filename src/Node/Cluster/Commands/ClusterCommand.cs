@@ -19,6 +19,7 @@ internal static class ClusterCommand
         ClusterTokenCommands.CreatePrepare(),
         PrepareSecretsCommand.Create(),
         ClusterDecisionCommands.CreateHosts(),
+        CheckCommand.Create(),
         ClusterDecisionCommands.CreateRevoke(),
         ClusterDecisionCommands.CreateForget(),
         ClusterDecisionCommands.CreateLimit(),

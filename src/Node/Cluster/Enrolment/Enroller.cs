@@ -3,6 +3,7 @@ using Grpc.Core;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Cluster.Enrolment;
 
@@ -53,6 +54,7 @@ internal static class Enroller
             PublicKey = ByteString.CopyFrom(member.PublicKey.ExportSubjectPublicKeyInfo()),
         };
         var failures = new List<(string Address, string Why, bool IsForeign)>();
+        var isProxy = false;
         foreach (var address in token.Addresses)
         {
             using var channel = new WriterChannel(address, Trust.Of(token), own: null, proxy);
@@ -67,11 +69,18 @@ internal static class Enroller
             {
                 cancel.ThrowIfCancellationRequested();
                 failures.Add((address, WriterChannel.Describe(failure), WriterChannel.IsForeign(failure)));
+                isProxy |= WriterChannel.FindProxyStatus(failure) is not null;
                 if (failures[^1].IsForeign) await KnockAsync(address, proxy, time, cancel);
             }
         }
 
         var tried = string.Join(", ", failures.Select(one => $"{one.Address} ({one.Why})"));
+        if (isProxy)
+        {
+            throw new EnrolmentException(
+                LinkFaults.Unreachable.Create().With("address", tried).With("is_proxy", true).Message, mayPass: true);
+        }
+
         throw failures.TrueForAll(one => one.IsForeign)
             ? new EnrolmentException(
                 $"the token belongs to a different cluster than the server at {failures[0].Address}; get a new one "

@@ -137,7 +137,7 @@ internal sealed class Membership
     {
         var known = stored.Directory ?? new FleetDirectory();
         var named = told.Endpoints.Select(one => one.Destination).ToHashSet();
-        var away = known.Writers.Except(told.Writers).Take(FormerWritersMax);
+        var away = known.Writers.Except(told.Writers).Except(told.FormerWriters).Take(FormerWritersMax);
         stored.Directory = new FleetDirectory
         {
             Writers = { told.Writers.Concat(away) },

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Enrolment;
@@ -13,6 +14,7 @@ namespace Weir.Node.Cluster.Enrolment;
 internal sealed class WriterChannel : IDisposable
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ProbeWithin = TimeSpan.FromSeconds(5);
 
     // The writer pings sooner, which is as good a sign of life.
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
@@ -80,6 +82,44 @@ internal sealed class WriterChannel : IDisposable
         }
     }
 
+    /// <summary>Tests on a new connection whether a writer at this address admits the node.</summary>
+    public static async Task<PathResult> ProbeAsync(
+        string address, Trust trust, SslStreamCertificateContext own, ConfiguredProxy? proxy, CancellationToken cancel)
+    {
+        var result = new PathResult { Address = address };
+        using var channel = new WriterChannel(Inspect, address, own, proxy);
+        try
+        {
+            var refusal = await new Links.LinksClient(channel.Grpc).ProbeAsync(
+                new Hello { Protocol = OfferLimits.Protocol },
+                deadline: (TimeProvider.System.GetUtcNow() + ProbeWithin).UtcDateTime, cancellationToken: cancel);
+            result.Cause = refusal.Text;
+        }
+        catch (RpcException failure)
+        {
+            cancel.ThrowIfCancellationRequested();
+
+            // A writer of 0.6.0 lacks the call, but it has answered.
+            if (failure.StatusCode != StatusCode.Unimplemented)
+                result.Cause = IsTimeout(failure) ? "timeout" : Describe(failure);
+        }
+
+        result.State = result.Cause.Length == 0 && result.Writer.Length > 0 ? PathState.Working : PathState.Failing;
+        return result;
+
+        bool Inspect(X509Certificate? shown)
+        {
+            if (shown is not X509Certificate2 certificate || !trust.IsWriter(certificate)) return false;
+            result.Writer = NodeCertificates.IdOf(certificate.PublicKey);
+            return true;
+        }
+    }
+
+    /// <returns>Null unless the proxy has refused the tunnel. A 5xx says that it cannot reach the writer.</returns>
+    public static int? FindProxyStatus(RpcException failure) => ListCauses(failure).OfType<HttpRequestException>()
+        .Where(cause => cause.HttpRequestError == HttpRequestError.ProxyTunnelError)
+        .Select(cause => (int?)cause.StatusCode).FirstOrDefault(status => status < 500);
+
     /// <summary>Whether a call has failed because the server belongs to another cluster.</summary>
     public static bool IsForeign(RpcException failure) =>
         failure.Status.DebugException?.GetBaseException() is AuthenticationException;
@@ -88,12 +128,19 @@ internal sealed class WriterChannel : IDisposable
     public static string Describe(RpcException failure)
     {
         if (IsForeign(failure)) return "the peer is not a writer of this cluster";
-        var cause = failure.Status.DebugException;
-        for (var inner = cause; inner is not null; inner = inner.InnerException)
-            if (inner is TimeoutException) return $"no connection within {ConnectWithin.TotalSeconds:0} s";
-
-        return cause?.GetBaseException().Message.TrimEnd('.') ?? failure.Status.Detail;
+        if (FindProxyStatus(failure) is { } status) return $"the proxy refuses to connect, with status {status}";
+        if (failure.StatusCode == StatusCode.DeadlineExceeded) return "timeout";
+        if (IsTimeout(failure)) return $"no connection within {ConnectWithin.TotalSeconds:0} s";
+        return failure.Status.DebugException?.GetBaseException().Message.TrimEnd('.') ?? failure.Status.Detail;
     }
 
     public void Dispose() => Grpc.Dispose();
+
+    private static bool IsTimeout(RpcException failure) => ListCauses(failure).Any(cause => cause is TimeoutException);
+
+    private static IEnumerable<Exception> ListCauses(RpcException failure)
+    {
+        for (var cause = failure.Status.DebugException; cause is not null; cause = cause.InnerException)
+            yield return cause;
+    }
 }

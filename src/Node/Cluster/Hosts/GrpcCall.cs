@@ -10,6 +10,12 @@ internal sealed class GrpcCall<TSent, TReceived>(
     IAsyncStreamWriter<TSent> writer, IAsyncStreamReader<TReceived> reader, IDisposable? end = null)
     : ICall<TSent, TReceived>
 {
+    public Action? Received { get; init; }
+
+    public Action? TimedOut { get; init; }
+
+    public void NoteTimeout() => TimedOut?.Invoke();
+
     public async ValueTask SendAsync(TSent message, CancellationToken cancel)
     {
         try
@@ -27,7 +33,11 @@ internal sealed class GrpcCall<TSent, TReceived>(
     {
         try
         {
-            if (await reader.MoveNext(cancel)) return reader.Current;
+            if (await reader.MoveNext(cancel))
+            {
+                Received?.Invoke();
+                return reader.Current;
+            }
         }
         catch (Exception failure) when (CallFault.IsOne(failure))
         {
@@ -49,5 +59,6 @@ internal static class CallFault
 
     public static Exception Of(Exception failure, CancellationToken cancel) =>
         cancel.IsCancellationRequested ? new OperationCanceledException(cancel)
-        : new CallException(failure is RpcException said ? WriterChannel.Describe(said) : "the connection was lost");
+        : failure is not RpcException said ? new CallException("the connection was lost")
+        : new CallException(WriterChannel.Describe(said)) { ProxyStatus = WriterChannel.FindProxyStatus(said) };
 }

@@ -89,6 +89,10 @@ internal sealed class HostSide : IDisposable
         }
     }
 
+    /// <inheritdoc cref="WriterSearch"/>
+    public Task SearchAsync(TimeProvider time, CancellationToken cancel) =>
+        new WriterSearch(Route.Addresses, Calls.ProbeAsync, time).RunAsync(cancel);
+
     /// <summary>The next connection has the new certificate.</summary>
     public void Renew(Google.Protobuf.ByteString certificate) => Store(stored => stored.Certificate = certificate);
 

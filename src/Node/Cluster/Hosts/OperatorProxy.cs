@@ -25,6 +25,9 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
         "services", "hosts", "logs", "tokens", "history", "config", "alerts", "series",
     ];
 
+    /// <summary>Requests stay with one writer, because only the one that runs a check knows its progress.</summary>
+    private volatile string? _answered;
+
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>
         Authority.GetClaimedRole(RequestCredentials.GetBearer(context.Request)) switch
         {
@@ -50,7 +53,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
         using var body = new MemoryStream();
         await asked.Body.CopyToAsync(body, cancel);
         var failure = "this node has not joined yet";
-        for (var attempt = 0; attempt < AttemptsMax && addresses.Choose() is { } address; attempt++)
+        for (var attempt = 0; attempt < AttemptsMax && addresses.Choose(_answered) is { } address; attempt++)
         {
             using var request = new HttpRequestMessage(
                 new HttpMethod(asked.Method), $"{Prefix}{asked.Path.ToUriComponent()}{asked.QueryString}")
@@ -64,12 +67,14 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
             {
                 using var answer = await calls.ChannelTo(address).Http.SendAsync(
                     request, HttpCompletionOption.ResponseHeadersRead, cancel);
+                _answered = address;
                 await CopyAsync(answer, context);
                 return;
             }
             catch (Exception away) when (away is HttpRequestException or OperationCanceledException or IOException)
             {
                 if (context.Response.HasStarted || cancel.IsCancellationRequested) return;
+                _answered = null;
                 addresses.NoteFailure(address);
                 failure = $"{address}: {away.GetBaseException().Message}";
                 // What changes something may have been done.

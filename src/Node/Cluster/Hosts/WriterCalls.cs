@@ -17,54 +17,104 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
     /// time.</summary>
     private const int ChannelsMax = 256;
 
-    private readonly Dictionary<string, WriterChannel> _channels = new(StringComparer.Ordinal);
+    /// <summary>Even on a slow link, a writer says something every 4 s while it has an offer.</summary>
+    private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(6);
+
+    private readonly Dictionary<string, Connection> _connections = new(StringComparer.Ordinal);
     private (Google.Protobuf.ByteString Of, SslStreamCertificateContext Context)? _certificate;
 
     public Uplink Uplink { get; } = new(time);
 
-    public ICall<HostMessage, WriterMessage> Offer(string address) =>
-        Of(new Offers.OffersClient(ChannelTo(address).Grpc).Offer());
+    public ICall<HostMessage, WriterMessage> Offer(string address)
+    {
+        var connection = Connect(address);
+        var call = new Offers.OffersClient(connection.Channel.Grpc).Offer();
+        return new GrpcCall<HostMessage, WriterMessage>(call.RequestStream, call.ResponseStream, call)
+        {
+            Received = connection.NoteReceived, TimedOut = () => NoteTimeout(address),
+        };
+    }
 
     public ICall<LinkMessage, LinkMessage> Attend(string address)
     {
-        var call = new Links.LinksClient(ChannelTo(address).Grpc).Attend();
+        var connection = Connect(address);
+        var call = new Links.LinksClient(connection.Channel.Grpc).Attend();
         return new GrpcCall<LinkMessage, LinkMessage>(
-            call.RequestStream, new MarkingReader(call.ResponseStream, member), call);
+            call.RequestStream, new MarkingReader(call.ResponseStream, member), call)
+        {
+            Received = connection.NoteReceived, TimedOut = () => NoteTimeout(address),
+        };
     }
 
     public Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync) =>
         HostGraph.Create(readSpoolAsync).RunWith(Sink.Ignore<IOfferAttempt>(), streams);
 
     /// <remarks>The node is enrolled.</remarks>
-    public WriterChannel ChannelTo(string address)
+    public WriterChannel ChannelTo(string address) => Connect(address).Channel;
+
+    /// <inheritdoc cref="WriterChannel.ProbeAsync"/>
+    public async Task<PathResult> ProbeAsync(string address, CancellationToken cancel)
     {
-        lock (_channels)
+        if (!member.IsEnrolled) return new PathResult { Address = address, Cause = "this host has not joined yet" };
+        return await WriterChannel.ProbeAsync(address, Trust.Of(member.Stored), GetCertificate(), proxy, cancel);
+    }
+
+    /// <summary>If nothing has arrived from this address, the next calls get a new connection. A load balancer keeps
+    /// the old one open after its writer has died. Open calls go on, because the link may only be slow.</summary>
+    public void NoteTimeout(string address)
+    {
+        lock (_connections)
         {
-            var stored = member.Stored;
-            if (_certificate?.Of != stored.Certificate || _channels.Count > ChannelsMax)
-            {
-                _channels.Clear(); // not disposed: their calls go on, and idle connections end by themselves
-                _certificate = (stored.Certificate, member.CreateCallerContext());
-            }
+            if (_connections.GetValueOrDefault(address) is not { IsSilent: true }) return;
 
-            if (!_channels.TryGetValue(address, out var channel))
-            {
-                channel = new WriterChannel(address, Trust.Of(stored), _certificate.Value.Context, proxy);
-                _channels[address] = channel;
-            }
-
-            return channel;
+            // A NAT gateway that loses its table breaks the connections to all writers.
+            foreach (var (other, connection) in _connections)
+                if (connection.IsSilent) _connections.Remove(other);
         }
     }
 
     public void Dispose()
     {
-        lock (_channels)
-            foreach (var channel in _channels.Values) channel.Dispose();
+        lock (_connections)
+            foreach (var connection in _connections.Values) connection.Channel.Dispose();
     }
 
-    private static GrpcCall<TSent, TReceived> Of<TSent, TReceived>(AsyncDuplexStreamingCall<TSent, TReceived> call) =>
-        new(call.RequestStream, call.ResponseStream, call);
+    private SslStreamCertificateContext GetCertificate()
+    {
+        lock (_connections)
+        {
+            var current = member.Stored.Certificate;
+            if (_certificate?.Of != current || _connections.Count > ChannelsMax)
+            {
+                _connections.Clear(); // not disposed: their calls go on, and idle connections end by themselves
+                _certificate = (current, member.CreateCallerContext());
+            }
+
+            return _certificate.Value.Context;
+        }
+    }
+
+    private Connection Connect(string address)
+    {
+        lock (_connections)
+        {
+            var certificate = GetCertificate();
+            if (_connections.TryGetValue(address, out var connection)) return connection;
+            var channel = new WriterChannel(address, Trust.Of(member.Stored), certificate, proxy);
+            return _connections[address] = new Connection(channel, time);
+        }
+    }
+
+    private sealed class Connection(WriterChannel channel, TimeProvider time)
+    {
+        private long _receivedAt = time.GetTimestamp();
+
+        public WriterChannel Channel => channel;
+
+        public bool IsSilent => time.GetElapsedTime(Volatile.Read(ref _receivedAt)) >= SilentAfter;
+
+        public void NoteReceived() => Volatile.Write(ref _receivedAt, time.GetTimestamp());
+    }
 
     /// <summary>Passes a writer's refusals and notices to <see cref="MembershipMarks"/>.</summary>
     private sealed class MarkingReader(IAsyncStreamReader<LinkMessage> inner, Membership member)

@@ -94,6 +94,10 @@ internal sealed class DecisionRoutes(
     {
         var wanted = (string)context.Request.RouteValues["id"]!;
         var named = writers.All.FindAll(one => one.Id == wanted || one.Name == wanted);
+
+        // A forgotten namesake counts only if no other node has the name.
+        if (named.Exists(writer => !writer.IsForgotten) || FindHosts(wanted).Count > 0)
+            named.RemoveAll(writer => writer.IsForgotten);
         if (named.FindAll(one => !writers.IsRunning(one.Id)) is [var first, ..] stopped)
         {
             stopped.ForEach(writers.Forget);

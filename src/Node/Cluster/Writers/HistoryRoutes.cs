@@ -2,6 +2,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.RemoteConfig.Planning;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
@@ -23,7 +24,7 @@ internal sealed class HistoryRoutes(ActionHistory history) : IAdminRoutes
     public async Task ServeAsync(HttpContext context, RequestDelegate next, PathString path, string actor)
     {
         if (HttpMethods.IsPost(context.Request.Method) && OperatorProxy.IsAboutFleet(path)
-            && path != FleetPlanRoutes.Route) // a plan changes nothing
+            && path != FleetPlanRoutes.Route && path != CheckReport.FleetRoute) // these change nothing
         {
             // Before the answer leaves: who has the answer finds the entry.
             context.Response.OnStarting(() =>

@@ -58,6 +58,9 @@ internal sealed class LinkService(
         return Task.FromResult(cluster.Self);
     }
 
+    public override Task<Refusal> Probe(Hello request, ServerCallContext context) =>
+        Task.FromResult(door.Admit(context.GetHttpContext()).Refusal ?? Refusals.OfHello(request) ?? new Refusal());
+
     public override async Task<Refusal> Leave(Hello request, ServerCallContext context)
     {
         var (caller, refusal) = door.Admit(context.GetHttpContext());

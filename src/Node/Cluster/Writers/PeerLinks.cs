@@ -6,10 +6,10 @@ using Weir.Routing.Foundation.Actors;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Keeps a link to each other writer. States, requests and tails go over these, so that Akka's port carries
-/// only small messages. Of two writers, the one with the lower id calls.</summary>
+/// only small messages. Of two writers, the one with the lower id calls first.</summary>
 internal sealed class PeerLinks(
     string self, IWriterCalls calls, MessageRouter router, OpenLinks open, Func<string, bool> isMember,
-    TimeProvider time)
+    Func<string, bool> isLinked, TimeProvider time)
 {
     /// <summary>A writer that is no member is given up after so many attempts in a row.</summary>
     private const int AttemptsMax = 5;
@@ -21,7 +21,7 @@ internal sealed class PeerLinks(
 
     public void Meet(WriterMember writer)
     {
-        if (string.CompareOrdinal(self, writer.Id) >= 0) return;
+        if (writer.Id == self) return;
         lock (_addresses) _addresses[writer.Id] = writer.Address;
         _met.Set();
     }
@@ -59,6 +59,11 @@ internal sealed class PeerLinks(
         var hello = new Hello { Protocol = OfferLimits.Protocol };
         for (var attempts = 1; attempts <= AttemptsMax || isMember(id); attempts++)
         {
+            // The other writer has a head start, but a firewall may let only this one connect.
+            while (isLinked(id)) await Task.Delay(Pause.Max, time, cancel);
+            if (string.CompareOrdinal(self, id) > 0) await Task.Delay(Pause.Max, time, cancel);
+            if (isLinked(id)) continue;
+
             string address;
             lock (_addresses) address = _addresses[id];
             var began = time.GetTimestamp();

@@ -4,11 +4,11 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The calls about decisions and the cluster key. Each needs a writer's certificate.</summary>
+/// <summary>The calls about decisions, detours and the cluster key. Each needs a writer's certificate.</summary>
 /// <param name="self">The id of this writer.</param>
 internal sealed class PeerService(
     string self, WriterDoor door, Decisions decisions, TokenRegistry tokens, DecisionSync sync, WriterKeys keys,
-    KeyRotation rotation) : Peers.PeersBase
+    KeyRotation rotation, Detours detours) : Peers.PeersBase
 {
     /// <summary>Decisions in one message: about 30 KiB of enrolments.</summary>
     private const int PageMax = 500;
@@ -45,6 +45,13 @@ internal sealed class PeerService(
         {
             return new DecisionReceipt { Problem = rejected.Message };
         }
+    }
+
+    public override Task<DetourAnswer> Detour(DetourRequest request, ServerCallContext context)
+    {
+        var writer = door.RequireWriter(context);
+        return sync.Ready.IsCompleted
+            ? detours.AnswerAsync(writer.Id, request, context.CancellationToken) : Task.FromResult(new DetourAnswer());
     }
 
     public override Task<ClusterKey> ReadKey(Hello request, ServerCallContext context)

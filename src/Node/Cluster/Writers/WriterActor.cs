@@ -56,6 +56,9 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
             case Ended:
                 Context.Stop(Self);
                 break;
+            case HandOver when life is not null && parts.Intake.Detours.IsServing(_slot!.Key):
+                Timers.StartSingleTimer(nameof(HandOver), message, life.Value);
+                break;
             case HandOver: _slot!.Close(); break;
             case LookWhetherIdle: CloseWhenIdle(_slot!); break;
             default: Unhandled(message); break;

@@ -91,6 +91,7 @@ internal sealed class WriterCluster(
         catch (RpcException failure)
         {
             cancel.ThrowIfCancellationRequested();
+            if (failure.StatusCode == StatusCode.DeadlineExceeded) calls.NoteTimeout(address);
             if (failure.StatusCode == StatusCode.PermissionDenied) await settings.Keys.FetchAsync(address);
             return null;
         }
@@ -156,8 +157,10 @@ internal sealed class WriterCluster(
     private async Task FollowAsync(ActorSystem system, CancellationToken superseded, CancellationToken cancel)
     {
         var (cluster, wasMember) = (Akka.Cluster.Cluster.Get(system), false);
+        var lastMembers = _members;
         for (var looks = 1; !cluster.IsTerminated && !(wasMember && _members.Count == 0); looks++)
         {
+            if (_members is { Count: > 0 } members) lastMembers = members;
             string[] strangers =
                 [.. remembered().Except(_members.Select(one => one.Address).Append(settings.Address.Advertised))];
             var others = (await Task.WhenAll(strangers.Select(one => IntroduceAsync(one, cancel))))
@@ -179,6 +182,8 @@ internal sealed class WriterCluster(
             if (superseded.IsCancellationRequested) return;
         }
 
+        // A downed writer is not told whom it has lost, and pings would need 40 s to find the dead links.
+        foreach (var member in lastMembers.Except(_members)) Lost?.Invoke(member.Id);
         events.Log.Write(LogSeverity.Warn, "cluster",
             "this writer was cut off from other writers: rejoining, and still serving hosts");
     }

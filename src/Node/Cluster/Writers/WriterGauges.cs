@@ -39,7 +39,9 @@ internal static class WriterGauges
             "weir_fleet_stranded_hosts", "Stopped and missing hosts that left undelivered data behind.").With();
         metrics.OnCollect(() =>
         {
-            var current = inventory.Current.ToList();
+            // Hosts behind an unreachable writer must fire the alert rules for missing hosts.
+            var current = inventory.Current
+                .Select(host => host.LostWriter is null ? host : host with { Status = HostStatus.Missing }).ToList();
             foreach (var status in Counted)
                 hosts.With(HostInventory.GetName(status)).Set(current.Count(host => host.Status == status));
             strandedHosts.Set(current.Count(host => host.IsProblem && host.HasUndeliveredData));

@@ -67,7 +67,13 @@ internal static class NodesCommand
         {
             screen.WriteLine(members.Any(member => member.Broker is not null)
                 ? "unknown: the broker is unreachable or blocked; shards and lanes are as last seen"
-                : "unknown: this node cannot reach a writer; lanes are as last seen");
+                : "unknown: this node cannot reach a writer, so these nodes may still be delivering");
+        }
+
+        if (members.Any(IsLostWriter))
+        {
+            screen.WriteLine("unreachable: the writer is down, its ports are blocked, or it needs another "
+                + "--cluster.advertise-addr; see `weir status`");
         }
     }
 
@@ -117,10 +123,13 @@ internal static class NodesCommand
         MemberCondition.Alive when member.IsDraining => new Cell("draining", Tone.Warning),
         MemberCondition.Alive => "alive",
         MemberCondition.Late => new Cell("late", Tone.Warning),
-        MemberCondition.Gone => new Cell("gone", Tone.Bad),
+        MemberCondition.Gone => new Cell(IsLostWriter(member) ? "unreachable" : "gone", Tone.Bad),
         MemberCondition.Unknown => new Cell("unknown", Tone.Warning),
         _ => "left",
     };
+
+    private static bool IsLostWriter(MemberView member) =>
+        member is { Condition: MemberCondition.Gone, Broker: null } && member.Roles.Contains(NodeSelf.Writer);
 
     private static string LastSeen(MemberView member, DateTimeOffset now) => member.Condition == MemberCondition.Alive
         ? "now" : $"{Readable.Duration((now - member.LastSeen).TotalSeconds)} ago";

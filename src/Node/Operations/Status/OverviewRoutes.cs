@@ -38,6 +38,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         var facts = new ClusterFacts(cluster.Members.All, cluster.Pauses, time.GetUtcNow())
         {
             Ledger = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],
+            FindWriterAddress = id => cluster.Members.Inventory?.FindWriterAddress(id),
         };
         return ClusterOverview.Of(cluster.Self.Id, facts);
     }

@@ -12,6 +12,11 @@ internal interface ICall<in TSent, TReceived> : IDisposable
     /// <returns>The bytes of a chunk are valid until the next receive.</returns>
     /// <exception cref="CallException">The call has ended.</exception>
     ValueTask<TReceived> ReceiveAsync(CancellationToken cancel);
+
+    /// <summary>The other side has missed its turn, so the connection may be dead.</summary>
+    void NoteTimeout()
+    {
+    }
 }
 
 /// <summary>Calls writers. A call that does not come about fails at its first use.</summary>
@@ -31,4 +36,8 @@ internal interface IWriterCalls
 }
 
 /// <summary>A call did not come about, broke, or was ended by the other side.</summary>
-internal sealed class CallException(string reason) : IOException(reason);
+internal sealed class CallException(string reason) : IOException(reason)
+{
+    /// <summary>The HTTP status with which a proxy refused the connection; null for other failures.</summary>
+    public int? ProxyStatus { get; init; }
+}

@@ -27,6 +27,7 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
         }
         catch (OperationCanceledException) when (!_cancel.IsCancellationRequested)
         {
+            _call.NoteTimeout();
             throw new CallException($"the peer has read nothing for {_turnMax.TotalSeconds:0} s");
         }
 
@@ -45,6 +46,7 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
         }
         catch (OperationCanceledException) when (!_cancel.IsCancellationRequested)
         {
+            _call.NoteTimeout();
             throw new CallException($"the peer has sent nothing for {_turnMax.TotalSeconds:0} s");
         }
     }

@@ -72,6 +72,9 @@ internal sealed class HostLink(
     public static Fault CreateUnreachable(string address, string error) =>
         LinkFaults.Unreachable.Create().With("address", address).With("error", error);
 
+    public static Fault CreateUnreachable(string address, CallException failure) =>
+        CreateUnreachable(address, failure.Message).With("is_proxy", failure.ProxyStatus is not null);
+
     public void NoteTrouble(Fault fault)
     {
         lock (_gate) _trouble = (fault, _trouble?.Since ?? time.GetUtcNow());
@@ -147,7 +150,7 @@ internal sealed class HostLink(
             catch (CallException failure)
             {
                 if (Trouble is null) failures = 1;
-                NoteTrouble(CreateUnreachable(address, failure.Message));
+                NoteTrouble(CreateUnreachable(address, failure));
             }
             catch (RefusedException refused)
             {
@@ -171,7 +174,14 @@ internal sealed class HostLink(
         var lost = new CancellationTokenSource(OfferLimits.TurnMax, time);
         await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), lost);
         // A lane notices sooner than the pings of the connection that a writer stands still.
-        void End(string failed) => _ = failed == address ? lost.CancelAsync() : null;
+        var isEnded = false;
+        void End(string failed)
+        {
+            if (failed != address) return;
+            isEnded = true;
+            _ = lost.CancelAsync();
+        }
+
         addresses.Failed += End;
         var hello = CreateHello(host);
         outbox.TryPost(hello);
@@ -188,6 +198,7 @@ internal sealed class HostLink(
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
+            if (!isEnded) call.NoteTimeout();
             throw new CallException("no response");
         }
         finally

@@ -98,7 +98,7 @@ internal sealed class OfferForwarder : LaneRunner
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
             ReleaseProposal();
-            _delay = Retry(HostLink.CreateUnreachable(attempt.Address, attempt.Failure!.Message));
+            _delay = Retry(HostLink.CreateUnreachable(attempt.Address, attempt.Failure!));
         }
 
         _offer.EndAttempt(attempt.Last);

@@ -12,6 +12,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     private readonly Dictionary<string, (int Failures, long At)> _failed = new(StringComparer.Ordinal);
     private string[] _known = [];
     private string? _working;
+    private string? _lastGood;
 
     /// <summary>An address has failed. Not under a lock.</summary>
     public event Action<string>? Failed;
@@ -20,9 +21,11 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     {
         lock (_gate)
         {
+            var isKnown = _known.Contains(_working);
             _known = [.. addresses.Distinct(StringComparer.Ordinal)];
             random.Shuffle(_known); // hosts spread over the writers
             foreach (var gone in _failed.Keys.Except(_known).ToList()) _failed.Remove(gone);
+            if (isKnown && !_known.Contains(_working)) _working = null;
         }
     }
 
@@ -40,7 +43,26 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         {
             if (preferred is not null && AvoidedFor(preferred) <= TimeSpan.Zero) return preferred;
             // Of those that have failed, each gets its turn: any of them may be the first to come back.
-            return _working ?? _known.MinBy(one => _failed.TryGetValue(one, out var last) ? last.At : long.MinValue);
+            return _working ?? _known.MinBy(GetFailedAt);
+        }
+    }
+
+    /// <returns>The addresses to search, the last good one first; none while one works.</returns>
+    public IReadOnlyList<string> ListCandidates()
+    {
+        lock (_gate)
+            return _working is not null ? [] : [.. _known.OrderBy(address => address != _lastGood).ThenBy(GetFailedAt)];
+    }
+
+    /// <summary>A handshake has succeeded. If calls still fail there, the address comes last in the next search.
+    /// </summary>
+    public void NoteReachable(string address)
+    {
+        lock (_gate)
+        {
+            if (_working is not null) return;
+            _working = address;
+            _lastGood = null;
         }
     }
 
@@ -50,6 +72,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         {
             _failed.Remove(address);
             _working = address;
+            _lastGood = address;
         }
     }
 
@@ -65,6 +88,8 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
 
         Failed?.Invoke(address);
     }
+
+    private long GetFailedAt(string address) => _failed.TryGetValue(address, out var last) ? last.At : long.MinValue;
 
     private TimeSpan AvoidedFor(string address) => _failed.TryGetValue(address, out var last)
         ? Avoidance.Delay(last.Failures) - time.GetElapsedTime(last.At) : TimeSpan.Zero;

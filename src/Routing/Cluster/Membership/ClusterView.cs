@@ -18,10 +18,11 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
 
     // A host is told how its lane is, and only the writer knows why.
-    private readonly ILookup<string, Protocol.Cluster.LaneState> _causes = members
+    private readonly ILookup<string, WriterLane> _causes = members
         .Where(member => member is { IsShown: true, IsWriter: true, State.Broker: null })
-        .SelectMany(member => member.State.Lanes).Where(lane => lane is { BacklogBytes: 0, LastError.Length: > 0 })
-        .ToLookup(lane => LanePauses.IdOf(lane.Destination, lane.Endpoint, lane.Tenant));
+        .SelectMany(member => member.State.Lanes.Select(lane => new WriterLane(member.State.Name, lane)))
+        .Where(pushed => pushed.Lane is { BacklogBytes: 0, LastError.Length: > 0 })
+        .ToLookup(pushed => LanePauses.IdOf(pushed.Lane.Destination, pushed.Lane.Endpoint, pushed.Lane.Tenant));
 
     public IReadOnlyList<MemberView> Members => [.. members.Select(Describe)];
 
@@ -171,9 +172,9 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             id, member.Id, lane.Destination, lane.Endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
             lane.InFlightFragments, double.IsFinite(lane.BytesPerSecond) ? Math.Round(lane.BytesPerSecond, 1) : 0,
-            (onWriter ?? lane).LastError, lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
+            (onWriter?.Lane ?? lane).LastError, lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
         {
-            Fault = onWriter is null ? fault : ReadFault(onWriter),
+            Fault = onWriter is null ? fault : ReadFault(onWriter.Lane)?.With("writer", onWriter.Writer),
             Trend = (LagTrend)lane.LagTrend,
             IsWriterError = LaneErrors.IsWithheld(fault),
             RefusedEntries = lane.RefusedEntries,
@@ -233,4 +234,6 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
 
     private static DateTimeOffset TimeOf(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(
         Math.Clamp(milliseconds, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
+
+    private sealed record WriterLane(string Writer, Protocol.Cluster.LaneState Lane);
 }

@@ -9,8 +9,12 @@ namespace Weir.Routing.Cluster.Membership;
 internal sealed record InventoryHost(
     string Id, string Name, HostStatus Status, DateTimeOffset? LastSeen, long BacklogBytes)
 {
-    /// <summary>Lines may be lost: it is missing, or it stopped with undelivered data.</summary>
-    public bool IsProblem => Status == HostStatus.Missing || (Status == HostStatus.Stopped && HasUndeliveredData);
+    /// <summary>Lines may be lost: it is missing or unknown, or it stopped with undelivered data.</summary>
+    public bool IsProblem => Status == HostStatus.Missing || LostWriter is not null
+        || (Status == HostStatus.Stopped && HasUndeliveredData);
+
+    /// <summary>The name of the unreachable writer because of which its status is unknown; otherwise null.</summary>
+    public string? LostWriter { get; init; }
 
     public bool HasUndeliveredData => BacklogBytes > 0 || Remainder is not null;
 
@@ -34,6 +38,12 @@ internal interface IHostInventory
     IEnumerable<InventoryHost> FindAbsent();
 
     bool IsRetired(string id);
+
+    /// <summary>Whether a writer that should be running is not heard, or has only just returned.</summary>
+    bool IsUnreachable(string writer);
+
+    /// <returns>Null unless the node is a writer.</returns>
+    string? FindWriterAddress(string id);
 
     /// <summary>The ledgers of the hosts that departed since the given time, the latest departure first.</summary>
     IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since);

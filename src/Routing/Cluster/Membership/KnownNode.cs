@@ -45,6 +45,11 @@ internal sealed class KnownNode(
     /// <summary>It went silent when this node heard nobody.</summary>
     public bool IsUnheard { get; set; }
 
+    /// <summary>The writer through which it was heard, if the link to that one has broken; otherwise "".</summary>
+    public string LostWriter { get; set; } = "";
+
+    public bool IsBehindLostWriter => IsUnheard && LostWriter.Length > 0;
+
     public bool IsHere => !HasLeft && !IsGone;
 
     /// <summary>Its silence begins now.</summary>

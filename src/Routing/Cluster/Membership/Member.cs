@@ -33,7 +33,10 @@ public sealed record Member(
     public bool IsLive => Condition is MemberCondition.Alive or MemberCondition.Late;
 
     /// <summary>Whether what it said last is shown as the state of the cluster.</summary>
-    public bool IsShown => IsLive || Condition == MemberCondition.Unknown;
+    public bool IsShown => IsLive || (Condition == MemberCondition.Unknown && LostWriter.Length == 0);
+
+    /// <summary>The id of the unreachable writer because of which its condition is unknown; otherwise "".</summary>
+    internal string LostWriter { get; init; } = "";
 
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
 

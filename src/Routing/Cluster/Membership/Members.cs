@@ -122,7 +122,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         {
             foreach (var known in _known.Values)
             {
-                if (!(known.IsHere || known.IsUnheard) || known.State.IsDraining
+                if (!(known.IsHere || known.IsUnheard) || known.State.IsDraining || known.IsBehindLostWriter
                     || !known.State.Clustered.Contains(component)) continue;
                 var weight = Mix(work ^ known.Hash);
                 if (best.Length == 0 || weight > most) (best, most) = (known.Id, weight);
@@ -168,8 +168,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     }
 
     /// <summary>Says in the place of a node that the link to it has broken.</summary>
-    internal static NodeMessage LossOf(string node, long startedAtMs) =>
-        new() { From = node, StartedAtMs = startedAtMs, Goodbye = new Goodbye { IsLost = true } };
+    internal static NodeMessage LossOf(string node, long startedAtMs, string writer = "") =>
+        new() { From = node, StartedAtMs = startedAtMs, Goodbye = new Goodbye { IsLost = true, LostWriter = writer } };
 
     /// <summary>A node said goodbye, or its link has broken.</summary>
     public void Leave(NodeMessage message)
@@ -183,8 +183,10 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             wasHere = known.IsHere;
             if (!wasHere && last is null) return;
             known.Unlink(time);
+            known.LostWriter = known.IsWriter ? "" : message.Goodbye?.LostWriter ?? "";
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
+            known.IsUnheard = false;
             RecountFor(known);
         }
 
@@ -211,20 +213,23 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             var wasAway = time.GetElapsedTime(_expiredAt) >= MembershipLimits.GoneAfter;
             _expiredAt = time.GetTimestamp();
             if (wasAway) return MembershipLimits.PublishEvery;
+            NoteIsolation();
             foreach (var known in _known.Values)
             {
                 if (known.Id == self.Id || known.IsLinked) continue;
                 var silent = time.GetElapsedTime(known.SeenAt);
-                if ((known.IsHere && silent >= MembershipLimits.GoneAfter) || (known.IsUnheard && !IsDeaf))
+                var isHidden = IsDeaf || Inventory?.IsUnreachable(known.LostWriter) == true;
+                if ((known.IsHere && silent >= MembershipLimits.GoneAfter) || (known.IsUnheard && !isHidden))
                 {
                     // For the shards it counts as gone at once: another writer may be heard who takes them.
                     known.IsGone = true;
-                    known.IsUnheard = IsDeaf;
+                    known.IsUnheard = isHidden;
                     if (!known.IsUnheard) gone.Add(known);
                 }
                 else if (known.IsHere && MembershipLimits.GoneAfter - silent < next)
                     next = MembershipLimits.GoneAfter - silent;
-                else if (!known.IsHere && silent >= MembershipLimits.ShownAfter) Forget(known);
+                else if (!known.IsHere && !known.IsBehindLostWriter && silent >= MembershipLimits.ShownAfter)
+                    Forget(known);
             }
 
             Recount();
@@ -268,6 +273,21 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private void Record(string id, Goodbye? last = null)
     {
         if (Inventory is { } inventory && Find(id) is { } node) inventory.Record(node, last);
+    }
+
+    /// <summary>A writer that loses all nodes at once is probably cut off itself, and its hosts use another one.
+    /// </summary>
+    private void NoteIsolation()
+    {
+        if (Inventory is null || _known.Values.Any(known => known.IsLinked && known.Id != self.Id)) return;
+        var lost = _known.Values.Where(known => known is { IsLinked: false, HasLeft: false }
+            && time.GetElapsedTime(known.SeenAt) < MembershipLimits.LostTogetherWithin).ToList();
+        if (lost.Find(known => known.IsWriter && Inventory.IsUnreachable(known.Id)) is not { } writer) return;
+        foreach (var host in lost.Where(known => !known.IsWriter && known.LostWriter.Length == 0))
+        {
+            host.LostWriter = writer.Id;
+            host.IsUnheard = host.IsGone;
+        }
     }
 
     private void NoteSelf(NodeState state)
@@ -338,13 +358,14 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         var silent = known.Id == self.Id || known.IsLinked ? TimeSpan.Zero : age;
         var condition = known.HasLeft ? MemberCondition.Left
             : known.IsUnheard ? MemberCondition.Unknown
-            : known.IsGone || silent >= MembershipLimits.GoneAfter ? MemberCondition.Gone
+            : known.IsGone || (silent >= MembershipLimits.GoneAfter && known.LostWriter is "") ? MemberCondition.Gone
             : silent >= MembershipLimits.LateAfter ? MemberCondition.Late : MemberCondition.Alive;
         return new Member(
             known.Id, DateTimeOffset.FromUnixTimeMilliseconds(known.StartedAtMs), condition, known.LastSeen,
             known.State)
         {
             Age = known.IsLinked ? age : TimeSpan.Zero,
+            LostWriter = known.IsUnheard ? known.LostWriter : "",
         };
     }
 }

@@ -26,6 +26,9 @@ public static class MembershipLimits
     /// their own time.</summary>
     public static readonly TimeSpan HeardAgainWithin = TimeSpan.FromSeconds(15);
 
+    /// <summary>Links that break at the same moment time out within this time of each other.</summary>
+    internal static readonly TimeSpan LostTogetherWithin = TimeSpan.FromSeconds(30);
+
     /// <summary>How long a node that is gone is still shown.</summary>
     public static readonly TimeSpan ShownAfter = TimeSpan.FromHours(1);
 

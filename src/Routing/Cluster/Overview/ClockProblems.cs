@@ -15,9 +15,10 @@ internal sealed class ClockProblems : IProblemKind
     {
         var different = FindDifferent(facts).ToList();
         var named = different.Select(problem => problem.Node).ToHashSet(StringComparer.Ordinal);
-        // A host's writer tells it of the same difference.
-        return facts.Faults
-            .Where(one => one.IsOfClock && (one.Component == "clock" || !named.Contains(facts.Names.Of(one.Node))))
+        // A host's writer tells it of the same difference, also if the writer's clock is the wrong one.
+        var isWriterWrong = facts.Members.Any(member => member.IsWriter && named.Contains(facts.Names.Of(member.Id)));
+        return facts.Faults.Where(one => one.IsOfClock)
+            .Where(one => one.Component == "clock" || !(isWriterWrong || named.Contains(facts.Names.Of(one.Node))))
             .Select(one => Create(facts, one.Node, one.Fault))
             .Concat(different);
     }

@@ -65,6 +65,9 @@ internal sealed class ClusterFacts
     /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
     public IReadOnlyList<InventoryHost> AbsentHosts { get; init; } = [];
 
+    /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
+    public Func<string, string?> FindWriterAddress { get; init; } = _ => null;
+
     /// <summary>Includes notes, but not the consequences of other problems.</summary>
     public IReadOnlyList<ComponentFault> Faults { get; }
 

@@ -9,7 +9,7 @@ namespace Weir.Routing.Cluster.Overview;
 internal sealed class HostProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => Problem.Create(
-        (host.Status == HostStatus.Stopped ? FleetFaults.HostStopped : FleetFaults.HostMissing).Create()
+        GetKind(host).Create(host.LostWriter ?? "").With("address", facts.FindWriterAddress(host.Id))
             .WithPositive("backlog", host.BacklogBytes).With("id", host.Id)
             .WithPositive("dead_letters", host.Remainder?.DeadLetters ?? 0)
             .WithPositive("held_lines", host.Remainder?.HeldLines ?? 0)
@@ -19,10 +19,19 @@ internal sealed class HostProblems : IProblemKind
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
+        if (facts.AbsentHosts.Any(host => host.LostWriter is not null))
+            return $"a writer is unreachable, and {Amount.Of(found.Count, "node is", "nodes are")} not heard";
         var stopped = facts.AbsentHosts.Count(host => host.Status == HostStatus.Stopped);
         var missing = $"{Amount.Of(found.Count - stopped, "node")} went silent";
         var left = facts.AbsentHosts.Any(host => host.Remainder is not null) ? "undelivered data" : "a backlog";
         return stopped == 0 ? missing
             : $"{Amount.Of(stopped, "host")} stopped with {left}{(stopped < found.Count ? $", and {missing}" : "")}";
     }
+
+    private static FaultKind GetKind(InventoryHost host) => host.Status switch
+    {
+        HostStatus.Stopped => FleetFaults.HostStopped,
+        HostStatus.Unknown => FleetFaults.HostUnknown,
+        _ => FleetFaults.HostMissing,
+    };
 }

@@ -13,11 +13,13 @@ internal sealed class NodeProblems : IProblemKind
         .ExceptBy(facts.AbsentHosts.Select(host => host.Id), member => member.Id)
         .Select(member => Problem.Create(
             NodeFaults.Silent.Create().WithPositive("backlog", SumBacklog(member))
-                .With("id", facts.HasBroker ? null : member.Id),
+                .With("id", facts.HasBroker ? null : member.Id).With("address", facts.FindWriterAddress(member.Id)),
             facts.Names.Of(member.Id), "node", $"nodes/{member.Id}", member.LastSeen));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"{Amount.Of(found.Count, "node")} went silent";
+        found.All(problem => problem.Fault!["address"].Length > 0)
+            ? $"{Amount.Of(found.Count, "writer is", "writers are")} unreachable"
+            : $"{Amount.Of(found.Count, "node")} went silent";
 
     /// <summary>The lanes of a writer with shards also count data in the broker.</summary>
     private static long SumBacklog(Member member) =>

@@ -18,6 +18,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     private volatile Dictionary<string, (string Destination, string Name)> _shown = [];
     private volatile DirectoryEntry[] _entries = [];
     private string[] _writers = [];
+    private string[] _formerWriters = [];
     private (Fault Fault, TimeSpan Grace)? _disagreement;
     private int _refreshes; // requested since the running one began
 
@@ -70,7 +71,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     {
         lock (_gate)
         {
-            var directory = new FleetDirectory { Writers = { _writers } };
+            var directory = new FleetDirectory { Writers = { _writers }, FormerWriters = { _formerWriters } };
             foreach (var entry in _entries)
             {
                 var told = entry.Clone();
@@ -162,13 +163,15 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
                 Policy = same.Select(EndpointPolicy? (one) => one.Policy).Aggregate(EndpointPolicies.Merge),
             });
         AddMoves(entries, known.Moves);
+        string[] formerWriters = [.. known.FormerAddresses];
         DirectoryEntry[] sorted = [.. entries.Values.OrderBy(entry => entry.Name, StringComparer.Ordinal)];
         lock (_gate)
         {
             _shown = writers.SelectMany(writer => writer.Endpoints.Concat(writer.Removed)).DistinctBy(Hide)
                 .ToDictionary(Hide, KnownWriters.GetKey);
             NoteDisagreement(writers, renamed);
-            if (sorted.SequenceEqual(_entries)) return false;
+            if (sorted.SequenceEqual(_entries) && formerWriters.SequenceEqual(_formerWriters)) return false;
+            _formerWriters = formerWriters;
             _entries = sorted;
             return true;
         }

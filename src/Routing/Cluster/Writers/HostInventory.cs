@@ -25,6 +25,9 @@ internal sealed class HostInventory : IHostInventory
     /// <summary>The writers that have started and have not stopped cleanly: their names, by id.</summary>
     private readonly ConcurrentDictionary<string, string> _expectedWriters = new(StringComparer.Ordinal);
 
+    /// <summary>When each of those was last connected after an absence.</summary>
+    private readonly ConcurrentDictionary<string, long> _returnedAt = new(StringComparer.Ordinal);
+
     private volatile Members? _members;
     private long _readyAt; // 0: hosts cannot connect yet
 
@@ -85,6 +88,17 @@ internal sealed class HostInventory : IHostInventory
         .Where(host => host.IsProblem || host.Status is HostStatus.Unknown or HostStatus.Rejected)
         .Concat(MissingWriters).OrderBy(host => host.Name);
 
+    public bool IsUnreachable(string writer)
+    {
+        if (!_expectedWriters.ContainsKey(writer)) return false;
+        var condition = _members?.Find(writer)?.Condition;
+        if (condition != MemberCondition.Alive) return condition != MemberCondition.Left;
+        return _returnedAt.TryGetValue(writer, out var at)
+            && _time.GetElapsedTime(at) < MembershipLimits.HeardAgainWithin;
+    }
+
+    public string? FindWriterAddress(string id) => _decisions.Find($"writer/{id}")?.Writer.Address;
+
     public bool IsRetired(string id) =>
         _decisions.Find($"host/{id}") is { } decision && Describe(decision).Status == HostStatus.Retired;
 
@@ -108,10 +122,20 @@ internal sealed class HostInventory : IHostInventory
     {
         if (decision.Enrolled is not { } record)
             return new(decision.Revoked.Id, decision.Revoked.Name, HostStatus.Retired, null, 0);
-        if (_members?.Find(record.Id) is { IsLive: true } live)
+        var member = _members?.Find(record.Id);
+        if (member is { IsLive: true } live)
             return new(record.Id, record.Name, HostStatus.Alive, live.LastSeen + live.Age, SumBacklog(live));
         DateTimeOffset? seen =
             record.LastSeenMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(record.LastSeenMs) : null;
+        if (FindLostWriter(record, member) is { } writer)
+        {
+            var backlog = member is null ? 0 : SumBacklog(member);
+            return new(record.Id, record.Name, HostStatus.Unknown, member?.LastSeen ?? seen, backlog)
+            {
+                LostWriter = writer,
+            };
+        }
+
         // It went while no writer was there to record that.
         var status = record.Status != HostStatus.Alive ? record.Status
             : HasHeardAll ? HostStatus.Missing : HostStatus.Unknown;
@@ -134,6 +158,7 @@ internal sealed class HostInventory : IHostInventory
     public void Record(Member member, Goodbye? last = null)
     {
         if (member.IsLive) Rejected.Remove(member.Id);
+        if (member is { IsLive: true, IsWriter: true }) _returnedAt[member.Id] = _time.GetTimestamp();
         lock (_gate)
         {
             if (_decisions.Find($"host/{member.Id}") is not { Enrolled: { } before } decision)
@@ -226,10 +251,21 @@ internal sealed class HostInventory : IHostInventory
         return decision;
     }
 
+    /// <returns>The name of an unreachable writer to which the host may still report; null if there is none.</returns>
+    private string? FindLostWriter(HostRecord record, Member? member)
+    {
+        if (record.Status is HostStatus.Stopped or HostStatus.Retired || Rejected.Contains(record.Id)) return null;
+        if (member is not null) return _expectedWriters.GetValueOrDefault(member.LostWriter);
+
+        // This writer has started during the partition.
+        return record.Status == HostStatus.Alive ? MissingWriters.FirstOrDefault()?.Name : null;
+    }
+
     private void NoteWriter(KnownWriter writer)
     {
         if (writer.IsExpected) _expectedWriters[writer.Id] = writer.Name;
         else _expectedWriters.TryRemove(writer.Id, out _);
+        if (!writer.IsExpected) _returnedAt.TryRemove(writer.Id, out _);
         if (writer.IsForgotten) _members?.Dismiss(writer.Id);
     }
 

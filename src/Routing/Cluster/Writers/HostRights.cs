@@ -29,7 +29,9 @@ internal static class HostRights
         {
             case NodeMessage.BodyOneofCase.Answer or NodeMessage.BodyOneofCase.TailLines when isAddressed:
             case NodeMessage.BodyOneofCase.AlertCounts when isAddressed:
+                return null;
             case NodeMessage.BodyOneofCase.Goodbye when !isAddressed:
+                message.Goodbye.LostWriter = "";
                 return null;
             case NodeMessage.BodyOneofCase.State when !isAddressed:
                 if (envelope.Message.Length > MembershipLimits.StateBytesMax)

@@ -21,6 +21,7 @@ internal sealed class Intake(
     private readonly Dictionary<SlotKey, Slot> _slots = [];
     private readonly Queue<(SlotKey Key, Deadline Due)> _closed = new();
     private volatile bool _isStopping;
+    private Detours? _detours;
 
     /// <summary>Its endpoints are others now. Not under a lock.</summary>
     public event Action? Changed;
@@ -30,6 +31,8 @@ internal sealed class Intake(
     public IWriterCalls Calls => calls;
 
     public HostLanes HostLanes { get; } = new();
+
+    public Detours Detours => _detours ?? LazyInitializer.EnsureInitialized(ref _detours, () => new Detours(this));
 
     public int SlotCount => slotCount;
 
@@ -140,6 +143,8 @@ internal sealed class Intake(
     /// <returns>The address of another writer that owns it; null when this one is to serve it.</returns>
     public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)
     {
+        if (Detours.FindTarget(key) is { } target) return target;
+        if (Detours.IsServing(key)) return null;
         lock (_gate)
         {
             if (_isStopping || _slots.GetValueOrDefault(key) is { IsClosed: false }) return null;
@@ -188,6 +193,12 @@ internal sealed class Intake(
 
         former?.Close();
         return slot;
+    }
+
+    /// <summary>Gives the offers of a path back to their hosts. Pushes under way are finished.</summary>
+    public void Close(EndpointPath path)
+    {
+        foreach (var slot in OpenSlots().Where(slot => EndpointPath.Create(slot.Key) == path)) slot.Close();
     }
 
     /// <summary>Call it when the actor of a slot has ended.</summary>

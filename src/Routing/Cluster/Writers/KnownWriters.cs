@@ -8,6 +8,8 @@ namespace Weir.Routing.Cluster.Writers;
 internal sealed class KnownWriters
 {
     private const int RemovedMax = 64;
+    private const int FormerAddressesPerWriterMax = 4;
+    private const int FormerAddressesMax = 64;
 
     private readonly Decisions _decisions;
     private readonly ConcurrentDictionary<string, bool> _subjects = new(); // a few among those of all hosts
@@ -34,6 +36,16 @@ internal sealed class KnownWriters
     /// <summary>Forgotten writers too. They have only removed endpoints.</summary>
     public List<KnownWriter> All => [.. Decided.Select(one => one.Writer).OfType<KnownWriter>()];
 
+    /// <summary>The latest addresses of writers that were forgotten or have moved, unless another has them now.
+    /// </summary>
+    public IEnumerable<string> FormerAddresses => Decided.OrderByDescending(decision => decision.AtMs)
+        .SelectMany(decision => decision.Writer?.FormerAddresses ?? []).Except(All.Select(writer => writer.Address))
+        .Take(FormerAddressesMax).Order(StringComparer.Ordinal);
+
+    /// <summary>The other writers that are running and have announced their address.</summary>
+    public IEnumerable<KnownWriter> Linked => _linked.Keys.Select(id => _decisions.Find($"writer/{id}")?.Writer)
+        .OfType<KnownWriter>().Where(writer => writer.Address.Length > 0);
+
     public List<BacklogMoved> Moves => [.. Decided.Select(one => one.Moved).Where(move => move?.To.Length > 0)];
 
     private IEnumerable<ClusterDecision> Decided =>
@@ -59,6 +71,8 @@ internal sealed class KnownWriters
         decision.Writer.Removed.Add(before.Endpoints.Concat(before.Removed).Select(GetKey)
             .Except(decision.Writer.Endpoints.Select(GetKey)).Take(RemovedMax)
             .Select(key => new KnownEndpoint { Destination = key.Destination, Name = key.Name }));
+        decision.Writer.FormerAddresses.Add(before.FormerAddresses.Prepend(before.Address)
+            .Except(["", writer.Address]).Take(FormerAddressesPerWriterMax));
         if (!decision.Writer.Equals(before)) _decisions.Decide(decision);
     }
 

@@ -91,6 +91,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
 
             foreach (var loss in losses)
                 if (Deliver(link, loss) is { } bytes) await HandOnAsync(bytes);
+            if (peer.IsWriter && losses.Count > 0) Prompt(peer.Id);
         }
     }
 
@@ -123,9 +124,25 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             }
 
             _writers.Add(link);
-            if (_ownState is not null) link.TryPost("", _ownState);
-            foreach (var host in _routes.OwnHosts()) link.TryPost("", host.ToByteString());
+            PostStates(link);
         }
+    }
+
+    private void PostStates(Link writer)
+    {
+        lock (_gate)
+        {
+            if (_ownState is not null) writer.TryPost("", _ownState);
+            foreach (var host in _routes.OwnHosts()) writer.TryPost("", host.ToByteString());
+        }
+    }
+
+    /// <summary>Two writers that dial at the same time have two links. The other one takes over the routes.</summary>
+    private void Prompt(string writer)
+    {
+        lock (_gate)
+            foreach (var link in _writers.Where(link => link.Peer.Id == writer))
+                link.Outbox.TryPost(new LinkMessage { Prompt = true });
     }
 
     private LinkMessage DirectoryFor(IReadOnlyList<string> ownEndpoints)
@@ -143,6 +160,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             lock (_gate) link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints = hello.OwnEndpoints));
         }
 
+        if (wrapped.Prompt && link.Peer.IsWriter) PostStates(link);
         if (wrapped.Envelope is not { } envelope) return; // of a later version
         if (Read(link, envelope) is not { } message) return;
         if (message.State is not null && !link.Peer.IsWriter)

@@ -76,7 +76,12 @@ internal sealed class NodeRoutes(TimeProvider time)
     {
         var behind = link.Peer.IsWriter ? _routes.Values
             : _routes.TryGetValue(link.Peer.Id, out var one) ? [one] : Enumerable.Empty<Route>();
-        return [.. behind.Where(it => it.Link == link).Select(it => Members.LossOf(it.Last.From, it.Last.StartedAtMs))];
+        var writer = link.Peer.IsWriter ? link.Peer.Id : "";
+        return
+        [
+            .. behind.Where(route => route.Link == link)
+                .Select(route => Members.LossOf(route.Last.From, route.Last.StartedAtMs, writer)),
+        ];
     }
 
     /// <summary>The states of the hosts that report to this writer, with their clocks as they are now.</summary>

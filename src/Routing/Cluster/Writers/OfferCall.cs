@@ -250,6 +250,7 @@ internal sealed class OfferCall(
         if (_endpoint is not null) message.PushTimeoutMs = (long)WaitFor(_endpoint).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
             message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());
+        if (_slot is not null) intake.Detours.Observe(_slot, message);
         return call.SendAsync(message);
     }
 }

@@ -33,6 +33,6 @@ internal interface ISlotPlacement
     ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel);
 
     /// <summary>Runs a slot here that the cluster has not placed here, and closes it after
-    /// <see cref="WriterLimits.StandInFor"/>.</summary>
+    /// <see cref="WriterLimits.StandInFor"/>, or later while <see cref="Detours.IsServing"/>.</summary>
     void StandIn(Slot slot);
 }

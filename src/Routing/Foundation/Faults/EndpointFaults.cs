@@ -8,11 +8,14 @@ internal static class EndpointFaults
     private const string RefusesNode = "WeirEndpointRefusesNode";
     private const string Returns = "the endpoint returns {answer}";
 
+    /// <summary>In a fleet, the lane is a host's, but the failing path is its writer's.</summary>
+    private const string OnPath = "{answer}[[ (on the writer {writer})]]";
+
     public static readonly FaultKind Unresolved = new("endpoint.unresolved", FaultLevel.Error)
     {
         Meaning = "The endpoint's host name cannot be resolved. Like other outages, it is a warning during the first "
             + "minute.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "check the host name in the endpoint's url, and this node's DNS servers",
         Runbook = Late,
     };
@@ -20,7 +23,7 @@ internal static class EndpointFaults
     public static readonly FaultKind ConnectionRefused = new("endpoint.connection_refused", FaultLevel.Error)
     {
         Meaning = "Nothing listens at the endpoint's address.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "check that the server is running and listening at this address; Weir sends the backlog when it is "
             + "reachable",
         Runbook = Late,
@@ -29,7 +32,7 @@ internal static class EndpointFaults
     public static readonly FaultKind NoRoute = new("endpoint.no_route", FaultLevel.Error)
     {
         Meaning = "The network has no route to the endpoint.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "check the firewall and the network routes",
         Runbook = Late,
     };
@@ -38,7 +41,7 @@ internal static class EndpointFaults
     {
         Meaning = "The proxy from `proxy_url`, `HTTPS_PROXY` or `HTTP_PROXY` cannot be reached, or refuses to connect "
             + "to the endpoint.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "check that the proxy[[ {proxy}]] is running and allows the endpoint's host and port; to connect "
             + "directly, add the host to NO_PROXY in Weir's environment and restart Weir, or remove proxy_url",
         Runbook = Late,
@@ -47,7 +50,7 @@ internal static class EndpointFaults
     public static readonly FaultKind Timeout = new("endpoint.timeout", FaultLevel.Error)
     {
         Meaning = "The endpoint did not respond in time.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "check for a slow or congested uplink, an overloaded server, or a firewall that drops the traffic; "
             + "Weir sends smaller requests after timeouts, and remote_timeout allows more time",
         PromtailRemedy = "check for a slow or congested uplink, an overloaded server, or a firewall that drops the "
@@ -59,7 +62,7 @@ internal static class EndpointFaults
     public static readonly FaultKind Tls = new("endpoint.tls", FaultLevel.Error)
     {
         Meaning = "The TLS handshake with the endpoint failed.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "check ca_file and server_name in the endpoint's tls_config, and that the server uses TLS on this "
             + "port",
         Runbook = Late,
@@ -68,7 +71,7 @@ internal static class EndpointFaults
     public static readonly FaultKind NoCredentials = new("endpoint.no_credentials", FaultLevel.Error)
     {
         Meaning = "Weir cannot read the endpoint's credentials from a file, or get them from an identity provider.",
-        Cause = "{answer}",
+        Cause = OnPath,
         Remedy = "for a file, check that it exists and that Weir's user can read it, otherwise check the endpoint's "
             + "authentication block; Weir then retries automatically",
         Runbook = Late,
@@ -85,7 +88,7 @@ internal static class EndpointFaults
     public static readonly FaultKind ServerError = new("endpoint.server_error", FaultLevel.Error)
     {
         Meaning = "The endpoint, or a proxy in front of it, responds with a 5xx status.",
-        Cause = "{answer}",
+        Cause = "{answer}[[ (from {address})]]",
         Remedy = "check the server's log; Weir sends the backlog when the server recovers",
         Runbook = Late,
     };

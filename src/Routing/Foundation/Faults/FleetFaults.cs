@@ -9,11 +9,41 @@ internal static class FleetFaults
     public static readonly FaultKind HostMissing = new("fleet.host_missing", FaultLevel.Error)
     {
         Meaning = "An enrolled host stopped reporting without a normal stop.",
-        Cause = "nothing is heard from the node: it crashed, or its host or network is down[[; its last reported "
-            + "backlog was {backlog:bytes}]]" + Remainder,
-        Remedy = "start Weir on the host, which then sends its backlog; if the host is gone for good, `weir cluster "
-            + "forget {id}` acknowledges the loss",
+        Cause = NodeFaults.Unheard + Remainder,
+        Remedy = "[[{address:unless}start Weir on the host, which then sends its backlog]]" + NodeFaults.ReachWriter
+            + "; if the host is gone for good, `weir cluster forget {id}` acknowledges the loss",
         Runbook = "WeirHostMissing",
+    };
+
+    public static readonly FaultKind HostUnknown = new("fleet.host_unknown", FaultLevel.Error)
+    {
+        Meaning = "This writer cannot reach the writer that the host reports to, so it cannot tell whether the host "
+            + "is running.",
+        Cause = "the state of the host is unknown, because the writer {subject} is unreachable; it may still be "
+            + "delivering",
+        Remedy = "restore the connection to {subject} first, or run `weir status` on that writer or on the host",
+        Runbook = "WeirWritersSplit",
+    };
+
+    public static readonly FaultKind PeerUnreachable = new("fleet.peer_unreachable", FaultLevel.Warning)
+    {
+        Meaning = "Another writer is running and has connected to this one, but its advertised address does not work.",
+        Cause = "the writer {subject} is running, but this writer cannot connect to it at {address}: {error}",
+        Remedy = "open that port, or if the address is wrong or has changed, restart {subject} with "
+            + "--cluster.advertise-addr; `weir cluster check` tests all paths",
+        Runbook = "WeirWritersSplit",
+        Summary = "{count:path between writers is|paths between writers are} broken",
+    };
+
+    public static readonly FaultKind Rerouted = new("fleet.rerouted", FaultLevel.Warning)
+    {
+        Meaning = "A writer cannot deliver to an endpoint, so another writer delivers those lanes. They return by "
+            + "themselves after a minute of successful tests, or later after a relapse.",
+        Cause = "this writer cannot deliver to {address}[[ for tenant {tenant}]] ({error}), so the writer at {writer} "
+            + "delivers those lanes",
+        Remedy = "check this writer's network path and credentials for that endpoint; `weir cluster check` tests them",
+        Runbook = "WeirDeliveryLate",
+        Summary = "{count:lane is|lanes are} rerouted around a writer that cannot deliver",
     };
 
     public static readonly FaultKind HostStopped = new("fleet.host_stopped", FaultLevel.Error)
@@ -41,7 +71,7 @@ internal static class FleetFaults
         Meaning = "A writer has not been able to join or form a cluster of writers.",
         Cause = "this writer is not connected to a cluster, but still serves hosts",
         Remedy = "check that its actor port {port} is free and that it can reach the other writers' actor ports[[: "
-            + "trying {subject}]]",
+            + "trying {subject}]]; if a writer advertises the wrong address, restart it with --cluster.advertise-addr",
         Runbook = "WeirWritersSplit",
     };
 

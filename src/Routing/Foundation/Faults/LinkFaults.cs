@@ -11,8 +11,18 @@ internal static class LinkFaults
     {
         Meaning = "The host cannot reach a writer. Its data stays in the spool.",
         Cause = "no writer is reachable[[: {address}]][[: {error}]]",
-        Remedy = "check that the writers are running and that this host can reach their port; if all have new "
-            + "addresses, run `weir cluster join TOKEN` with a new token",
+        Remedy = "[[{is_proxy:unless}check that the writers are running and that this host can reach their port; if "
+            + "all have new addresses, run `weir cluster join TOKEN` with a new token]][[{is_proxy:if}check the user "
+            + "and password in --cluster.proxy-url, and that the proxy allows CONNECT to this address and port]]",
+        Runbook = CutOff,
+    };
+
+    public static readonly FaultKind SingleWriter = new("link.single_writer", FaultLevel.Note)
+    {
+        Meaning = "The fleet has several writers, but the host reaches only one of them.",
+        Cause = "delivery stops if the writer at {subject} fails, because the host cannot reach {others} ({error})",
+        Remedy = "allow connections from hosts to {others}, or correct that address with --cluster.advertise-addr; "
+            + "then run `weir cluster check`",
         Runbook = CutOff,
     };
 

@@ -3,6 +3,14 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of a node's process, storage and clock.</summary>
 internal static class NodeFaults
 {
+    /// <summary>Only a writer of a fleet has the fact <c>address</c>.</summary>
+    internal const string Unheard = "[[{address:unless}nothing is heard from the node: it crashed, or its host or "
+        + "network is down]][[this writer cannot reach the writer at {address}: it is down, or the path between them "
+        + "is broken]][[; its last reported backlog was {backlog:bytes}]]";
+
+    internal const string ReachWriter = "[[{address:if}if that writer is running, open both cluster ports in both "
+        + "directions, or correct its address with --cluster.advertise-addr; otherwise start it]]";
+
     public static readonly FaultKind CrashLoop = new("node.crash_loop", FaultLevel.Error)
     {
         Meaning = "The process exited uncleanly three times in ten minutes. The problem ends with a normal stop, or "
@@ -28,10 +36,9 @@ internal static class NodeFaults
     public static readonly FaultKind Silent = new("node.silent", FaultLevel.Error)
     {
         Meaning = "A node stopped reporting without a normal stop.",
-        Cause = "nothing is heard from the node: it crashed, or its host or network is down[[; its last reported "
-            + "backlog was {backlog:bytes}]]",
-        Remedy = "check that the host is up and that Weir runs there; it sends its backlog when it is back[[; if it is "
-            + "gone for good, run `weir cluster forget {id}`]]",
+        Cause = Unheard,
+        Remedy = "[[{address:unless}check that the host is up and that Weir runs there; it sends its backlog when it "
+            + "is back]]" + ReachWriter + "[[; if it is gone for good, run `weir cluster forget {id}`]]",
         Runbook = "WeirNodeSilent",
     };
 

@@ -37,6 +37,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The host and port of the proxy at which the push failed; null for other failures.</summary>
     internal string? Proxy { get; init; }
 
+    /// <summary>With a 5xx: the IP address to which the endpoint's name has led, if it is known.</summary>
+    internal string? Address { get; init; }
+
     internal static PushAnswer CreateUnsent(FaultKind failure, string detail) =>
         new(PushOutcome.NotSent, 0, default, detail) { Failure = failure };
 

@@ -37,6 +37,8 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
     /// <summary>One way only.</summary>
     public void Cut(string from, string to, TimeSpan length) => _cuts[(from, to)] = fleet.Time.GetUtcNow() + length;
 
+    public bool IsCut(string from, string to) => _cuts.GetValueOrDefault((from, to)) > fleet.Time.GetUtcNow();
+
     /// <summary>Both sides of each call of the node see it break.</summary>
     public void Reset(string node)
     {

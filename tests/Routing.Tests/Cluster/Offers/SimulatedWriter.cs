@@ -9,7 +9,7 @@ namespace Weir.Routing.Tests.Cluster.Offers;
 
 /// <summary>A writer over all its lives. In the place of Akka it believes what it is told about owners, and makes
 /// batches by chance.</summary>
-internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random) : ISlotPlacement
+internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random) : ISlotPlacement, IDetourPeers
 {
     private readonly List<Slot> _placed = [];
 
@@ -19,6 +19,8 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
 
     /// <summary>The host that stands for its own sources.</summary>
     public string OwnHost { get; set; } = "";
+
+    public IReadOnlyList<string> Addresses => [.. fleet.Writers.Select(writer => writer.Id).Except([id])];
 
     public bool IsAlive { get; private set; }
 
@@ -54,6 +56,22 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
         };
         // It has no slot to wait for, so this ends at once.
         _ = Intake.ApplyAsync(fleet.Destination, new DestinationSettings { Endpoints = fleet.Connect(id) }).AsTask();
+        var detours = Intake.Detours;
+        fleet.Run(Process, () => detours.RunAsync(this, default));
+    }
+
+    public async Task<DetourAnswer> AskAsync(string address, DetourRequest request, CancellationToken cancel)
+    {
+        var peer = fleet.Writers.Single(writer => writer.Id == address);
+        var answered = new Signal();
+        var answer = new DetourAnswer();
+        fleet.Run(peer.Process, async () =>
+        {
+            if (fleet.Network.IsCut(id, address)) return;
+            answer = await peer.Intake.Detours.AnswerAsync(id, request, cancel);
+            if (!fleet.Network.IsCut(address, id)) answered.Set();
+        });
+        return await answered.WaitAsync(TimeSpan.FromSeconds(7), fleet.Time, cancel) ? answer : new DetourAnswer();
     }
 
     /// <summary>As by <c>kill -9</c>.</summary>
@@ -112,7 +130,8 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
         fleet.Run(Process, () => RunAsync(slot));
         fleet.Run(Process, async () =>
         {
-            await Task.Delay(WriterLimits.StandInFor, fleet.Time);
+            do await Task.Delay(WriterLimits.StandInFor, fleet.Time);
+            while (!slot.IsClosed && Intake.Detours.IsServing(slot.Key));
             slot.Close();
         });
     }

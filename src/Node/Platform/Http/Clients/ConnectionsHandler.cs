@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
@@ -6,13 +8,19 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Platform.Http.Clients;
 
 /// <summary>Holds the connections of a client, and takes new ones when they are in doubt: a file of
-/// <c>tls_config</c> has changed, or a request to their server got no answer.</summary>
+/// <c>tls_config</c> has changed, a request to their server got no answer, or it keeps answering 5xx.</summary>
 /// <remarks>HTTP/2 keeps a connection when a request on it times out, so a silent one would be used again and again.
 /// Pings find that too, but servers of gRPC send a client away that pings more often than every five minutes.</remarks>
 internal sealed class ConnectionsHandler : HttpMessageHandler
 {
     /// <summary>Servers with a pool of their own. With one more, all pools begin anew.</summary>
     private const int ServersApartMax = 256;
+
+    /// <summary>5xx responses in a row after which the server's name is looked up again. A retired load balancer
+    /// keeps its connections open.</summary>
+    private const int ServerErrorsMax = 3;
+
+    private static readonly AsyncLocal<bool> IsFresh = new();
 
     /// <summary>How long a connection serves before a new one asks DNS again.</summary>
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(15);
@@ -24,6 +32,10 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(15);
 
+    /// <summary>Set on a request that got a 5xx: the IP address of the latest connection to its server's name.
+    /// </summary>
+    public static readonly HttpRequestOptionsKey<string> RemoteAddress = new("weir.remote_address");
+
     private readonly Lock _gate = new();
     private readonly HttpClientOptions _options;
     private readonly TlsOptions _tls;
@@ -34,8 +46,10 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     // The runtime cannot close the connections to one server of a pool. So that server moves to a pool of its own,
     // and the others, such as the targets of a scrape, keep their connections. Null: made at its next request.
     private readonly Dictionary<(string Host, int Port), Pool?> _apart = [];
+    private readonly Dictionary<(string Host, int Port), int> _serverErrors = [];
     private Pool? _shared;
     private TlsMaterial? _material;
+    private volatile Dialled? _dialled;
     private bool _isDisposed;
 
     /// <param name="pings">Whether connections of HTTP/2 are pinged while they carry streams.</param>
@@ -54,6 +68,14 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     private bool DialsItself => _options.Proxy.ConnectHeaders.Count > 0 || _tls.ServerName.Length > 0
         || (_options.Proxy.IsForGrpc && _proxy is not null);
 
+    /// <summary>Each request that the work makes, with any client, gets a new connection. An open connection can
+    /// outlive a change of the firewall or of DNS.</summary>
+    public static async Task<T> UseFreshAsync<T>(Func<Task<T>> work)
+    {
+        IsFresh.Value = true;
+        return await work();
+    }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         if (!DialsItself) _proxy?.Authorize(request);
@@ -61,7 +83,9 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         var pool = Enter(server);
         try
         {
-            return await pool.Connections.SendAsync(request, cancel);
+            var response = await pool.Connections.SendAsync(request, cancel);
+            NoteResponse(server, pool, response);
+            return response;
         }
         catch (OperationCanceledException) when (!_pings && MayBeHttp2(request))
         {
@@ -116,6 +140,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
                 throw new CredentialException(unusable.Message);
             }
 
+            if (IsFresh.Value) return CreatePool(_material); // the request is its only user
             var pool = _apart.ContainsKey(server)
                 ? _apart[server] ??= CreatePool(_material)
                 : _shared ??= CreatePool(_material);
@@ -123,6 +148,23 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
             return pool;
         }
     }
+
+    private void NoteResponse((string Host, int Port) server, Pool pool, HttpResponseMessage response)
+    {
+        var isError = response.StatusCode >= HttpStatusCode.InternalServerError || IsGrpcUnavailable(response);
+        lock (_gate)
+        {
+            _serverErrors.Remove(server, out var errors);
+            if (!isError || IPAddress.TryParse(server.Host, out _)) return;
+            if (_dialled is { } last && last.Host == server.Host)
+                response.RequestMessage?.Options.Set(RemoteAddress, last.Address);
+            if (errors + 1 >= ServerErrorsMax) SetApart(server, pool);
+            else if (_serverErrors.Count < ServersApartMax) _serverErrors[server] = errors + 1;
+        }
+    }
+
+    private static bool IsGrpcUnavailable(HttpResponseMessage response) =>
+        response.Headers.NonValidated.TryGetValues("grpc-status", out var status) && status.ToString() == "14";
 
     /// <param name="doubted">The pool that the failed request was in.</param>
     private void SetApart((string Host, int Port) server, Pool doubted)
@@ -181,9 +223,14 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     {
         _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
         var proxy = _proxy?.FindAt(context.DnsEndPoint);
-        return await (proxy is null
-            ? Dialer.DialAsync(context.DnsEndPoint, Tick, cancel) : Dialer.DialProxyAsync(proxy, Tick, cancel));
+        if (proxy is not null) return await Dialer.DialProxyAsync(proxy, Tick, cancel);
+        var stream = await Dialer.DialAsync(context.DnsEndPoint, Tick, cancel);
+        if (stream is NetworkStream { Socket.RemoteEndPoint: IPEndPoint remote })
+            _dialled = new Dialled(context.DnsEndPoint.Host, remote.Address.ToString());
+        return stream;
     }
+
+    private sealed record Dialled(string Host, string Address);
 
     /// <summary>Connections that are closed when their last user has left. Answers that have begun go on.</summary>
     private sealed class Pool(SocketsHttpHandler sockets)

@@ -5,6 +5,7 @@ import { Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, href } 
 import { html, useRef, useState } from '../preact.js';
 import { Inventory, remedyOf, stateOf as stateOfHost, useInventory } from './cluster-inventory.js';
 import { Pager } from './cluster-pager.js';
+import { Paths } from './cluster-paths.js';
 
 const conditions = {
   late: ['late', 'Not responding'], gone: ['wrong', 'Unreachable'], left: ['paused', 'Stopped'],
@@ -185,6 +186,7 @@ export function Cluster({ path: [wanted] }) {
     <${Pager} page=${cluster.page} size=${pageSize} setOffset=${setOffset} />
     <${Table} label="Nodes" columns=${columns} rows=${found} keyOf=${member => member.id}
       below=${member => (hostOf(member) && remedyOf(hostOf(member))) || Reasons({ member })} />
+    ${writers && !wanted && html`<${Paths} />`}
     ${writers && html`<${Inventory} ...${inventory} wanted=${wanted} isListed=${isListed} />`}
     ${writers && !areWritersListed && html`<${Writers} writers=${writers} />`}
     ${cluster.broker && html`<${Broker} broker=${cluster.broker} names=${names} />`}

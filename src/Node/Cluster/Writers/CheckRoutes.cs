@@ -1,0 +1,50 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary><c>/api/v1/cluster/check</c> on a writer. POST starts a check, and GET returns the latest.</summary>
+internal sealed class CheckRoutes : IAdminRoutes
+{
+    private readonly KnownWriters _known;
+    private readonly HostInventory _hosts;
+    private readonly FleetCheck _check;
+    private Participation? _cluster;
+
+    public CheckRoutes(KnownWriters known, HostInventory hosts, TimeProvider time)
+    {
+        _known = known;
+        _hosts = hosts;
+        _check = new FleetCheck(
+            ListNodes, (node, request, cancel) => _cluster!.Requests.AskAsync(node, request, cancel), time,
+            Random.Shared);
+    }
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet(CheckReport.FleetRoute, context => AdminServer.JsonAsync(context, _check.Report));
+        routes.MapPost(CheckReport.FleetRoute, context => AdminServer.JsonAsync(context, _check.Start()));
+    }
+
+    /// <param name="ready">Completes when the writer knows the other nodes.</param>
+    public async Task RunAsync(Participation cluster, Task ready, CancellationToken cancel)
+    {
+        _cluster = cluster;
+        await ready.WaitAsync(cancel);
+        await _check.RunAsync(cancel);
+    }
+
+    private List<CheckedNode> ListNodes() =>
+    [
+        .. _known.All.Where(writer => !writer.IsForgotten).UnionBy([_known.Self], writer => writer.Id)
+            .OrderBy(writer => writer.Name, StringComparer.Ordinal).Select(writer =>
+                new CheckedNode(writer.Id, writer.Name) { Writer = writer, IsLinked = _known.IsRunning(writer.Id) }),
+        .. _hosts.Current.Where(host => host.Status != HostStatus.Stopped)
+            .Select(host => new CheckedNode(host.Id, host.Name) { IsLinked = host.Status == HostStatus.Alive }),
+    ];
+}

@@ -1,0 +1,30 @@
+using Grpc.Core;
+using Weir.Node.Cluster.Hosts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Asks the writers that are linked to this one, over gRPC.</summary>
+internal sealed class DetourPeers(KnownWriters known, WriterCalls calls, TimeProvider time) : IDetourPeers
+{
+    private static readonly TimeSpan AnswerWithin = EndpointTest.Within + TimeSpan.FromSeconds(2);
+
+    public IReadOnlyList<string> Addresses => [.. known.Linked.Select(writer => writer.Address)];
+
+    public async Task<DetourAnswer> AskAsync(string address, DetourRequest request, CancellationToken cancel)
+    {
+        try
+        {
+            return await new Peers.PeersClient(calls.ChannelTo(address).Grpc).DetourAsync(
+                request, deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime, cancellationToken: cancel);
+        }
+        catch (RpcException failure)
+        {
+            cancel.ThrowIfCancellationRequested();
+            if (failure.StatusCode == StatusCode.DeadlineExceeded) calls.NoteTimeout(address);
+            return new DetourAnswer();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The lanes of all hosts for one endpoint and tenant.</summary>
+/// <param name="Endpoint">As hosts know it.</param>
+internal sealed record EndpointPath(string Destination, string Endpoint, string Tenant)
+{
+    public static EndpointPath Create(SlotKey key) => new(key.Destination, key.Endpoint, key.Tenant);
+}
+
+/// <summary>Decides whether the lanes of one stalled path go to another writer, and when they return. One review
+/// runs at a time.</summary>
+/// <seealso href="docs/high-availability.md"/>
+internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peers)
+{
+    /// <summary>How long the tests must pass before lanes return. It doubles with each relapse.</summary>
+    private static readonly Backoff Probation = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(32));
+
+    private static readonly TimeSpan RelapseWithin = TimeSpan.FromHours(1);
+
+    private readonly TimeProvider _time = intake.Context.Time;
+    private volatile Fault? _fault;
+    private volatile string? _target;
+    private long? _passesSince;
+    private long? _returnedAt;
+    private int _moves;
+
+    /// <summary>The address of the writer that has the lanes; null while they are here.</summary>
+    public string? Target => _target;
+
+    /// <summary>Null while the lanes are here.</summary>
+    public Fault? Fault => _target is { } target ? _fault?.With("writer", target) : null;
+
+    public bool MayRelapse => _returnedAt is { } at && _time.GetElapsedTime(at) < RelapseWithin;
+
+    /// <param name="serveFor">Longer than the time until the next review.</param>
+    public async Task ReviewAsync(TimeSpan serveFor, CancellationToken cancel)
+    {
+        var endpoint = intake.FindEndpoint(path.Destination, path.Endpoint);
+        if (endpoint is null || endpoint.GetRule(path.Tenant) != TenantRule.Send)
+        {
+            await ReturnAsync(cancel);
+            return;
+        }
+
+        if (_target is null && peers.Addresses.Count == 0) return;
+        var own = await TestAsync(endpoint, cancel);
+        if (_target is { } target && await TryKeepAsync(target, serveFor, cancel)) return;
+        if (own.IsReroutable && await TryMoveAsync(endpoint, serveFor, cancel)) return;
+        await ReturnAsync(cancel);
+    }
+
+    private async Task<PathResult> TestAsync(EndpointSettings endpoint, CancellationToken cancel)
+    {
+        var result = await EndpointTest.RunAsync(endpoint, path.Tenant, _time, cancel);
+        if (result.State != PathState.Working)
+        {
+            _passesSince = null;
+        }
+        else if (_passesSince is null)
+        {
+            _passesSince = _time.GetTimestamp();
+
+            // The backoff of the stalled pushes may have grown to minutes.
+            intake.Context.Pauses.Retry(LanePauses.IdOf(path.Destination, endpoint.Name, path.Tenant));
+        }
+
+        return result;
+    }
+
+    private async Task<bool> TryKeepAsync(string target, TimeSpan serveFor, CancellationToken cancel)
+    {
+        if (_passesSince is { } since && _time.GetElapsedTime(since) >= Probation.Delay(_moves)) return false;
+        var answer = await AskAsync(target, serveFor, cancel);
+
+        // A failed relay leaves offers here.
+        if (answer.State == PathState.Working) intake.Close(path);
+
+        // While both writers fail, the endpoint is probably down, and that moves nothing.
+        return answer.IsAvailable && (answer.State == PathState.Working || _passesSince is null);
+    }
+
+    private async Task<bool> TryMoveAsync(EndpointSettings endpoint, TimeSpan serveFor, CancellationToken cancel)
+    {
+        if (await FindWorkingPeerAsync(cancel) is not { } target) return false;
+
+        // An outage of the endpoint may have ended between this writer's test and that of its peer.
+        var again = await TestAsync(endpoint, cancel);
+        if (!again.IsReroutable) return false;
+        var answer = await AskAsync(target, serveFor, cancel);
+        if (answer.State != PathState.Working)
+        {
+            await AskAsync(target, TimeSpan.Zero, cancel);
+            return false;
+        }
+
+        if (_target is null) _moves = MayRelapse ? _moves + 1 : 1;
+        _fault = FleetFaults.Rerouted.Create(endpoint.Name).With("address", endpoint.Host)
+            .With("tenant", endpoint.ResolveTenant(path.Tenant)).With("error", again.Cause)
+            with { Since = _time.GetUtcNow() };
+        _target = target;
+        intake.Context.Events.Log.Write(LogSeverity.Warn, path.Destination, Fault!.Message);
+        intake.Close(path);
+        return true;
+    }
+
+    private async Task<string?> FindWorkingPeerAsync(CancellationToken cancel)
+    {
+        string[] addresses = [.. peers.Addresses];
+        intake.Context.Random.Shuffle(addresses); // tenants spread over the other writers
+        var answers = Array.ConvertAll(addresses, address => AskAsync(address, TimeSpan.Zero, cancel));
+        for (var i = 0; i < answers.Length; i++)
+        {
+            var answer = await answers[i];
+            if (answer.State == PathState.Working) return addresses[i];
+        }
+
+        return null;
+    }
+
+    private async Task ReturnAsync(CancellationToken cancel)
+    {
+        if (_target is not { } target) return;
+        _target = null;
+        _passesSince = null;
+        _returnedAt = _time.GetTimestamp();
+        intake.Context.Events.Log.Write(LogSeverity.Info, path.Destination, "rerouted lanes return to this writer",
+            new("endpoint", _fault!.Subject), new("tenant", path.Tenant));
+        await AskAsync(target, TimeSpan.Zero, cancel);
+    }
+
+    private Task<DetourAnswer> AskAsync(string address, TimeSpan serveFor, CancellationToken cancel)
+    {
+        var request = new DetourRequest
+        {
+            Destination = path.Destination, Endpoint = path.Endpoint, Tenant = path.Tenant,
+            ServeMs = (long)serveFor.TotalMilliseconds,
+        };
+        return peers.AskAsync(address, request, cancel);
+    }
+}

@@ -1,0 +1,158 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Hosts;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Tests.Cluster.Offers;
+
+namespace Weir.Routing.Tests.Cluster.Paths;
+
+public sealed class FleetCheckTests
+{
+    private readonly OfferFleet _world = new(seed: 1, hosts: 0, writers: 0);
+
+    /// <param name="hosts">Separated by commas. See <see cref="Parse"/>.</param>
+    [Theory]
+    [InlineData("a b", "b loki", "a loki", CheckVerdict.Survives, "")]
+    [InlineData("a b", "!b loki", "!a loki", CheckVerdict.Survives, "")]
+    [InlineData("a b,a !b", "b loki", "a loki", CheckVerdict.Fails, "a")]
+    [InlineData("a,?", "b loki", "a loki", CheckVerdict.Fails, "a")]
+    [InlineData("a b=a", "loki", "a loki", CheckVerdict.Fails, "a")]
+    [InlineData("a b", "b !loki", "a loki", CheckVerdict.Fails, "b")]
+    [InlineData("a b", "b loki loki2", "a loki", CheckVerdict.Fails, "a")]
+    [InlineData("lb=a !a !b,lb=b !a !b", "b loki", "a loki", CheckVerdict.Survives, "")]
+    [InlineData("lb=a !a !b", "b loki", "a loki", CheckVerdict.Unknown, "")]
+    [InlineData("a b,?", "b loki", "a loki", CheckVerdict.Unknown, "")]
+    [InlineData("a b", "b loki", "?", CheckVerdict.Unknown, "")]
+    internal void The_verdict_follows_the_paths(string hosts, string a, string b, CheckVerdict verdict, string critical)
+    {
+        var report = Judge([Writer("a", a), Writer("b", b), .. hosts.Split(',').Select(Host)]);
+
+        Assert.Equal(verdict, report.Verdict);
+        Assert.Equal(critical, string.Concat(report.CriticalWriters));
+    }
+
+    [Theory]
+    [InlineData("b c !loki", "")]
+    [InlineData("b !c !loki", "b")]
+    public void A_writer_that_cannot_deliver_needs_a_path_to_a_survivor(string a, string critical)
+    {
+        var report = Judge([Writer("a", a), Writer("b", "a c loki"), Writer("c", "a b loki"), Host("a b c", 0)]);
+
+        Assert.Equal(critical, string.Concat(report.CriticalWriters));
+    }
+
+    [Fact]
+    public void A_writer_that_is_down_is_no_spare() => Assert.Equal(
+        ["a"], Judge([Writer("a", "!b loki"), Writer("b", "?") with { IsLinked = false }]).CriticalWriters);
+
+    [Fact]
+    public void Five_thousand_hosts_are_checked_within_a_minute_and_make_two_rows() => _world.Play(async () =>
+    {
+        List<CheckedNode> nodes =
+        [
+            Writer("a", "b loki"), Writer("b", "a loki"),
+            .. Enumerable.Range(0, 5000).Select(number => Host(number < 4788 ? "a b" : "a !b", number)),
+        ];
+        var runs = 0;
+        var tests = nodes.ToDictionary(node => node.Id, node => new PathTests(async _ =>
+        {
+            runs++;
+            if (node.Paths![1].State == PathState.Failing) await _world.WaitAsync(10);
+            return [.. node.Paths];
+        }, _world.Time, default));
+        var check = new FleetCheck(
+            () => nodes, (node, request, cancel) => tests[node].AnswerAsync(request, cancel), _world.Time, new(1));
+        _ = check.RunAsync(default);
+
+        check.Start();
+        var took = await _world.UntilAsync(() => !check.Report.IsRunning || !check.Start().IsRunning);
+
+        Assert.InRange(took.TotalSeconds, 30, 60);
+        Assert.Equal(nodes.Count, runs);
+        Assert.Equal([212, 4788, 1, 1], check.Report.Groups.Select(group => group.Count));
+        Assert.Equal(["If a fails, 212 hosts stop: they cannot reach b (timeout)."], check.Report.Summary);
+    });
+
+    [Fact]
+    public void Malformed_answers_count_as_untested_and_checks_keep_a_gap() => _world.Play(async () =>
+    {
+        var check = new FleetCheck(
+            () => [Writer("a", "b"), Writer("b", "a")], (_, _, _) => new(new NodeAnswer("", new byte[] { 0xff })),
+            _world.Time, new(1));
+        _ = check.RunAsync(default);
+
+        check.Start();
+        await _world.UntilAsync(() => !check.Report.IsRunning, every: 0.01);
+        check.Start();
+        var took = await _world.UntilAsync(() => !check.Report.IsRunning);
+
+        Assert.Equal(CheckVerdict.Unknown, check.Report.Verdict);
+        Assert.True(took >= FleetCheck.GapMin);
+    });
+
+    [Theory]
+    [InlineData("a !b", "link.single_writer")]
+    [InlineData("a b", null)]
+    [InlineData("a b !stopped", null)]
+    [InlineData("lb=a !a !b", null)]
+    [Provokes("link.single_writer")]
+    public void A_host_notes_that_it_depends_on_one_writer_until_the_path_opens(string paths, string? code) =>
+        _world.Play(async () =>
+        {
+            var results = Parse(paths)!.ToDictionary(path => path.Address);
+            var spares = new SpareWriters(
+                () => results.Keys, (address, _) => Task.FromResult(results[address]), _world.Time, new(1));
+            _ = spares.RunAsync(default);
+
+            spares.Follow(new FleetDirectory { Writers = { "a", "b" } });
+            await _world.WaitAsync(5);
+            Assert.Equal(code, spares.Note?.Code);
+
+            results["b"].State = PathState.Working;
+            await _world.WaitAsync(60);
+            Assert.Null(spares.Note);
+        });
+
+    [Theory]
+    [InlineData("a", 0.3)]
+    [InlineData("d", 1.1)]
+    public void Silent_addresses_do_not_delay_the_search_for_a_writer(string working, double seconds) =>
+        _world.Play(async () =>
+        {
+            var addresses = new WriterAddresses(_world.Time, new Random(1));
+            addresses.Replace(["a", "b", "c", "d"]);
+            addresses.NoteWorking("a");
+            _ = new WriterSearch(addresses, async (address, _) =>
+            {
+                if (address != working) await _world.WaitAsync(3);
+                return new PathResult { State = address == working ? PathState.Working : PathState.Failing };
+            }, _world.Time).RunAsync(default);
+
+            addresses.NoteFailure("d");
+            addresses.NoteFailure("a");
+            await _world.WaitAsync(seconds);
+
+            Assert.Equal(working, addresses.Choose());
+        });
+
+    private static CheckReport Judge(List<CheckedNode> nodes) => new FailureTolerance(nodes).CreateReport(null);
+
+    private static CheckedNode Writer(string name, string paths) =>
+        new(name, name) { Writer = new KnownWriter { Address = name }, Paths = Parse(paths) };
+
+    private static CheckedNode Host(string paths, int number) =>
+        new($"h{number}", $"h{number}") { Paths = Parse(paths) };
+
+    /// <param name="paths">Addresses. <c>!a</c> fails, <c>lb=a</c> leads to a, and <c>?</c> is no report.</param>
+    private static List<PathResult>? Parse(string paths) => paths == "?" ? null : [.. paths.Split(' ').Select(word =>
+    {
+        var names = word.TrimStart('!').Split('=');
+        var isEndpoint = names[0].StartsWith("loki", StringComparison.Ordinal);
+        return new PathResult
+        {
+            Kind = isEndpoint ? PathKind.Endpoint : PathKind.Writer, Address = names[0], Writer = names[^1],
+            Endpoint = isEndpoint ? names[0] : "", IsReroutable = true,
+            State = word[0] == '!' ? PathState.Failing : PathState.Working, Cause = word[0] == '!' ? "timeout" : "",
+        };
+    })];
+}
