@@ -162,6 +162,10 @@ internal sealed class SimulatedFleet : IHostInventory
         Saved();
     }
 
+    public bool IsUnreachable(string writer) => false;
+
+    public string? FindWriterAddress(string id) => null;
+
     public bool IsRetired(string id) => Retired.Contains(id);
 
     public IReadOnlyList<InventoryHost> FindProblems() => [];
