@@ -15,7 +15,7 @@ using Weir.Routing.Delivery.Ledger;
 namespace Weir.Bench.Fleet;
 
 /// <summary>The host's side of the protocol, without sources and spool: a certificate, a connection, a link with
-/// reports, and the offers of one lane. It answers only path checks, and any failure ends the run.</summary>
+/// reports, and the offers of one lane. It answers only two requests, and any failure ends the run.</summary>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposable
 {
@@ -24,12 +24,15 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     private readonly DateTimeOffset _startedAt = TimeProvider.System.GetUtcNow();
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _sending = new(1);
-    private Func<NodeMessage, Task> _answerCheckAsync = _ => Task.CompletedTask;
+    private Func<NodeMessage, Task> _answerAsync = _ => Task.CompletedTask;
     private WriterChannel? _channel;
     private FleetDirectory _directory = new();
     private Task _linked = Task.CompletedTask;
 
     public LightCounts Counts { get; } = new();
+
+    /// <summary>An encoded <see cref="ServiceReport"/>; null if it does not answer.</summary>
+    public ByteString? Services { get; set; }
 
     public long Reports { get; private set; }
 
@@ -50,10 +53,12 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         WriterProbe probe = (address, cancel) => WriterChannel.ProbeAsync(address, Trust.Of(token), own, null, cancel);
         var tests = new PathTests(
             async cancel => [await probe.ConfirmAsync(token.Addresses[0], cancel)], TimeProvider.System, _stop.Token);
-        _answerCheckAsync = async asked =>
+        _answerAsync = async asked =>
         {
-            var report = await tests.AnswerAsync(asked.Request, _stop.Token);
-            var answer = new Answer { Id = asked.Request.Id, Json = ByteString.CopyFrom(report.Json.Span) };
+            var report = asked.Request.HasCheckPaths
+                ? ByteString.CopyFrom((await tests.AnswerAsync(asked.Request, _stop.Token)).Json.Span) : Services;
+            if (report is null) return;
+            var answer = new Answer { Id = asked.Request.Id, Json = report };
             await SendAsync(link.RequestStream, asked.From, new NodeMessage { From = id, Answer = answer });
         };
         _linked = Task.WhenAll(ReportAsync(link.RequestStream, id), KeepAsync());
@@ -104,7 +109,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         if (link.Current.Envelope is not { } envelope) return;
         var message = NodeMessage.Parser.ParseFrom(envelope.Message);
         Counts.Follow(message);
-        if (message.Request is { HasCheckPaths: true }) await _answerCheckAsync(message);
+        if (message.Request is { HasCheckPaths: true } or { ListServices: not null }) await _answerAsync(message);
     }
 
     private async Task SendAsync(IAsyncStreamWriter<LinkMessage> link, string to, NodeMessage message)
@@ -145,7 +150,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
             Sequence = sequence, Name = _name, Version = "0.2.0", Roles = { NodeSelf.Agent }, Components = 2,
             UptimeMs = (long)(now - _startedAt).TotalMilliseconds, ClockMs = now.ToUnixTimeMilliseconds(),
             Address = "127.0.0.1:12345", Spool = new SpoolState { BytesMax = 1 << 30, IsHealthy = true },
-            Alerting = new AlertingState { Evaluator = Counts.Evaluator },
+            Alerting = new AlertingState { Evaluator = Counts.Evaluator }, ListsServices = true,
             Traffic = new TrafficState { ReadLines = rate, ReadBytes = rate * FedFile.LineBytes },
             Ledger = ByteString.CopyFrom(new byte[LedgerSummary.BytesMax]), // a writer decodes it only at a departure
             Destinations = { new DestinationState { Id = endpoint.Destination } },

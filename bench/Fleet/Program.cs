@@ -11,6 +11,7 @@ var scenarios = new Dictionary<string, Func<Setup, Task>>
     ["credentials"] = CredentialsScenario.RunAsync,
     ["crowd"] = CrowdScenario.RunAsync,
     ["alerts"] = AlertScenario.RunAsync,
+    ["services"] = ServicesScenario.RunAsync,
     ["idle"] = IdleScenario.RunAsync,
     ["refused"] = RefusedScenario.RunAsync,
 };

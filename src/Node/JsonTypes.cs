@@ -110,6 +110,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(SeriesAnswer))]
 [JsonSerializable(typeof(SeriesProgress))]
 [JsonSerializable(typeof(ServicesAnswer))]
+[JsonSerializable(typeof(Services.ServiceList))]
+[JsonSerializable(typeof(KnownServices))]
 [JsonSerializable(typeof(StoreUsageAnswer))]
 [JsonSerializable(typeof(FiringAlerts))]
 [JsonSerializable(typeof(ValidationAnswer))]

@@ -2,9 +2,11 @@ using System.CommandLine;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Store;
 using Weir.Node.Terminal;
+using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
@@ -26,7 +28,7 @@ internal static class AlertsCommand
         {
             var answer = await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel);
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
-            else Print(answer, client.Screen);
+            else Print(answer, client);
             return ExitCodes.Done;
         });
         command.Add(RulesCommand.Create(options));
@@ -35,7 +37,7 @@ internal static class AlertsCommand
 
         var matchers = new Argument<string[]>("labels")
         {
-            Description = "The name of an alert, or labels that it must have, such as node=web-3.",
+            Description = "The name of an alert, the id of an error, or labels such as node=web-3.",
             Arity = ArgumentArity.OneOrMore,
         };
         var duration = new Option<string>("--for") { Description = "How long.", DefaultValueFactory = _ => "2h" };
@@ -72,6 +74,9 @@ internal static class AlertsCommand
         AdminClient client, string[] arguments, string options, CancellationToken cancel)
     {
         var answer = await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel);
+        // A container's default host name looks like the id of an error.
+        bool IsError(string name) => ErrorKindId.TryParse(name, out _) && FindLabel(answer, name) is null;
+        arguments = [.. arguments.Select(name => IsError(name) ? $"{ErrorKindId.Field}={name}" : name)];
         // A mistyped name, or that of a node, would silence nothing.
         foreach (var name in arguments.Where(argument => !argument.Contains('=')))
         {
@@ -85,7 +90,8 @@ internal static class AlertsCommand
 
             if (known.Contains(name)) continue;
             client.Errors.WriteLine(Readable.Line($"weir: no rule or problem is named {name}: "
-                + (Suggestion.DidYouMean(name, known) ?? $"for a label, write it as in node={name}")));
+                + (Suggestion.DidYouMean(name, known)
+                    ?? $"for a label, write it as in {FindLabel(answer, name) ?? "node"}={name}")));
             return ExitCodes.Failed;
         }
 
@@ -99,6 +105,10 @@ internal static class AlertsCommand
             client.Errors.WriteLine("weir: the silence matches no current alert; `weir alerts` lists them");
         return ExitCodes.Done;
     }
+
+    /// <returns>The name of a label that has this value in a current alert.</returns>
+    private static string? FindLabel(AlertsAnswer answer, string value) => answer.Alerts
+        .SelectMany(alert => alert.Labels).FirstOrDefault(label => label.Value == value).Key;
 
     private static async Task<int> TestAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
     {
@@ -114,62 +124,88 @@ internal static class AlertsCommand
             ? ExitCodes.Done : ExitCodes.Failed;
     }
 
-    private static void Print(AlertsAnswer answer, Screen screen)
+    private static void Print(AlertsAnswer answer, AdminClient client)
     {
-        if (answer.Role == "host") screen.WriteLine($"Note: {AlertRoutes.HostHint}.");
-        else if (!answer.IsConfigured) screen.WriteLine($"Alerting is not configured. {SetupHint}");
-        else if (answer.Evaluator.Length > 0)
+        var screen = client.Screen;
+        var isUnconfigured = !answer.IsConfigured && answer.Role != "host";
+        if (answer.Role == "host") screen.WriteWrapped($"Note: {AlertRoutes.HostHint}.");
+        else if (isUnconfigured && IsPiped(screen)) screen.WriteWrapped($"Alerting is not configured. {SetupHint}");
+        else if (answer.IsConfigured && answer.Evaluator.Length > 0)
         {
-            screen.WriteLine($"{answer.Evaluator} evaluates {Amount.Of(answer.Rules, "rule")} and notifies "
+            screen.WriteWrapped($"{answer.Evaluator} evaluates {Amount.Of(answer.Rules, "rule")} and notifies "
                 + $"{Amount.Of(answer.Receivers.Count, "receiver")}.");
         }
-        else if (answer is { Role: "writer", IsReadOnly: false })
-            screen.WriteLine("No writer is evaluating at the moment. This is the last known state.", Tone.Warning);
+        else if (answer is { IsConfigured: true, Role: "writer", IsReadOnly: false })
+            screen.WriteWrapped("No writer is evaluating at the moment. This is the last known state.", Tone.Warning);
 
-        var alerts = new TextTable(
-            new Column("state") { IsWhole = true }, new Column("alert") { IsWhole = true },
-            new Column("since") { LeftOut = 1 }, "labels", new Column("summary") { Wanted = 40 });
-        foreach (var alert in answer.Alerts)
-        {
-            alerts.Add(
-                new Cell(alert.State, alert.State == "firing" ? Tone.Bad : Tone.Plain), alert.Name, $"{alert.Since:u}",
-                IsPiped(screen) ? Format(alert.Labels.Where(it => it.Key != "alertname")) : FormatLabels(alert.Labels),
-                ChatText.Summarize(alert.Annotations));
-        }
-
-        if (answer.Alerts.Count > 0) alerts.Print(screen);
-        else if (answer is { IsConfigured: true, Role: not "host" }) screen.WriteLine("No alert is firing or pending.");
+        if (answer.Alerts.Count > 0) PrintAlerts(answer.Alerts, client);
+        else if (answer is { IsConfigured: true, Role: not "host" })
+            screen.WriteWrapped("No alert is firing or pending.");
+        else if (answer.Unchecked is not null && (answer.Role == "standalone" || answer.Evaluator.Length > 0))
+            screen.WriteWrapped("The host checks have found no full disk, lack of memory or failing container.");
+        if (isUnconfigured && !IsPiped(screen) && answer.Alerts.Count == 0)
+            screen.WriteWrapped($"No notifications are sent. {SetupHint}");
         NewErrorText.Print(answer, screen);
         PrintHostNotes(answer, screen);
         foreach (var one in answer.Silences)
         {
             var matchers = IsPiped(screen) ? Format(one.Matchers) : FormatMatchers(one);
-            screen.WriteLine($"Silence {one.Id}: {matchers} until {one.EndsAt:u} {one.Comment}".Trim());
+            screen.WriteWrapped($"Silence {one.Id}: {matchers} until {one.EndsAt:u} {one.Comment}".Trim());
         }
 
         if (answer.UnroutedAlerts is { Count: > 0 } unrouted)
         {
             var shown = string.Join(", ", unrouted.Take(NamesShownMax)) + (unrouted.Count > NamesShownMax ? ", …" : "");
-            screen.WriteLine(Readable.Line($"No receiver matches {shown}, so nobody was notified."), Tone.Warning);
+            screen.WriteWrapped(Readable.Line($"No receiver matches {shown}, so nobody was notified."), Tone.Warning);
         }
 
         if (answer.UnroutedRules > 0)
         {
             var rules = Amount.Of(answer.UnroutedRules, "rule has", "rules have");
-            screen.WriteLine($"{rules} no receiver. See `weir alerts rules`.", Tone.Warning);
+            screen.WriteWrapped($"{rules} no receiver. See `weir alerts rules`.", Tone.Warning);
         }
 
         if (answer.MissingNodes.Count == 0) return;
         var names = answer.MissingNodes.Take(NamesShownMax).Select(node => $"{node.Name} ({node.Reason})");
-        screen.WriteLine($"Counts are missing from {Amount.Of(answer.MissingNodes.Count, "node")}: "
+        screen.WriteWrapped($"Counts are missing from {Amount.Of(answer.MissingNodes.Count, "node")}: "
             + $"{string.Join(", ", names)}. Alerts that rest on them do not resolve.", Tone.Warning);
+    }
+
+    /// <summary>A terminal gets a block for each alert, because labels and summaries fit no table.</summary>
+    private static void PrintAlerts(IReadOnlyList<AlertView> alerts, AdminClient client)
+    {
+        var screen = client.Screen;
+        if (IsPiped(screen))
+        {
+            var table = new TextTable("state", "alert", "since", "labels", "summary");
+            foreach (var alert in alerts)
+            {
+                var labels = Format(alert.Labels.Where(label => label.Key != "alertname"));
+                table.Add(alert.State, alert.Name, $"{alert.Since:u}", labels, ChatText.Summarize(alert.Annotations));
+            }
+
+            table.Print(screen);
+            return;
+        }
+
+        foreach (var alert in alerts)
+        {
+            var tone = alert.State == "firing" ? Tone.Bad : Tone.Heading;
+            screen.WriteWrapped($"{alert.State}  {alert.Name}  since {alert.Since:u}", tone);
+            string[] texts = [ChatText.Summarize(alert.Annotations), FormatLabels(alert.Labels)];
+            foreach (var text in texts.Where(text => text.Length > 0)) screen.WriteWrapped(text, prefix: "  ");
+            var remedy = client.Remedies.AddTo(alert.Annotations.GetValueOrDefault("remedy", ""));
+            FiringAlerts.PrintAdvice(alert.Check, alert.Example, remedy, screen);
+            screen.WriteLine();
+        }
     }
 
     private static void PrintHostNotes(AlertsAnswer answer, Screen screen)
     {
         if (!answer.SendsHostFindings && answer.Alerts.Any(alert => alert.Check is not null))
         {
-            screen.WriteLine("The findings of host checks are not sent. To be notified, configure a receiver, and add "
+            screen.WriteWrapped(
+                "The findings of host checks are not sent. To be notified, configure a receiver, and add "
                 + $"host to {NotifyOn.Variable} or host_checks {{ }} to the alerting block.");
         }
 
@@ -177,11 +213,11 @@ internal static class AlertsCommand
         foreach (var part in parts)
         {
             var place = part.Subject.Length > 0 ? $"{part.Subject} on {part.Node}" : part.Node;
-            screen.WriteLine(Readable.Line($"Not checked: {place}: {part.Reason}"));
+            screen.WriteWrapped(Readable.Line($"Not checked: {place}: {part.Reason}"));
         }
 
         if (answer.UncheckedCount > parts.Count)
-            screen.WriteLine($"Not checked: {answer.UncheckedCount - parts.Count} more. See `weir alerts --json`.");
+            screen.WriteWrapped($"Not checked: {answer.UncheckedCount - parts.Count} more. See `weir alerts --json`.");
     }
 
     /// <summary>Scripts search the output for any label, also for the default tenant.</summary>

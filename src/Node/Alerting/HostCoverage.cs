@@ -30,6 +30,8 @@ internal sealed class HostCoverage
     /// <summary>What the node tells the writers.</summary>
     public ByteString Report => _node.IsHost || _node.IsWriter ? OwnReport : ByteString.Empty;
 
+    public IReadOnlyList<EngineWatch> Engines => _checker?.Engines ?? [];
+
     private ByteString OwnReport => _checker?.Report ?? ByteString.Empty;
 
     /// <summary>Runs this node's own checks.</summary>

@@ -14,18 +14,18 @@ internal static class NewErrorText
     public static void Print(AlertsAnswer answer, Screen screen)
     {
         var events = answer.History.Where(alert => alert.State == "event").Take(EventsShownMax).ToList();
-        if (events.Count > 0) screen.WriteLine("The latest new errors:");
+        if (events.Count > 0) screen.WriteWrapped("The latest new errors:");
         PrintEvents([.. events.Select(alert => (alert.Since, alert.Labels, alert.Annotations))], screen);
         if (answer.WithheldErrors > 0)
         {
-            screen.WriteLine(
+            screen.WriteWrapped(
                 $"{Amount.Of(answer.WithheldErrors, "more new kind is", "more new kinds are")} beyond the hourly "
                 + "limit, and will be in the next summary. `weir errors` lists them.", Tone.Warning);
         }
 
         foreach (var rule in answer.Learning ?? []) PrintLearning(rule.Name, rule.Until, screen);
         if (answer.NodesWithoutErrors is not { Count: > 0 } older) return;
-        screen.WriteLine(
+        screen.WriteWrapped(
             Readable.Line($"New errors are not announced for {Amount.Of(older.Count, "node")} with an older release: "
                 + $"{Join(older)}."), Tone.Warning);
     }
@@ -35,7 +35,7 @@ internal static class NewErrorText
         if (rule.LearningUntil is { } until) PrintLearning(rule.Name, until, screen);
         else if (rule.LearningServices is { Count: > 0 } services)
         {
-            screen.WriteLine(
+            screen.WriteWrapped(
                 Readable.Line($"{rule.Name} is still learning the services in their first hour: {Join(services)}."));
         }
     }
@@ -44,7 +44,7 @@ internal static class NewErrorText
         [.. events.Select(alert => (DateTimeOffset.FromUnixTimeMilliseconds(alert.ActiveAt),
             alert.Labels.ToDictionary(), alert.Annotations.ToDictionary()))], screen);
 
-    private static void PrintLearning(string rule, DateTimeOffset until, Screen screen) => screen.WriteLine(
+    private static void PrintLearning(string rule, DateTimeOffset until, Screen screen) => screen.WriteWrapped(
         Readable.Line($"{rule} is learning the known errors until {until:u}, and sends nothing before then."));
 
     private static void PrintEvents(
@@ -54,7 +54,7 @@ internal static class NewErrorText
         if (events.Count == 0) return;
         var table = new TextTable(
             new Column("first seen") { IsWhole = true }, new Column("id") { IsWhole = true },
-            new Column("labels") { LeftOut = 1 }, new Column("summary") { Wanted = 60 });
+            new Column("labels") { LeftOut = 1 }, new Column("summary") { Wanted = 60 }) { Wraps = true };
         foreach (var (time, labels, annotations) in events)
         {
             table.Add(

@@ -31,7 +31,7 @@ internal static partial class RulesCommand
     {
         var table = new TextTable(
             new Column("rule") { IsWhole = true }, new Column("state") { IsWhole = true }, "value", "receivers",
-            new Column("tenants") { LeftOut = 1 }, new Column("condition") { Wanted = 40 });
+            new Column("tenants") { LeftOut = 1 }, new Column("condition") { Wanted = 40 }) { Wraps = true };
         foreach (var rule in answer.Rules)
         {
             var pending = rule.ForSeconds > 0 ? $" for {Amount.Time(TimeSpan.FromSeconds(rule.ForSeconds))}" : "";

@@ -144,7 +144,10 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
     private void PrintIncidents(List<AlertRecord> alerts)
     {
         var table = new TextTable(
-            new Column("fired") { IsWhole = true }, new Column("resolved") { IsWhole = true }, "labels");
+            new Column("fired") { IsWhole = true }, new Column("resolved") { IsWhole = true }, "labels")
+        {
+            Wraps = true,
+        };
         foreach (var alert in alerts.TakeLast(AlertsShownMax))
         {
             table.Add(FormatTime(alert.FiredAt), alert.ResolvedAt > 0 ? FormatTime(alert.ResolvedAt) : "still firing",

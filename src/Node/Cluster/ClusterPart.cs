@@ -89,6 +89,7 @@ internal sealed class ClusterPart
             SpoolReport.AddTo(state.Spool, spool, events, time.GetUtcNow());
             ties.Amend?.Invoke(state);
             (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
+            state.ListsServices = Service.Extensions.ContainsKey(Protocol.Cluster.Request.WhatOneofCase.ListServices);
             state.UncleanRestarts = Exits?.Count ?? 0;
             return state;
         }

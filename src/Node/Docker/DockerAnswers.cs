@@ -11,6 +11,13 @@ internal static class DockerAnswers
     public static bool IsRunning(this ContainerListResponse container) =>
         container.State is "running" or "paused" or "restarting";
 
+    public static bool IsUnhealthy(this ContainerListResponse container) =>
+        container.Status?.Contains("(unhealthy)", StringComparison.Ordinal) == true;
+
+    /// <returns>The code in a status such as <c>Exited (1) 2 hours ago</c>; "" if it has none.</returns>
+    public static string GetExitCode(this ContainerListResponse container) =>
+        container.Status?.Split('(', ')') is ["Exited " or "Restarting ", var code, ..] ? code : "";
+
     /// <returns>bridge, host, none, a network's name, or <c>container:ID</c>.</returns>
     public static string GetNetworkMode(this ContainerListResponse container) =>
         container.HostConfig?.NetworkMode ?? "";

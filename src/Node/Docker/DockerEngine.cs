@@ -94,6 +94,11 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     public Task<ContainerDetails?> InspectAsync(string id, CancellationToken cancel) => FindContainerAsync(
         AskAsync($"containers/{Uri.EscapeDataString(id)}/json", EngineJson.Default.ContainerDetails, cancel));
 
+    /// <summary>Without <c>one-shot</c>, the engine waits a second for another sample.</summary>
+    internal Task<ContainerUsage?> ReadUsageAsync(string id, CancellationToken cancel) => FindAsync(AskAsync(
+        $"containers/{Uri.EscapeDataString(id)}/stats?stream=false&one-shot=true", EngineJson.Default.ContainerUsage,
+        cancel));
+
     /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
     /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
     /// <param name="take">Gets each event. While it waits, the engine does.</param>

@@ -11,6 +11,7 @@ namespace Weir.Node.Docker;
 [JsonSerializable(typeof(NetworkResponse[]))]
 [JsonSerializable(typeof(Message))]
 [JsonSerializable(typeof(ContainerDetails))]
+[JsonSerializable(typeof(ContainerUsage))]
 [JsonSerializable(typeof(EngineInfo))]
 internal sealed partial class EngineJson : JsonSerializerContext
 {

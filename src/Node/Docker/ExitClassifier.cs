@@ -19,7 +19,14 @@ internal enum ExitVerdict : byte
     OutOfMemory,
 }
 
-internal sealed record ClassifiedEvent(Message Message, ExitVerdict Verdict);
+internal sealed record ClassifiedEvent(Message Message, ExitVerdict Verdict)
+{
+    /// <summary>A crash that cannot be the late result of a requested stop.</summary>
+    public bool IsCertainCrash { get; init; }
+
+    /// <summary>Known only for a crash.</summary>
+    public bool HasRestartPolicy { get; init; }
+}
 
 /// <summary>Gives each exit in one stream of events its verdict, for Docker, Swarm and Podman. It has no I/O and no
 /// clock. Events leave in the order in which they came.</summary>
@@ -53,7 +60,7 @@ internal sealed class ExitClassifier
 
     /// <summary>The events that it needs. Podman 4.3 sends "die", but its filter only knows "died".</summary>
     public static IReadOnlyList<string> Actions { get; } =
-        ["die", "died", "health_status", "kill", "oom", "remove", "restart", "start", "stop"];
+        ["destroy", "die", "died", "health_status", "kill", "oom", "remove", "restart", "start", "stop"];
 
     /// <summary>After <see cref="TakeNext"/> has returned null: an exit waits for a later event.</summary>
     public bool IsWaiting => _entries.Count > 0;
@@ -62,8 +69,7 @@ internal sealed class ExitClassifier
     public bool NeedsSettings(Message message) => message.Action switch
     {
         "start" => IsOfPodman(message), // a container that was removed cannot be inspected after its exit
-        "die" => _runs.TryGetValue(message.GetContainerId(), out var run) && run.Settings is null
-            && message.GetExitCode() == "0" && IsBrief(message, run),
+        "die" => NeedsSettings(message, _runs.GetValueOrDefault(message.GetContainerId()) ?? new Run()),
         _ => false,
     };
 
@@ -77,7 +83,7 @@ internal sealed class ExitClassifier
         run.Settings ??= settings;
         Note(message, run);
         if (_runs.Count >= EntriesMax) _runs.Remove(_runs.MinBy(one => one.Value.NotedAt).Key);
-        if (message.Action is not ("die" or "remove")) _runs[id] = run;
+        if (message.Action is not ("die" or "remove" or "destroy")) _runs[id] = run;
         var verdict = message.Action == "die" ? Classify(message, run) : ExitVerdict.None;
         _entries.Enqueue(new Entry(message, run) { Verdict = verdict });
     }
@@ -89,7 +95,21 @@ internal sealed class ExitClassifier
         if (!_entries.TryPeek(out var next)) return null;
         if (next.Verdict is null && !isSilent && _entries.Count < EntriesMax) return null;
         _entries.Dequeue();
-        return new ClassifiedEvent(next.Message, next.Verdict ?? ClassifyAlone(next.Message));
+        var verdict = next.Verdict ?? ClassifyAlone(next.Message);
+        // Podman 4.3 has no event for a stop, and a program may answer SIGTERM with any exit code.
+        var isCrash = verdict == ExitVerdict.OutOfMemory
+            || (verdict == ExitVerdict.Crashed && !IsOfPodman(next.Message));
+        return new ClassifiedEvent(next.Message, verdict)
+        {
+            IsCertainCrash = isCrash && !next.Run.IsStopRequested,
+            HasRestartPolicy = next.Run.Settings?.RestartPolicy?.Name is not (null or "" or "no"),
+        };
+    }
+
+    private static bool NeedsSettings(Message exit, Run run)
+    {
+        if (run.Settings is not null) return false;
+        return exit.GetExitCode() == "0" ? IsBrief(exit, run) : !run.IsStopRequested && !IsOfPodman(exit);
     }
 
     private static void Note(Message message, Run run)
@@ -103,6 +123,8 @@ internal sealed class ExitClassifier
             case "kill" when message.FindAttribute("signal") != "1": // SIGHUP asks for a reload
             case "stop" or "restart" when IsOfPodman(message): // Docker can send these after the next start
                 run.SignalledAt = run.NotedAt;
+                // SIGUSR1 and SIGUSR2 usually make a server reopen its logs.
+                run.IsStopRequested |= message.FindAttribute("signal") is not ("10" or "12");
                 break;
             case "oom":
                 run.OomAt = run.NotedAt;
@@ -167,6 +189,8 @@ internal sealed class ExitClassifier
         public long SignalledAt { get; set; }
 
         public long OomAt { get; set; }
+
+        public bool IsStopRequested { get; set; }
 
         public bool IsUnhealthy { get; set; }
 

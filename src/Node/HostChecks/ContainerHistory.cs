@@ -12,7 +12,7 @@ internal sealed class ContainerHistory
     private const int EntriesMax = 4096;
 
     private readonly List<Incident> _incidents = [];
-    private readonly Dictionary<string, Owner> _unhealthy = [];
+    private readonly Dictionary<string, ContainerOwner> _unhealthy = [];
 
     /// <summary>The latest kill for lack of memory.</summary>
     public DateTimeOffset KilledAt { get; private set; }
@@ -21,12 +21,8 @@ internal sealed class ContainerHistory
     public void TakeList(IEnumerable<ContainerListResponse> containers)
     {
         _unhealthy.Clear();
-        var unhealthy = containers.Where(one => one.Status?.Contains("(unhealthy)", StringComparison.Ordinal) == true);
-        foreach (var container in unhealthy.Take(EntriesMax))
-        {
-            var name = container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID;
-            _unhealthy[container.ID] = FindOwner(container.Labels, name);
-        }
+        var unhealthy = containers.Where(container => container.IsUnhealthy() && container.GetExitCode().Length == 0);
+        foreach (var container in unhealthy.Take(EntriesMax)) _unhealthy[container.ID] = ContainerOwner.Find(container);
     }
 
     /// <returns>Whether the readings have changed.</returns>
@@ -34,8 +30,7 @@ internal sealed class ContainerHistory
     {
         var message = classified.Message;
         var id = message.GetContainerId();
-        var attributes = message.Actor?.Attributes;
-        var owner = FindOwner(attributes, Find(attributes, "name") ?? id);
+        var owner = ContainerOwner.Find(message);
         switch (message.Action?.Split(':', 2, StringSplitOptions.TrimEntries))
         {
             case ["start"]:
@@ -48,7 +43,7 @@ internal sealed class ContainerHistory
             case ["health_status", var health]:
                 return TakeHealth(id, owner, health);
             case ["health_status"]:
-                return TakeHealth(id, owner, Find(attributes, EventReader.HealthAttribute));
+                return TakeHealth(id, owner, message.FindAttribute(EventReader.HealthAttribute));
             default:
                 return false;
         }
@@ -75,20 +70,7 @@ internal sealed class ContainerHistory
         ];
     }
 
-    private static string? Find(IDictionary<string, string>? labels, string name) =>
-        labels is not null && labels.TryGetValue(name, out var value) && !string.IsNullOrEmpty(value) ? value : null;
-
-    /// <summary>Each task of a Swarm service is a container with a new name.</summary>
-    private static Owner FindOwner(IDictionary<string, string>? labels, string name)
-    {
-        if (Find(labels, "com.docker.swarm.service.name") is { } swarm) return new Owner(swarm, "", "");
-        // The containers of `docker compose run` have the labels of the service, and are not part of it.
-        var isOneOff = Find(labels, "com.docker.compose.oneoff") == "True";
-        return !isOneOff && Find(labels, "com.docker.compose.service") is { } service
-            ? new Owner(service, Find(labels, "com.docker.compose.project") ?? "", name) : new Owner(name, "", name);
-    }
-
-    private bool TakeExit(string id, Owner owner, ClassifiedEvent exit, DateTimeOffset at)
+    private bool TakeExit(string id, ContainerOwner owner, ClassifiedEvent exit, DateTimeOffset at)
     {
         var wasUnhealthy = _unhealthy.Remove(id);
         var isCrash = exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory;
@@ -98,7 +80,7 @@ internal sealed class ContainerHistory
         return isCrash || wasUnhealthy;
     }
 
-    private bool TakeHealth(string id, Owner owner, string? health) => health == "unhealthy"
+    private bool TakeHealth(string id, ContainerOwner owner, string? health) => health == "unhealthy"
         ? _unhealthy.Count < EntriesMax && _unhealthy.TryAdd(id, owner) : _unhealthy.Remove(id);
 
     private void Add(Incident incident)
@@ -108,10 +90,6 @@ internal sealed class ContainerHistory
         if (incident.Check == HostCheck.Memory) KilledAt = incident.At;
     }
 
-    /// <param name="Service">The container's name, if it belongs to none.</param>
-    /// <param name="Container">"" for a Swarm service.</param>
-    private sealed record Owner(string Service, string Project, string Container);
-
     private sealed record Incident(
-        HostCheck Check, string Id, Owner Owner, DateTimeOffset At, string ExitCode = "");
+        HostCheck Check, string Id, ContainerOwner Owner, DateTimeOffset At, string ExitCode = "");
 }

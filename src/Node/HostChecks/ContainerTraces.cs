@@ -74,7 +74,11 @@ internal sealed class ContainerTraces(
         try
         {
             var trace = new TraceSearch(reading, late).Find(Recent, store);
-            return new Known(known.At, trace?.Error.Length > 0 ? 0 : known.SearchesLeft - 1, trace ?? known.Trace);
+            var isFound = trace?.Error.Length > 0;
+            // A later search can find a later last line, or none if other services have displaced it.
+            if (reading.Check == HostCheck.Down)
+                return new Known(known.At, known.SearchesLeft - 1, isFound ? trace : known.Trace ?? trace);
+            return new Known(known.At, isFound ? 0 : known.SearchesLeft - 1, trace ?? known.Trace);
         }
         catch (Exception failure) when (failure is OperationCanceledException or IOException or PushException)
         {

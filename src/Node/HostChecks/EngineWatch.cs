@@ -15,13 +15,11 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
     /// <summary>The engine replays past events for at most this long after a stream has opened.</summary>
     private static readonly TimeSpan ReplayWithin = TimeSpan.FromSeconds(5);
 
-    /// <summary>A crash loop that has outlasted a disconnection shows again within this time.</summary>
-    private static readonly TimeSpan RestartDelayMax = TimeSpan.FromSeconds(70);
-
     private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
 
     private readonly Lock _gate = new();
     private readonly ContainerHistory _history = new();
+    private readonly ContainerLives _lives = new();
     private readonly long _startedAt = time.GetTimestamp();
     private long _latest = UnixNanoseconds.Of(time.GetUtcNow() - HostCheckLimits.CrashWindow);
     private long? _connectedAt;
@@ -45,15 +43,28 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
     public Task RunAsync(CancellationToken cancel) =>
         new EngineEventFeed(FollowAsync, NoteOutcome, time).RunAsync(cancel);
 
+    public ContainerLife? FindLife(string id)
+    {
+        lock (_gate) return _lives.Find(id);
+    }
+
+    /// <inheritdoc cref="ContainerLives.FindNextChange"/>
+    public DateTimeOffset? FindNextChange(DateTimeOffset after)
+    {
+        lock (_gate) return _lives.FindNextChange(after);
+    }
+
     public HostReport Read()
     {
         lock (_gate)
         {
-            var report = new HostReport { Readings = { _history.Read(time.GetUtcNow()) } };
-            if (_connectedAt is null) report.Unsettled.Add(HostCheck.Health);
+            var now = time.GetUtcNow();
+            var report = new HostReport { Readings = { _history.Read(now), _lives.Read(now) } };
+            if (_connectedAt is null) report.Unsettled.Add([HostCheck.Health, HostCheck.Down]);
             // An engine keeps only its last 256 events, so crashes from before this watch may be unknown.
             var isNew = time.GetElapsedTime(_startedAt) < HostCheckLimits.CrashWindow;
-            if (isNew || _connectedAt is null || time.GetElapsedTime(_connectedAt.Value) < RestartDelayMax)
+            if (isNew || _connectedAt is null
+                || time.GetElapsedTime(_connectedAt.Value) < HostCheckLimits.RestartDelayMax)
                 report.Unsettled.Add(HostCheck.Crashes);
             if (_error is not null)
                 report.Gaps.Add(new HostGap { Subject = ProbeCheck.HideSecrets(address), Reason = _error });
@@ -64,8 +75,13 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
     private async Task FollowAsync(Action opened, CancellationToken cancel)
     {
         using var engine = Connect();
-        var containers = await engine.ListContainersAsync(all: false, Unfiltered, cancel);
-        lock (_gate) _history.TakeList(containers);
+        var containers = await engine.ListContainersAsync(all: true, Unfiltered, cancel);
+        lock (_gate)
+        {
+            _history.TakeList(containers);
+            _lives.TakeList(containers);
+        }
+
         changed.Set();
         var resumed = _latest;
         var replay = new Deadline(time, TimeSpan.Zero);
@@ -87,12 +103,17 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
             // The clock of a remote engine can differ, so only a replay relies on it.
             var at = isReplayed && sentAt < UnixNanoseconds.Of(now) ? UnixNanoseconds.ToTime(sentAt) : now;
             lock (_gate)
+            {
                 if (_history.Take(one, at)) changed.Set();
+                if (_lives.Take(one, at)) changed.Set();
+            }
+
             return default;
         }
     }
 
-    private DockerEngine Connect()
+    /// <exception cref="IOException">The address or a certificate is unusable.</exception>
+    public DockerEngine Connect()
     {
         try
         {

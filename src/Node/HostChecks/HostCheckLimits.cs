@@ -19,6 +19,12 @@ internal static class HostCheckLimits
     /// <summary>How long a crash counts.</summary>
     public static readonly TimeSpan CrashWindow = TimeSpan.FromMinutes(10);
 
+    /// <summary>How long after a crash a service without a running container is down.</summary>
+    public static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(30);
+
+    /// <summary>A container in a crash loop starts again within this time.</summary>
+    public static readonly TimeSpan RestartDelayMax = TimeSpan.FromSeconds(70);
+
     /// <summary>How long a kill for lack of memory counts.</summary>
     public static readonly TimeSpan KillWindow = TimeSpan.FromMinutes(30);
 }

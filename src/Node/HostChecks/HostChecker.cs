@@ -33,6 +33,8 @@ internal sealed class HostChecker
     private readonly string _bootId;
     private readonly long _startedAt;
     private volatile ByteString _report = ByteString.Empty;
+    private volatile EngineWatch[] _watches = [];
+    private DateTimeOffset _publishedAt;
 
     /// <param name="reported">Is called after each look and each change.</param>
     public HostChecker(HostMachine machine, TimeProvider time, Action reported)
@@ -48,6 +50,9 @@ internal sealed class HostChecker
 
     /// <summary>An encoded <see cref="HostReport"/>; empty before the first look.</summary>
     public ByteString Report => _report;
+
+    /// <summary>Any thread.</summary>
+    public IReadOnlyList<EngineWatch> Engines => _watches;
 
     public ContainerTraces? Traces { get; init; }
 
@@ -72,7 +77,7 @@ internal sealed class HostChecker
                     await _disks.LookAsync(cancel),
                 ];
                 await PublishAsync(look);
-                while (next.Left is { Ticks: > 0 } left && await _changed.WaitAsync(left, _time, cancel))
+                while (next.Left is { Ticks: > 0 } left && await WaitForChangeAsync(left, cancel))
                 {
                     await Task.Delay(EventsGap, _time, cancel);
                     await PublishAsync(look);
@@ -139,6 +144,17 @@ internal sealed class HostChecker
                 .RunAsync(watch.RunAsync, RestartPolicy.Forever, stop.Token);
             _engines[address] = new RunningWatch(watch, stop, loop);
         }
+
+        _watches = [.. _engines.Values.Select(running => running.Watch)];
+    }
+
+    /// <returns>False if nothing has changed within that time.</returns>
+    private async Task<bool> WaitForChangeAsync(TimeSpan within, CancellationToken cancel)
+    {
+        var due = _watches.Min(watch => watch.FindNextChange(_publishedAt)) - _time.GetUtcNow();
+        if (due is null || due >= within) return await _changed.WaitAsync(within, _time, cancel);
+        if (due > TimeSpan.Zero) await _changed.WaitAsync(due.Value, _time, cancel);
+        return true;
     }
 
     /// <summary>An address at which no engine has answered since the start, such as a default that is left in the
@@ -156,6 +172,7 @@ internal sealed class HostChecker
 
     private async Task PublishAsync(HostReport[] look)
     {
+        _publishedAt = _time.GetUtcNow();
         var parts = look.Concat(ReadEngines()).ToList();
         var report = new HostReport { BootId = _bootId };
         report.Unsettled.Add(
@@ -174,7 +191,8 @@ internal sealed class HostChecker
     /// <summary>After a start, an engine replays its exits sooner than the sources read the errors before them.
     /// </summary>
     private bool IsAheadOfItsLines(HostReading reading) =>
-        reading is { Check: HostCheck.Crashes, Trace: null or { Error: "" } } && Uptime < SecondLookAfter / 2
+        reading is { Check: HostCheck.Crashes or HostCheck.Down, Trace: null or { Error: "" } }
+        && Uptime < SecondLookAfter / 2
         && reading.LastAt < (_time.GetUtcNow() - Uptime).ToUnixTimeMilliseconds();
 
     private sealed record RunningWatch(EngineWatch Watch, CancellationTokenSource Stop, Task Loop);

@@ -24,6 +24,8 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
 
     private string _error = "";
     private long _errorAt;
+    private string _lastLine = "";
+    private long _lastLineAt;
 
     /// <returns>Null if no line of the container was found.</returns>
     public ContainerTrace? Find(RecentFragments recent, ILineStore? store)
@@ -37,11 +39,19 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         if (FindFilter(counts) is not { } filter) return null;
 
         var query = _window with { Filter = LogFilter.ParseSearch(filter) };
+        if (reading.Check == HostCheck.Down)
+        {
+            var scan = new PushScan(query, labelSets, cancel) { Visit = TakeLine };
+            foreach (var push in pushes) scan.Read(push);
+            if (_lastLine.Length == 0) store?.Visit(query, TakeLine, cancel);
+        }
+
         var errors = new ErrorScan(query, labelSets, Take, cancel);
         foreach (var push in pushes) errors.Read(push, new LineOrigin("", 0));
         errors.Complete();
         if (_error.Length == 0) store?.VisitErrors(query, Take, cancel);
-        return new ContainerTrace { Filter = filter, Error = _error };
+        var text = _error.Length > 0 ? _error : _lastLine;
+        return new ContainerTrace { Filter = filter, Error = FaultText.Cut(text, CountLimits.ExampleBytesMax) };
     }
 
     /// <summary>The labels are the user's choice, so the container's name is preferred to its service.</summary>
@@ -63,16 +73,31 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/')
             ? $"{name}={value}" : $"{name}={LogFilter.Quote(value)}";
 
+    /// <summary>Another Compose project can have a service of the same name.</summary>
+    private bool IsOther(LabelSet stream) =>
+        reading.Container.Length > 0 && stream.TryGet("container", out var container)
+        && container.TrimStart('/') != reading.Container && container != reading.Subject;
+
+    private void TakeLine(
+        LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    {
+        if (timestamp < _lastLineAt || IsOther(stream) || stream.TryGet("weir_event", out _)) return;
+        using var plain = PlainText.StripColours(line);
+        var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
+        if (text.Length == 0) return;
+        _lastLine = text;
+        _lastLineAt = timestamp;
+    }
+
     private void Take(ErrorEntry error)
     {
-        // Another Compose project can have a service of the same name.
-        var isOther = reading.Container.Length > 0 && error.Stream.TryGet("container", out var container)
-            && container.TrimStart('/') != reading.Container && container != reading.Subject;
-        if (isOther || error.Timestamp < _errorAt) return;
+        if (IsOther(error.Stream) || error.Timestamp < _errorAt) return;
         using var plain = PlainText.StripColours(error.Text);
-        var line = StackSummary.FindException(plain.Bytes);
-        if (line.Length == 0) line = Encoding.UTF8.GetString(plain.Bytes);
-        _error = FaultText.Cut(line.Trim(), CountLimits.ExampleBytesMax);
+        var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
+        // If the last line is wanted, an error replaces it only where that line ends the error's stack trace.
+        if (!text.EndsWith(_lastLine, StringComparison.Ordinal)) return;
+        var exception = StackSummary.FindException(plain.Bytes).Trim();
+        _error = exception.Length > 0 ? exception : text;
         _errorAt = error.Timestamp;
     }
 }

@@ -35,6 +35,8 @@ internal static class CommandGuide
         [
             "weir status",
             "weir status --check error",
+            "weir services",
+            "weir services api",
             "weir alerts",
             "weir alerts rules",
             "weir alerts try rules.yaml --since 7d",

@@ -7,6 +7,9 @@ namespace Weir.Node.Terminal;
 /// definitions.</summary>
 internal static class CompletionCommand
 {
+    /// <summary>Only names that need no quotes, in a shell or in a filter.</summary>
+    private const string ListServices = "timeout 4 weir services --quiet 2>/dev/null | grep -xE '[A-Za-z0-9_./@:-]+'";
+
     public static Command Create()
     {
         var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish" };
@@ -39,6 +42,20 @@ internal static class CompletionCommand
         {{Lines(commands, "    ", command => $"\"{command.Line}\") words=\"{string.Join(' ', command.Words)}\" ;;")}}
           esac
           mapfile -t COMPREPLY < <(compgen -W "$words" -- "${COMP_WORDS[COMP_CWORD]}")
+          _weir_services "$path"
+        }
+        # Names come from logs, so they never reach compgen, which would expand them.
+        _weir_services() {
+          local typed=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} prefix=service= name
+          case "$1" in " services") prefix="" ;; " logs" | " errors" | " tail" | " patterns") ;; *) return ;; esac
+          # Bash splits service=api into three words.
+          if [[ $before$typed == service= ]]; then typed="" prefix=""
+          elif [[ $before == "=" && ${COMP_WORDS[COMP_CWORD-2]} == service ]]; then prefix=""
+          elif [[ $typed == -* || $before == --* || $before == "=" ]]; then return
+          fi
+          while read -r name; do
+            if [[ $name == "$typed"* || $prefix$name == "$typed"* ]]; then COMPREPLY+=("$prefix$name"); fi
+          done < <({{ListServices}})
         }
         complete -o default -F _weir weir
 
@@ -65,7 +82,10 @@ internal static class CompletionCommand
             }
         }
 
-        return text.ToString();
+        return text.Append($"function __weir_services\n  {ListServices}\nend\n")
+            .Append("complete -c weir -f -n '__fish_seen_subcommand_from services' -a '(__weir_services)'\n")
+            .Append("complete -c weir -n '__fish_seen_subcommand_from logs errors tail patterns' ")
+            .Append("-a 'service=(__weir_services)'\n").ToString();
     }
 
     private static string Lines(IEnumerable<CommandPath> commands, string indent, Func<CommandPath, string> line) =>

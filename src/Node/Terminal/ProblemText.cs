@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Terminal;
 
 /// <summary>Prints what is wrong and what to do about it: in whole lines, broken where the screen ends.</summary>
-internal static class ProblemText
+internal static partial class ProblemText
 {
     /// <summary>Problems that are printed where nothing limits them; the API has more.</summary>
     private const int ProblemsMax = 20, NotesMax = 5;
@@ -45,14 +46,21 @@ internal static class ProblemText
         var node = problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node;
         var since = problem.Since is { } at && now > at ? $", for {Readable.Duration((now - at).TotalSeconds)}" : "";
         var code = problem.Code.Length > 0 ? $" [{problem.Code}]" : "";
-        var heading = $"{(node.Length > 0 ? $"{node}: " : "")}{problem.Subject}{since}{code}";
-        if (problem.Level == ProblemLevel.Ok) Print($"Note: {heading}", "", Tone.Plain, screen);
-        else Print(heading, "", ToneOf(problem.Level), screen);
-        Print(problem.Cause, Indent, Tone.Plain, screen);
+        var subject = screen.Width is null ? problem.Subject : problem.Title ?? problem.Subject;
+        var heading = $"{(node.Length > 0 ? $"{node}: " : "")}{subject}{since}{code}";
+        if (problem.Level == ProblemLevel.Ok) screen.WriteWrapped($"Note: {heading}");
+        else screen.WriteWrapped(heading, ToneOf(problem.Level));
+        screen.WriteWrapped(problem.Cause, prefix: Indent);
+        PrintRemedy(problem.Remedy, screen);
+    }
 
+    /// <summary>A terminal gets a line for each step. A pipe gets one line, so that grep finds all of it.</summary>
+    public static void PrintRemedy(string remedy, Screen screen)
+    {
         // A remedy can end with a block of configuration, whose line breaks matter.
-        var parts = problem.Remedy.Split(" `\n", 2);
-        Print($"→ {parts[0]}", Indent, Tone.Plain, screen);
+        var parts = remedy.Split(" `\n", 2);
+        var steps = screen.Width is null ? [parts[0]] : Step().Matches(parts[0]).Select(step => step.Groups[1].Value);
+        foreach (var step in steps) screen.WriteWrapped(step, prefix: $"{Indent}→ ");
         if (parts is not [_, var block]) return;
         foreach (var line in block.TrimEnd('`').Split('\n')) screen.WriteLine(Indent + Indent + Readable.Line(line));
     }
@@ -78,11 +86,9 @@ internal static class ProblemText
         yield return text;
     }
 
-    private static void Print(string text, string indent, Tone tone, Screen screen)
-    {
-        foreach (var line in Wrap(Readable.Line(text), screen.Width - indent.Length, !screen.IsFixedWidth))
-            screen.WriteLine(indent + line, tone);
-    }
+    /// <summary>Steps end at semicolons, except in commands, quotes and parentheses.</summary>
+    [GeneratedRegex("""((?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+)(?:; )?""")]
+    private static partial Regex Step();
 
     public static Tone ToneOf(ProblemLevel level) => level switch
     {

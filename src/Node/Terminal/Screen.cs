@@ -45,4 +45,15 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>A line of its own; what would steer a terminal is shown as text.</summary>
     public void WriteLine(string text = "", Tone tone = Tone.Plain) =>
         Output.WriteLine(Paint(Readable.Line(text), tone));
+
+    /// <summary>The same, broken between words where a terminal ends.</summary>
+    /// <param name="prefix">Begins the first line. The others are indented by its length.</param>
+    public void WriteWrapped(string text, Tone tone = Tone.Plain, string prefix = "")
+    {
+        foreach (var line in ProblemText.Wrap(Readable.Line(text), Width - prefix.Length, !IsFixedWidth))
+        {
+            WriteLine(prefix + line, tone);
+            prefix = new string(' ', prefix.Length);
+        }
+    }
 }

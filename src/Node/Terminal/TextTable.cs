@@ -34,6 +34,9 @@ internal sealed class TextTable(params Column[] columns)
 
     private readonly List<Cell[]> _rows = [];
 
+    /// <summary>Long cells continue on further lines, and keep their middle.</summary>
+    public bool Wraps { get; init; }
+
     /// <param name="cells">As many as there are columns; what would steer a terminal is shown as text.</param>
     public void Add(params Cell[] cells) =>
         _rows.Add([.. cells.Select(cell => cell with { Text = Readable.Line(cell.Text) })]);
@@ -45,7 +48,8 @@ internal sealed class TextTable(params Column[] columns)
             _rows.Select(row => row[i].Text.Length).Append(column.Header.Length).Max()).ToArray();
         var leftOut = screen.Width is { } width ? Fit(shown, widths, width) : [];
         Cell[] header = [.. columns.Select(column => new Cell(column.Header, Tone.Heading))];
-        foreach (var row in _rows.Prepend(header)) screen.Output.WriteLine(Line(screen, row, shown, widths));
+        var rows = Wraps ? _rows.SelectMany(row => Wrap(row, widths)) : _rows;
+        foreach (var row in rows.Prepend(header)) screen.Output.WriteLine(Line(screen, row, shown, widths));
         if (leftOut.Count > 0)
             screen.WriteLine(Shorten($"too narrow for: {string.Join(", ", leftOut)}", screen.Width!.Value));
     }
@@ -59,6 +63,13 @@ internal sealed class TextTable(params Column[] columns)
         if (char.IsHighSurrogate(text[head - 1])) head--;
         if (char.IsLowSurrogate(text[^tail])) tail--;
         return $"{text[..head]}…{text[^tail..]}";
+    }
+
+    private static IEnumerable<Cell[]> Wrap(Cell[] row, int[] widths)
+    {
+        var cells = row.Select((cell, i) => ProblemText.Wrap(cell.Text, Math.Max(1, widths[i])).ToList()).ToList();
+        for (var line = 0; line < cells.Max(lines => lines.Count); line++)
+            yield return [.. row.Select((cell, i) => cell with { Text = cells[i].ElementAtOrDefault(line) ?? "" })];
     }
 
     private static string Line(Screen screen, Cell[] row, List<int> shown, int[] widths)

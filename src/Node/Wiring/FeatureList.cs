@@ -22,6 +22,7 @@ using Weir.Node.Operations.Tenants;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.RemoteConfig.Server;
+using Weir.Node.Services;
 using Weir.Node.Sources.Faro;
 using Weir.Node.Sources.FileLog;
 using Weir.Node.Sources.Files;
@@ -67,6 +68,7 @@ internal static class FeatureList
 
         new StatusFeature(ties.MeasureStore),
         new AlertingFeature(ties.GetAlerts),
+        new ServicesFeature(ties.GetAlerts),
         new NodesFeature(),
         new TenantsFeature(),
         new LedgerFeature(),

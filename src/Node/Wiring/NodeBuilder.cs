@@ -7,6 +7,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
+using Weir.Node.Services;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Protocol.Batches;
@@ -93,6 +94,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
             new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff)
                 { Traces = FollowContainers(delivery, search.Coverage, isWriter: links.HasSingleton is not null) },
             Ties.Machine);
+        CreateReporter(spool, delivery, search.Coverage, alerts).AddTo(cluster.Service);
         ties = ServedPath is null ? ties : ties with
         {
             Links = links,
@@ -132,6 +134,10 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
             ListComponents = list,
             Coverage = Store is null ? null : new StoreCoverage(Store, Copy is not null, delivery, Address, list),
         };
+
+    private ServiceReporter CreateReporter(
+        SqliteSpool spool, NodeDelivery delivery, StoreCoverage? coverage, AlertService? alerts) =>
+        new(spool, delivery, Store, Time) { Coverage = coverage, ListEngines = () => alerts?.Hosts.Engines ?? [] };
 
     private StoreSearch? OpenStore() => Store is null ? null : new StoreSearch(Store, Labels);
 

@@ -37,8 +37,9 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await OpenAsync("flow");
         var services = _page.GetByRole(AriaRole.Table, new() { Name = "Services" });
 
-        await Expect(services.Locator("tbody").Filter(new() { HasText = "shop" })).ToContainTextAsync("100 %");
+        await trial.WriteUntilAsync(services.Locator("tbody", new() { HasText = "shop" }).Locator("a.wrong"));
         await services.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
+        await _page.GetByRole(AriaRole.Link, new() { Name = "Open in Logs" }).ClickAsync();
 
         await Expect(_page.GetByRole(AriaRole.Combobox, new() { Name = "Filter" })).ToHaveValueAsync("service=shop");
     }

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
@@ -104,7 +103,7 @@ public sealed class CauseTests : SinkTrial
             await WriteAsync("shop", "ERROR payment refused");
             return await page.GetByLabel("Failing services").GetByText("payment refused").CountAsync();
         }, rows => rows == 1);
-        await Expect(page.Locator(".services [data-name=Errors]")).ToHaveTextAsync(new Regex("100 %"));
+        await Expect(page.Locator(".services [data-name='Errors/h']")).ToHaveTextAsync("unknown");
         await Expect(page.Locator("main > .judgement:first-child")).ToBeVisibleAsync();
 
         async Task<int> ListErrorsAsync() =>

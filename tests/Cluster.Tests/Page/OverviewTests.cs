@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -71,14 +70,12 @@ public sealed class OverviewTests : SinkTrial
         await Expect(_page.Locator(".symptoms")).ToHaveCountAsync(0);
         await Expect(_page.Locator(".also a")).ToHaveTextAsync(["thumbs"]);
         await Expect(_page.Locator(".store")).ToContainTextAsync(new Regex(@"\d [KM]iB.* 2 days.* 3 days.*\d [MGT]iB"));
-        var since = DateTimeOffset.Parse($"{(await GetAsync("services"))["since"]}", CultureInfo.InvariantCulture);
-        await Expect(_page.Locator("#services")).ToContainTextAsync($"{since.ToLocalTime():HH:mm}");
         var links = await _page.Locator("aside nav a").AllInnerTextsAsync();
-        Assert.Equal(["Overview", "Logs", "Alerts"], links.Take(3));
+        Assert.Equal(["Overview", "Logs", "Services"], links.Take(3));
         Assert.DoesNotContain("Cluster", links);
 
         await _page.Locator(".services").GetByText("cron.service", new() { Exact = true }).ClickAsync();
-        await Expect(_page.Locator(".found .origin")).ToHaveTextAsync(["cron.service"]);
+        await Expect(_page.Locator(".onset .origin")).ToHaveTextAsync(["cron.service"]);
         await _page.GotoAsync($"{_address}#/cluster");
         await Expect(_page.Locator("aside [aria-current]")).ToHaveTextAsync("Cluster");
         await _page.UnrouteAsync("**/api/v1/alerts");

@@ -47,12 +47,14 @@ public sealed class StructuredLineTests : SinkTrial
         await PrintAlertRuleAsync();
         await ParseCutLinesAsync();
 
-        await _page.GotoAsync($"{_address}#/flow");
-        var web = _page.Locator("tbody", new() { HasText = "web" });
-        await Expect(web.Locator("[data-name=Restarts]")).ToContainTextAsync("1exited with code 137");
-        await Expect(_page.Locator("tbody", new() { HasText = "swarmed" }).Locator("[data-name=Restarts]"))
-            .ToContainTextAsync("1crashed with code 0");
-        await Expect(web.Locator("[data-name='Latest line']")).ToContainTextAsync("cart saved");
+        await _page.GotoAsync($"{_address}#/services/web");
+        await Expect(_page.Locator(".onset")).ToContainTextAsync("exited with code 137");
+        await Expect(_page.Locator(".onset")).ToContainTextAsync("cart saved");
+        await _page.Keyboard.PressAsync("Control+k");
+        await _page.GetByLabel("Service or container").FillAsync("warm");
+        await Expect(_page.GetByRole(AriaRole.Option)).ToHaveCountAsync(1);
+        await _page.Keyboard.PressAsync("Enter");
+        await Expect(_page.Locator(".onset")).ToContainTextAsync("crashed with code 0");
     }
 
     private async Task ShowMarkersAsync()

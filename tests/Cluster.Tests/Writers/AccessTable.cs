@@ -27,7 +27,7 @@ internal static class AccessTable
         .. Rows(Public, "GET HEAD", "", "/ /page/{**file}"),
         .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context tail tokens/self"),
         .. Rows(Logs, "GET", "/api/v1/", "logs/patterns logs/patterns/stage logs/errors"),
-        .. Rows(Logs, "GET", "/api/v1/", "alerts series"),
+        .. Rows(Logs, "GET", "/api/v1/", "alerts series services/status"),
         .. Rows(View, "GET", "/api/v1/", "alerts/rules logs/store"),
         .. Rows(Control, "POST", "/api/v1/alerts/", "test silence unsilence"),
         .. Rows(View, "GET", "/api/v1/", "overview cluster nodes nodes/{id} shards tenants tenants/endpoints hosts"),

@@ -67,6 +67,9 @@ public sealed class ReaderTests(ITestOutputHelper output)
             Assert.DoesNotMatch(OtherTenants, answer);
         }
 
+        var services = await client.GetStringAsync("services/status");
+        Assert.Contains("\"h0\"", services, StringComparison.Ordinal);
+        Assert.DoesNotMatch(OtherTenants, services);
         using var both = await client.GetAsync("logs?tenant=t1&tenant=t0");
         Assert.Equal(403, (int)both.StatusCode);
     }
@@ -100,7 +103,7 @@ public sealed class ReaderTests(ITestOutputHelper output)
         await page.GetByLabel("Token").PressAsync("Enter");
 
         await Expect(rows).ToContainTextAsync("quokka");
-        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Alerts", "Tail", "Labels"]);
+        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Services", "Alerts", "Tail", "Labels"]);
         await page.Locator("aside select").SelectOptionAsync("t2");
         await Expect(rows).ToContainTextAsync("zebra");
         await rows.PressAsync("Enter");

@@ -31,7 +31,7 @@ public sealed class SingleSignOnTests(ITestOutputHelper output)
         Assert.Equal([403, 403], await ReadAsync("logs", "components"));
 
         await OpenAsync("shop");
-        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Alerts", "Tail", "Labels"]);
+        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Services", "Alerts", "Tail", "Labels"]);
         Assert.Equal([200, 403, 403], await ReadAsync("logs", "logs?tenant=other", "components"));
 
         await OpenAsync("ops");

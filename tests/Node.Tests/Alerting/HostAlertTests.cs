@@ -43,6 +43,25 @@ public sealed class HostAlertTests
     }
 
     [Fact]
+    public void A_crash_loop_that_ends_in_a_dead_container_resolves_only_when_it_runs_again()
+    {
+        void Show(params HostReading[] readings)
+        {
+            _nodes["web"] = new CheckedNode("web", "web", false, new() { Readings = { readings } });
+            Run(minutes: 20);
+        }
+
+        Show(new HostReading { Check = HostCheck.Crashes, Subject = "db", Value = 3 });
+        Show(new HostReading { Check = HostCheck.Down, Subject = "db", Value = 1 });
+        Show(new HostReading { Check = HostCheck.Down, Subject = "db", IsUnknown = true }); // Weir has restarted
+        Assert.Equal(["firing web critical", "firing web critical"], _sent);
+
+        Show();
+
+        Assert.Equal(["resolved web critical", "resolved web critical"], _sent[2..]);
+    }
+
+    [Fact]
     public void A_disk_is_critical_only_with_little_left_and_stays_so_until_it_resolves()
     {
         Report("web", 99, free: 6_000_000_000);

@@ -28,7 +28,7 @@ public sealed class OperatorCommandTests : OperatorTrial
 
         var text = Output.ToString();
         Assert.Equal((0, ""), (code, Errors.ToString()));
-        Assert.StartsWith("1 lane has ", text, StringComparison.Ordinal);
+        Assert.Contains(" waiting on disk", text, StringComparison.Ordinal);
         Assert.Contains("\n\nStandalone node\n", text, StringComparison.Ordinal);
         Assert.Contains("\"waiting\" counts fragments", text, StringComparison.Ordinal);
         Assert.Matches($@"(?m)^{Host} +alive +agent,writer +\d+\.\d+\.\d+\S* +now ", text);

@@ -6,6 +6,7 @@ using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
+using Weir.Node.Services;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Terminal;
 using Weir.Support;
@@ -25,7 +26,7 @@ public abstract class OperatorTrial : CommandTrial
         StatusCommand.Create(), NodesCommand.Create(), ShardsCommand.Create(), LanesCommand.Create(terminal: null),
         TailCommand.Create(), DrainCommand.Create(terminal: null), DeadLettersCommand.Create(),
         HealthCommand.Create(), LedgerCommand.Create(), AuditCommand.Create(), ReloadCommand.Create(),
-        SupportCommand.Create(), LogsCommand.Create(),
+        SupportCommand.Create(), LogsCommand.Create(), ServicesCommand.Create(),
     ];
 
     private protected Task<int> RunAsync(ClusterRig rig, params string[] arguments) =>

@@ -11,6 +11,7 @@ public sealed class CompletionCommandTests : CommandTrial
     {
         CompletionCommand.Create(),
         ManualCommand.Create(),
+        new Command("logs", "Search."),
         new Command("lanes", "What waits.")
         {
             new Command("pause", "Send nothing."),
@@ -20,16 +21,21 @@ public sealed class CompletionCommandTests : CommandTrial
     };
 
     [Theory]
-    [InlineData("completion lanes --help --version", "weir", "")]
+    [InlineData("completion logs lanes --help --version", "weir", "")]
     [InlineData("lanes", "weir", "la")]
     [InlineData("pause", "weir", "lanes", "pa")]
     [InlineData("pause resume --address", "weir", "lanes", "")]
     [InlineData("--address", "weir", "lanes", "--ad")]
     [InlineData("", "weir", "lanes", "pause", "x")]
+    [InlineData("service=mailer", "weir", "logs", "ma")]
+    [InlineData("api mailer", "weir", "logs", "service", "=")]
+    [InlineData("api", "weir", "logs", "service", "=", "a")]
+    [InlineData("", "weir", "logs", "--node", "ma")]
     public async Task Bash_offers_the_commands_and_options_that_fit(string expected, params string[] words)
     {
         await InvokeAsync(_root, "completion", "bash");
-        var script = Write("weir.bash", Output.ToString());
+        // The function stands in for the node.
+        var script = Write("weir.bash", $"{Output}\ntimeout() {{ printf '%s\\n' api mailer 'ma $HOME'; }}");
 
         using var bash = Process.Start(new ProcessStartInfo("bash",
         [

@@ -83,9 +83,18 @@ internal sealed class HostAlerts(
             NoteAway(alert, isAway: false);
         }
 
-        bool IsHeld(AlertRecord alert) => isMeasured.TryGetValue(alert.Key, out var known) ? !known
-            : !nodes.TryGetValue(alert.HostId, out var node) || node.Report.Unsettled.Contains(kind.Check);
+        bool IsHeld(AlertRecord alert)
+        {
+            if (isMeasured.TryGetValue(alert.Key, out var isKnown)) return !isKnown;
+            if (!nodes.TryGetValue(alert.HostId, out var node)) return true;
+            return node.Report.Unsettled.Contains(kind.Check) || IsDown(node, alert);
+        }
     }
+
+    /// <summary>A dead container no longer crashes, runs out of memory or fails checks, which is no recovery.</summary>
+    private static bool IsDown(CheckedNode node, AlertRecord alert) => node.Report.Readings.Any(reading =>
+        reading.Check == HostCheck.Down && reading.Subject == alert.Labels.GetValueOrDefault("service")
+        && reading.Project == alert.Labels.GetValueOrDefault("project", ""));
 
     /// <returns>The key of the alert that stands for each resource.</returns>
     private Dictionary<string, string> FindOwners(HostCheckKind kind, IEnumerable<AlertRecord> active)

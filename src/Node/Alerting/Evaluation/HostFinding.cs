@@ -40,7 +40,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     public string Key => $"{node.Id}/{Cut(reading.Project)}/{Subject}";
 
     /// <summary>Equal for the nodes of one machine that measure the same thing; "" if they cannot.</summary>
-    public string Resource => node.Report.BootId.Length == 0 || reading.Check >= HostCheck.Probe ? ""
+    public string Resource =>
+        node.Report.BootId.Length == 0 || reading.Check is HostCheck.Probe or HostCheck.Certificate ? ""
         : Cut($"{node.Report.BootId}/{(reading.Device.Length > 0 ? reading.Device : $"{reading.Project}/{Subject}")}");
 
     public bool IsUnknown => reading.IsUnknown;
@@ -65,6 +66,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             + $"{Amount.Time(HostCheckLimits.KillWindow)}, and the kernel has killed a process.",
         HostCheck.Crashes => $"{Service} on {node.Name} has crashed {Amount.Of(reading.Value, "time")} in "
             + $"{Amount.Time(HostCheckLimits.CrashWindow)}, last with exit code {Cut(reading.Detail)}.",
+        HostCheck.Down => $"{Service} on {node.Name} is down: it crashed with exit code {Cut(reading.Detail)}.",
         HostCheck.Health => $"{Service} on {node.Name} has {Amount.Of(reading.Value, "unhealthy container")}.",
         HostCheck.Probe => $"The probe of {Subject} from {node.Name} has failed for {Duration}: {Cut(reading.Detail)}",
         _ => string.Create(CultureInfo.InvariantCulture,
@@ -112,6 +114,11 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         _ => true,
     };
 
+    private string LogsCommand => Filter.Length == 0
+        ? $"`docker logs --tail 50 {RemedyOptions.Quote(Cut(reading.Container))}`"
+        : $"`weir logs {RemedyOptions.Quote(Filter)} --limit 50"
+            + $"{(StoredOn.Length > 0 ? $" --node {RemedyOptions.Quote(StoredOn)}" : "")}`";
+
     private string Remedy
     {
         get
@@ -128,12 +135,11 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                 HostCheck.Memory when Subject.Length == 0 =>
                     "Find the process with `sudo journalctl -k | grep -i 'killed process'`.",
                 HostCheck.Memory => "Raise its memory limit or the host's memory, or reduce what it uses.",
-                HostCheck.Crashes when Filter.Length > 0 =>
-                    $"Read its last lines with `weir logs {RemedyOptions.Quote(Filter)} --limit 50"
-                    + $"{(StoredOn.Length > 0 ? $" --node {RemedyOptions.Quote(StoredOn)}" : "")}`.",
+                HostCheck.Down => $"Read its last lines with {LogsCommand}; fix the cause, and run "
+                    + $"`docker start {container}` on {node.Name}; if it is no longer needed, remove the container.",
+                HostCheck.Crashes when Filter.Length > 0 || !isSwarm => $"Read its last lines with {LogsCommand}.",
                 HostCheck.Crashes or HostCheck.Health when isSwarm =>
                     $"Read its last lines with `docker service logs --tail 50 {subject}` on a manager.",
-                HostCheck.Crashes => $"Read its last lines with `docker logs --tail 50 {container}`.",
                 HostCheck.Health =>
                     "Read the output of its health check with `docker inspect -f '{{json .State.Health}}' "
                     + $"{container}`.",

@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
@@ -92,7 +93,8 @@ internal static class ChatText
                 yield return $"{char.ToUpperInvariant(name[0])}{name[1..].Replace('_', ' ')}: {text}";
         }
 
-        if (alert.Example.Length > 0) yield return $"{(isFinding ? "Last error" : "Example")}: {alert.Example}";
+        if (alert.Example.Length > 0)
+            yield return $"{FiringAlerts.NameExample(HostCheckKind.Find(alert)?.Id)}: {alert.Example}";
     }
 
     /// <summary>The lines of the entry come last, because a long message is cut.</summary>

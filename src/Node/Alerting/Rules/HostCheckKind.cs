@@ -18,6 +18,7 @@ internal sealed record HostCheckKind(HostCheck Check, string Id, string Name, st
         new(HostCheck.Hang, "hang", "FileSystemHangs", "mount"),
         new(HostCheck.Memory, "memory", "OutOfMemoryKill", "service"),
         new(HostCheck.Crashes, "crashes", "ContainerCrashing", "service"),
+        new(HostCheck.Down, "down", "ContainerDown", "service"),
         new(HostCheck.Health, "health", "ContainerUnhealthy", "service"),
         new(HostCheck.Probe, "probe", "ProbeFailing", "target"),
         new(HostCheck.Certificate, "certificate", "CertificateExpiring", "target"),

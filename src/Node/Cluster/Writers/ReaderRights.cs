@@ -12,7 +12,8 @@ internal static class ReaderRights
     private const string TenantParameter = "tenant";
 
     /// <summary>These filter by the request's <see cref="TenantScope"/>.</summary>
-    private const string TailPath = "/api/v1/tail", AlertsPath = "/api/v1/alerts", SeriesPath = "/api/v1/series";
+    private const string TailPath = "/api/v1/tail", AlertsPath = "/api/v1/alerts", SeriesPath = "/api/v1/series",
+        ServicesPath = "/api/v1/services/status";
 
     /// <summary>These read only the one tenant that their parameter names.</summary>
     private static readonly string[] SearchPaths =
@@ -41,11 +42,11 @@ internal static class ReaderRights
         HashSet<string> tenants = [.. reader.Tenants.Where(tenant => asked.Length == 0 || tenant == asked)];
         if (tenants.Count == 0) return limit;
         request.HttpContext.Features.Set(new TenantScope(tenants));
-        if (path.Value is TailPath or AlertsPath or SeriesPath) return null;
+        if (path.Value is TailPath or AlertsPath or SeriesPath or ServicesPath) return null;
         if (!SearchPaths.Contains(path.Value ?? ""))
         {
-            return $"{limit}; it works with `weir logs`, `weir tail`, `weir errors`, `weir patterns`, `weir series` "
-                + "and `weir alerts`";
+            return $"{limit}; it works with `weir logs`, `weir tail`, `weir errors`, `weir patterns`, `weir series`, "
+                + "`weir services` and `weir alerts`";
         }
 
         if (tenants.Count > 1) return $"{limit}; choose one with --tenant, or the parameter tenant";

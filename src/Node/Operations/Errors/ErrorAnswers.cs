@@ -27,6 +27,10 @@ internal sealed record ErrorAnswer(
     /// <summary>The host of that file.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
+
+    /// <summary>The time in its latest line, if all its entries were already old when their file was read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? WrittenMs { get; init; }
 }
 
 internal sealed record ErrorHost(string Name, long Count);

@@ -4,7 +4,7 @@ using Weir.Protocol.Time;
 namespace Weir.Node.Operations.Errors;
 
 /// <summary>In the order of the list.</summary>
-internal enum ErrorChange { New, Growing, None }
+internal enum ErrorChange { New, Growing, None, Old }
 
 /// <summary>Decides whether a kind of error is new or growing.</summary>
 internal static class ErrorChanges
@@ -14,6 +14,9 @@ internal static class ErrorChanges
 
     /// <summary>The end of the trend that is compared with the time before it: two hours of a day.</summary>
     private const int RecentBuckets = 2;
+
+    /// <summary>A kind has stopped after a pause of this length, ns, and of this many times its usual pause.</summary>
+    private const long PauseMin = 180 * UnixNanoseconds.PerSecond, PauseFactor = 4;
 
     private const int GrowthFactorMin = 2;
 
@@ -27,6 +30,7 @@ internal static class ErrorChanges
     /// <param name="from">The period, ns.</param>
     public static ErrorChange Of(ErrorKind kind, long readFrom, long from, long to)
     {
+        if (kind.IsOld) return ErrorChange.Old;
         // The trend holds stored entries only, and a live sample has no past.
         var stored = kind.Trend.Sum(count => (double)count);
         if (stored == 0) return ErrorChange.None;
@@ -34,6 +38,8 @@ internal static class ErrorChanges
         var previous = kind.PreviousCount - kind.OlderCount;
         readFrom = Math.Max(readFrom, ErrorGrouping.GetComparisonStart(from, to));
         if (previous == 0 && Math.Max(kind.First, from) - readFrom >= AbsenceMin) return ErrorChange.New;
+        var usualPause = (kind.Last - Math.Max(kind.First, from)) / stored;
+        if (to - kind.Last > Math.Max(PauseMin, PauseFactor * usualPause)) return ErrorChange.None;
         var recent = kind.Trend.TakeLast(RecentBuckets).Sum(count => (double)count);
         var recentFrom = from + (kind.Trend.Length - RecentBuckets) * ErrorGrouping.GetStep(from, to);
         var isGrowing = HasGrown(stored, from, previous)

@@ -18,12 +18,15 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
     /// <summary>A shorter term of hexadecimal digits is more likely a number or a word.</summary>
     private const int CutIdLengthMin = 6;
 
+    /// <summary>Of a row in a terminal, without the service.</summary>
+    private const int OtherColumnsWidth = 71;
+
     /// <param name="id">Null for the list.</param>
     /// <param name="filter"><c>{}</c> for none.</param>
     /// <returns>The exit code.</returns>
     public int Print(ErrorsAnswer answer, string? id, string filter)
     {
-        if (answer.Errors.Count == 0) errors.WriteLine(Readable.Line(ExplainNothing(id, filter)));
+        if (answer.Errors.Count == 0) (screen with { Output = errors }).WriteWrapped(ExplainNothing(id, filter));
         else if (isJson) PrintJson(answer);
         else if (id is null) PrintList(answer);
         else PrintDetails(answer);
@@ -62,13 +65,16 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         var isTerminal = screen.Width is not null;
         var width = answer.Errors.Max(kind => Math.Max("SERVICE".Length, NameService(kind).Length));
         var trendWidth = !isTerminal && answer.Errors.Any(kind => kind.Silence is not null) ? 21 : 20;
+        // `weir errors ID` has the first time too.
+        var showsFirst = !(screen.Width < width + OtherColumnsWidth);
         string Row(string id, string service, string count, string trend, string first, string last, string title) =>
-            $"{id,-12}  {service.PadRight(width)}  {count,7}  {trend.PadRight(trendWidth)}  {first,-11}  {last,-11}"
-            + (isTerminal ? "" : $"  {title}");
+            $"{id,-12}  {service.PadRight(width)}  {count,7}  {trend.PadRight(trendWidth)}  "
+            + (showsFirst ? $"{first,-11}  " : "") + $"{last,-11}" + (isTerminal ? "" : $"  {title}");
         screen.WriteLine(
             $"{Amount.Of(answer.Count, "error")} of {Amount.Of(answer.Kinds, "kind")} {DescribePeriod(answer)}");
         screen.WriteLine();
-        var heading = Row("ID", "SERVICE", "COUNT", "TREND", "FIRST (UTC)", "LAST", "TITLE");
+        var heading = Row(
+            "ID", "SERVICE", "COUNT", "TREND", "FIRST (UTC)", showsFirst ? "LAST" : "LAST (UTC)", "TITLE");
         screen.Output.WriteLine(screen.Paint(heading.TrimEnd(), Tone.Heading));
         var shown = answer.Errors.Where(kind => !isTerminal || kind.Silence is null).ToList();
         foreach (var kind in shown)
@@ -78,7 +84,9 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
                 Readable.Line(kind.Id), NameService(kind), Readable.Count(kind.Count), DescribeTrend(kind),
                 Format(kind.FirstMs, "MM-dd HH:mm"), Format(kind.LastMs, "MM-dd HH:mm"), title);
             screen.Output.WriteLine(screen.Paint(row, kind.Change.Length > 0 ? Tone.Warning : Tone.Plain));
-            if (isTerminal) screen.Output.WriteLine(screen.Paint($"  {title}", Tone.Heading));
+            if (isTerminal) screen.WriteWrapped(kind.Title, Tone.Heading, "  ");
+            if (isTerminal && kind.WrittenMs is { } written)
+                screen.WriteLine($"  written on {Format(written, "yyyy-MM-dd")}; the times above are when it was read");
             if (isTerminal && kind.File is not null)
                 screen.Output.WriteLine(Readable.Line($"  last in {kind.File} on {kind.Host}"));
         }
@@ -104,6 +112,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             Field("Trend", DescribeTrend(kind));
             Field("First", Format(kind.FirstMs, time));
             Field("Last", Format(kind.LastMs, time));
+            if (kind.WrittenMs is { } written) Field("Written", $"{Format(written, time)}, by the time in the line");
             Field("Hosts", DescribeHosts(kind));
             if (kind.File is not null) Field("File", kind.File);
             if (kind.Silence is not null) Field("Silence", kind.Silence);
@@ -143,7 +152,13 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         + Amount.Time(TimeSpan.FromSeconds(answer.Basis.Seconds));
 
     private static string DescribeTrend(ErrorAnswer kind) =>
-        Readable.Line($"{PatternPrinter.DrawTrend(kind.Trend)} {(kind.Silence is null ? kind.Change : "silenced")}");
+        Readable.Line($"{PatternPrinter.DrawTrend(kind.Trend)} {GetMark(kind)}");
+
+    private static string GetMark(ErrorAnswer kind)
+    {
+        if (kind.Silence is not null) return "silenced";
+        return kind.WrittenMs is null ? kind.Change : "old";
+    }
 
     private static string NameService(ErrorAnswer kind) =>
         Readable.Line(kind.Tenant.Length > 0 ? $"{kind.Tenant}/{kind.Service}" : kind.Service);

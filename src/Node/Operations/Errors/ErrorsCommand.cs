@@ -88,6 +88,9 @@ internal sealed class ErrorsCommand
             ["seconds"] = parsed.GetValue(_seconds), ["limit"] = Readable.Count(limit),
         }.Where(parameter => parameter.Value is not null));
         var answer = await client.GetAsync<ErrorsAnswer>(ErrorRoutes.Path + query, cancel);
-        return new ErrorPrinter(client.Screen, client.Errors, isJson).Print(answer, id, filter);
+        var exitCode = new ErrorPrinter(client.Screen, client.Errors, isJson).Print(answer, id, filter);
+        if (id is null && (answer.Errors.Count == 0 || FilterHints.IsInteractive(client)))
+            await FilterHints.PrintAsync(client, "errors", parsed.GetValue(_filter) ?? [], cancel);
+        return exitCode;
     }
 }

@@ -41,7 +41,7 @@ internal sealed class FleetErrors(
         foreach (var merged in _kinds.Values) merged.Kind.Silence = silences.Find(merged.Kind);
         var ranked = _kinds.Values.Where(one => showsDetails || one.Kind.Count > 0)
             .Select(one => (one.Kind, Change: ErrorChanges.Of(one.Kind, one.ReadFrom, Order.From, Order.To)))
-            .OrderBy(one => one.Kind.Silence is null ? one.Change : ErrorChange.None + 1)
+            .OrderBy(one => one.Kind.Silence is null ? one.Change : ErrorChange.Old + 1)
             .ThenByDescending(one => one.Kind.Count).ThenByDescending(one => one.Kind.Last)
             .ThenBy(one => one.Kind.Id, StringComparer.Ordinal).ToList();
         return new ErrorsAnswer(
@@ -137,6 +137,7 @@ internal sealed class FleetErrors(
         }
 
         if (kind.Level > sum.Level) sum.Level = kind.Level;
+        sum.AddWritten(kind.WrittenAt);
         sum.Count += kind.Count;
         sum.PreviousCount += kind.PreviousCount;
         sum.OlderCount += kind.OlderCount;
@@ -183,7 +184,10 @@ internal sealed class FleetErrors(
         var answer = new ErrorAnswer(
             kind.Id, kind.Service, kind.Tenant, kind.Title, LineLevels.NameOf(kind.Level), kind.Count,
             kind.PreviousCount, kind.Trend, ToMilliseconds(kind.First), ToMilliseconds(kind.Last), mark,
-            Silence: kind.Silence) { Host = kind.Host, File = kind.File };
+            Silence: kind.Silence)
+        {
+            Host = kind.Host, File = kind.File, WrittenMs = kind.IsOld ? ToMilliseconds(kind.WrittenAt) : null,
+        };
         if (!showsDetails) return answer;
         var hosts = kind.Hosts.OrderByDescending(host => host.Value).ThenBy(host => host.Key, StringComparer.Ordinal);
         return answer with

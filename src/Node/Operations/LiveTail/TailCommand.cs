@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.LiveTail;
 
@@ -19,16 +20,21 @@ internal static class TailCommand
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             if (filter.FindOptionMistake(parsed) is { } mistake) throw new AdminRefusalException(mistake);
-            await using var tail = await TailEvents.OpenAsync(
-                client, filter.TextOf(parsed), readsEntries: false, token);
+            if (FilterHints.IsInteractive(client))
+                await FilterHints.PrintAsync(client, "tail", parsed.GetValue(filter) ?? [], token);
+            var tail = new TailEvents(client, filter.TextOf(parsed), (line, _) =>
+                client.Output.WriteLine(parsed.GetValue(json) ? line.GetRawText() : TextOf(line)))
+            {
+                OpenedAsync = gap => gap is null ? Task.CompletedTask : client.Errors.WriteLineAsync(
+                    $"weir: reconnected; the lines of the last {Amount.Time(gap.Value)} are missing here"),
+            };
             using var stop = OutputPipe.CancelWhenClosed(client.Output, token);
             try
             {
-                await TailEvents.ReadAsync(client, tail, (line, _) =>
-                    client.Output.WriteLine(parsed.GetValue(json) ? line.GetRawText() : TextOf(line)), stop.Token);
+                await tail.FollowAsync(stop.Token);
                 return 1;
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 return 0; // as asked
             }

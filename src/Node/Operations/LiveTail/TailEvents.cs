@@ -5,23 +5,96 @@ using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.LiveTail;
 
-/// <summary>Reads a tail for a command.</summary>
-internal static class TailEvents
+/// <summary>Reads a tail for a command. In a terminal it reconnects. In a pipe it ends with the connection, because a
+/// script must learn of the gap.</summary>
+/// <param name="take">Gets each line, and the name of its node.</param>
+internal sealed class TailEvents(AdminClient client, string filter, Action<JsonElement, string> take)
 {
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
-    public static Task<Stream> OpenAsync(
-        AdminClient client, string filter, bool readsEntries, CancellationToken cancel) => client.OpenAsync(
-        $"/api/v1/tail?selector={Uri.EscapeDataString(filter)}{(readsEntries ? "&entries=true" : "")}", cancel);
+    /// <summary>A node sends a comment every 5 s, so a connection that is silent for this long is broken.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>Reads until the node ends it. What is not shown, it says in lines of errors.</summary>
-    /// <param name="take">Given each line, and the name of its node.</param>
-    public static async Task ReadAsync(
-        AdminClient client, Stream tail, Action<JsonElement, string> take, CancellationToken cancel)
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
+    private DateTimeOffset _heardAt;
+
+    public bool ReadsEntries { get; init; }
+
+    /// <summary>Runs when a tail has opened. It gets the length of the gap, or null for the first tail.</summary>
+    public Func<TimeSpan?, Task> OpenedAsync { get; init; } = _ => Task.CompletedTask;
+
+    private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
+
+    /// <exception cref="AdminRefusalException">The node has rejected the tail.</exception>
+    public async Task FollowAsync(CancellationToken cancel)
+    {
+        var tail = await OpenAsync(isFirst: true, cancel);
+        while (true)
+        {
+            var reason = await ReadAsync(tail, cancel);
+            Say(client.Screen.Width is null ? reason : $"{reason}; reconnecting");
+            if (client.Screen.Width is null) return;
+            tail = await ReopenAsync(cancel);
+        }
+    }
+
+    private async Task<Stream> OpenAsync(bool isFirst, CancellationToken cancel)
+    {
+        var tail = await client.OpenAsync(
+            $"/api/v1/tail?selector={Uri.EscapeDataString(filter)}{(ReadsEntries ? "&entries=true" : "")}", cancel);
+        var isReady = false;
+        try
+        {
+            await OpenedAsync(isFirst ? null : Now - _heardAt);
+            _heardAt = Now;
+            isReady = true;
+            return tail;
+        }
+        finally
+        {
+            if (!isReady) await tail.DisposeAsync();
+        }
+    }
+
+    private async Task<Stream> ReopenAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await Task.Delay(RetryDelay, TimeProvider.System, cancel);
+            try
+            {
+                return await OpenAsync(isFirst: false, cancel);
+            }
+            catch (Exception failure) when (failure is HttpRequestException or IOException or TaskCanceledException
+                or AdminRefusalException { IsTemporary: true })
+            {
+                cancel.ThrowIfCancellationRequested();
+            }
+        }
+    }
+
+    /// <returns>Why the tail has ended.</returns>
+    private async Task<string> ReadAsync(Stream tail, CancellationToken cancel)
     {
         NodeNames? names = null;
         using var reader = new StreamReader(tail);
-        for (var name = ""; await reader.ReadLineAsync(cancel) is { } text;)
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        for (var name = ""; ;)
         {
+            string? text;
+            try
+            {
+                silence.CancelAfter(SilenceMax);
+                text = await reader.ReadLineAsync(silence.Token);
+                silence.CancelAfter(Timeout.InfiniteTimeSpan); // a pager can block the output for any time
+            }
+            catch (Exception broken) when (broken is IOException or OperationCanceledException)
+            {
+                cancel.ThrowIfCancellationRequested();
+                return "the connection to the node is broken";
+            }
+
+            if (text is null) return "the node ended the tail";
+            _heardAt = Now;
             if (text.StartsWith("event: ", StringComparison.Ordinal)) name = text["event: ".Length..];
             if (!text.StartsWith("data: ", StringComparison.Ordinal) || name is not ("line" or "lost" or "refused"))
                 continue;
@@ -31,14 +104,10 @@ internal static class TailEvents
             var node = data.TryGetProperty("node_name", out var named) ? named.ToString()
                 : (names ??= await client.GetNamesAsync(cancel)).Of(data.GetProperty("node").GetString() ?? "");
             if (name == "line") take(data, node);
-            else
-            {
-                await client.Errors.WriteLineAsync(Readable.Line(name == "lost"
-                    ? $"weir: {data.GetProperty("lines")} lines of node {node} were not shown: too many at once"
-                    : $"weir: cannot tail node {node}: {data.GetProperty("reason")}"));
-            }
+            else if (name == "refused") Say($"cannot tail node {node}: {data.GetProperty("reason")}");
+            else Say($"{data.GetProperty("lines")} lines of node {node} were not shown: too many at once");
         }
-
-        await client.Errors.WriteLineAsync("weir: the node ended the tail");
     }
+
+    private void Say(string note) => client.Errors.WriteLine(Readable.Line($"weir: {note}"));
 }

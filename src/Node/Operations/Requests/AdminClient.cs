@@ -17,6 +17,9 @@ internal sealed class AdminRefusalException(string message) : Exception(message)
 {
     /// <summary>It does not know the route: it is of an older version.</summary>
     public bool IsUnknownRoute { get; init; }
+
+    /// <summary>The status was 5xx, as from a proxy while the node restarts.</summary>
+    public bool IsTemporary { get; init; }
 }
 
 /// <summary>Asks a node's admin endpoint for a command.</summary>
@@ -155,7 +158,10 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
 
             throw new AdminRefusalException(ExplainChallenge(answer)
-                ?? $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}");
+                ?? $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}")
+            {
+                IsTemporary = answer.StatusCode >= HttpStatusCode.InternalServerError,
+            };
         }
     }
 

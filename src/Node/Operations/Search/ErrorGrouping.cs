@@ -11,6 +11,9 @@ namespace Weir.Node.Operations.Search;
 /// <summary>The entries of one kind of error on one node. Nodes exchange it as JSON.</summary>
 internal sealed class ErrorKind
 {
+    /// <summary>Entries that keep coming for longer are no first read: their program has a wrong clock.</summary>
+    private const long FirstReadMax = 300 * UnixNanoseconds.PerSecond;
+
     public string Id { get; set; } = "";
 
     /// <summary>The id that 0.5.0 gives to all its entries; null if they have several.</summary>
@@ -48,6 +51,13 @@ internal sealed class ErrorKind
 
     public long Last { get; set; }
 
+    /// <summary>The latest time in the text of its entries, if all of them are old lines of files; otherwise 0.
+    /// </summary>
+    public long WrittenAt { get; set; }
+
+    /// <summary>It happened long before Weir read it.</summary>
+    internal bool IsOld => WrittenAt > 0 && Last - First < FirstReadMax;
+
     /// <summary>The file of the latest entry, if the service is only a job such as <c>varlogs</c>.</summary>
     public string? File { get; set; }
 
@@ -73,6 +83,14 @@ internal sealed class ErrorKind
         Level: <= LineLevel.Fatal, Count: >= 0, PreviousCount: >= 0, Trend.Length: PatternScan.TrendBuckets,
         First: >= 0, Last: >= 0, Hosts: not null,
     };
+
+    /// <summary>Call it before the entries are counted.</summary>
+    /// <param name="writtenAt">0 unless they are old.</param>
+    public void AddWritten(long writtenAt)
+    {
+        var hasCurrent = WrittenAt == 0 && Count + PreviousCount > 0;
+        WrittenAt = hasCurrent || writtenAt <= 0 ? 0 : Math.Max(WrittenAt, writtenAt);
+    }
 
     public void AddHost(string host, long count)
     {
@@ -135,6 +153,12 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         {
             if (isInPeriod) _unlisted++;
             return;
+        }
+
+        if (kind.WrittenAt > 0 || kind.Count + kind.PreviousCount == 0)
+        {
+            var isOfFile = !isSampled && error.Stream.TryGet("filename", out _);
+            kind.AddWritten(isOfFile ? WrittenTime.FindIfOld(error.Text, time) : 0);
         }
 
         if (isInPeriod) kind.Count++;

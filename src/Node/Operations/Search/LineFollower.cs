@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json;
+using Microsoft.AspNetCore.WebUtilities;
 using Weir.Node.Operations.LiveTail;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Protocol.Checksums;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Search;
 
@@ -15,6 +17,9 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
 {
     /// <summary>A line that was read just before the tail began is in the spool after the usual batch_wait.</summary>
     private static readonly TimeSpan StoredAfter = TimeSpan.FromMilliseconds(1200);
+
+    /// <summary>Covers the lines that were on their way when a connection broke.</summary>
+    private static readonly TimeSpan GapMargin = TimeSpan.FromSeconds(10);
 
     private readonly SeenLines _seen = new();
 
@@ -29,23 +34,41 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
         cancel = stop.Token;
         try
         {
-            await using var tail = await TailEvents.OpenAsync(client, filter, printer.ReadsEntries, cancel);
-            var last = await client.GetAsync<LinesAnswer>(search, cancel);
-            printer.PrintNotes(last.Searched);
-            if (!SkipsStored)
+            await new TailEvents(client, filter, Take)
             {
-                Print(last);
-                await Task.Delay(StoredAfter, TimeProvider.System, cancel);
-                Print(await client.GetAsync<LinesAnswer>(search, cancel));
-            }
-
-            await TailEvents.ReadAsync(client, tail, Take, cancel);
+                ReadsEntries = printer.ReadsEntries,
+                OpenedAsync = gap =>
+                    gap is null ? PrintLastAsync(search, cancel) : FillAsync(search, gap.Value, cancel),
+            }.FollowAsync(cancel);
             return ExitCodes.Undecided;
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
             return ExitCodes.Done;
         }
+    }
+
+    private async Task PrintLastAsync(string search, CancellationToken cancel)
+    {
+        var last = await client.GetAsync<LinesAnswer>(search, cancel);
+        printer.PrintNotes(last.Searched);
+        if (SkipsStored) return;
+        Print(last);
+        await Task.Delay(StoredAfter, TimeProvider.System, cancel);
+        Print(await client.GetAsync<LinesAnswer>(search, cancel));
+    }
+
+    private async Task FillAsync(string search, TimeSpan gap, CancellationToken cancel)
+    {
+        await Task.Delay(StoredAfter, TimeProvider.System, cancel);
+        var query = QueryHelpers.ParseQuery(search[SearchRoutes.Path.Length..]);
+        query["since"] = $"{(long)(gap + GapMargin).TotalSeconds}s";
+        query["limit"] = Readable.Count(SearchLimits.LinesMax);
+        var missed = await client.GetAsync<LinesAnswer>(QueryHelpers.AddQueryString(SearchRoutes.Path, query), cancel);
+        var reach = missed.Searched;
+        var isFilled = !missed.HasMore && !reach.IsPartial && reach.Stores == reach.Nodes;
+        printer.Say(isFilled ? "reconnected" : $"reconnected; lines of the last {Amount.Time(gap)} may be missing");
+        Print(missed);
     }
 
     private void Take(JsonElement data, string nodeName)

@@ -120,12 +120,14 @@ internal sealed class LogsCommand
         var printer = new LinePrinter(client, parsed.GetValue(_json), zone) { ReadsEntries = readsEntries };
         foreach (var note in (parsed.GetValue(_filter) ?? []).Select(ExplainExclusion).OfType<string>())
             printer.Say(note);
-        var showsHints = client.Errors == Console.Error && !Console.IsErrorRedirected;
+        var showsHints = FilterHints.IsInteractive(client);
+        Task PrintHintsAsync() => FilterHints.PrintAsync(client, "logs", parsed.GetValue(_filter) ?? [], cancel);
         if (showsHints && zone is null && Array.Find([since, until], LacksZone) is { } time)
             printer.Say($"{time} is read as UTC. For local time, add --timezone local.");
         if (parsed.GetValue(_follow))
         {
             if (showsHints && LogFilter.ToContains(filter) != filter) printer.Say(WholeWords);
+            if (showsHints) await PrintHintsAsync();
             return await new LineFollower(client, printer, node, tenant) { SkipsStored = skipsStored }
                 .FollowAsync(PathOf(filter), filter, cancel);
         }
@@ -141,6 +143,7 @@ internal sealed class LogsCommand
         printer.PrintLimits(answer, isForward);
         if (node is not null && answer is { Lines: [], Searched.Nodes: > 1 })
             printer.Say("a writer's stored lines belong to a node only if their label host has the node's name.");
+        if (showsHints || answer.Lines is []) await PrintHintsAsync();
         if (showsHints && FindGrepHint(filter, isEmpty: answer.Lines is []) is { } habit) printer.Say(habit);
         if (showsHints && LogFilter.ToContains(filter) is var wider && wider != filter
             && await FindContainsHintAsync(client, PathOf(wider), answer, cancel) is { } hint) printer.Say(hint);
@@ -164,16 +167,11 @@ internal sealed class LogsCommand
         if (filter.Contains(".*", StringComparison.Ordinal) || filter.AsSpan().ContainsAny('^', '$'))
             return "a filter is not a regular expression. For one, use LogQL: '{} |~ \"(?i)failed.*root\"'";
         var terms = filter.Split(' ');
-        if (Array.Find(terms, IsFieldWithColon) is { } field)
-            return $"{field} is searched as text. To select by a field, use {field.Replace(':', '=')}.";
         if (terms.Contains("OR"))
             return "OR is searched as a word. For either of two words, use LogQL: '{} |~ \"(?i)first|second\"'";
         return Array.Exists(terms, term => term.Contains('=') && !term.StartsWith("level", StringComparison.Ordinal))
             ? "name=value matches the whole value. For a part, use name=~\".*part.*\"." : null;
     }
-
-    private static bool IsFieldWithColon(string term) =>
-        term.Split(':') is ["level" or "service" or "container" or "host" or "unit" or "status", { Length: > 0 }];
 
     private static SearchTime? Parse(string? time, TimeZoneInfo? zone) =>
         time is null ? null : SearchTime.Parse(time, TimeProvider.System.GetUtcNow(), zone ?? TimeZoneInfo.Utc);

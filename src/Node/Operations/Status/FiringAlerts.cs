@@ -5,12 +5,14 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Status;
 
-internal sealed record AlertSummary(string Name, string State);
+internal sealed record AlertSummary(
+    string Name, string State, string? Check = null, Dictionary<string, string>? Annotations = null,
+    string? Example = null);
 
 /// <summary>The part of <c>/api/v1/alerts</c> that <c>weir status</c> mentions.</summary>
 internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
 {
-    private const int NamesMax = 5;
+    private const int NamesMax = 5, FindingsMax = 3;
 
     /// <summary>A node that is too old, or runs without alerts, has none.</summary>
     public static async Task<FiringAlerts> ReadAsync(AdminClient client, CancellationToken cancel)
@@ -23,6 +25,40 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
         {
             return new FiringAlerts([]);
         }
+    }
+
+    /// <param name="check">The host check of a finding; null for another alert.</param>
+    public static string NameExample(string? check) => check switch
+    {
+        null => "Example",
+        "down" => "Last line",
+        _ => "Last error",
+    };
+
+    /// <summary>Prints what follows the summary of an alert.</summary>
+    public static void PrintAdvice(string? check, string? example, string remedy, Screen screen)
+    {
+        if (example?.Length > 0) screen.WriteWrapped($"{NameExample(check)}: {example}", prefix: "  ");
+        if (remedy.Length > 0) ProblemText.PrintRemedy(remedy, screen);
+    }
+
+    /// <summary>Prints the first findings of the host checks in full.</summary>
+    /// <param name="isFirst">Nothing is above them, so each has its empty line below.</param>
+    /// <returns>The other alerts.</returns>
+    public FiringAlerts PrintFindings(RemedyOptions remedies, Screen screen, bool isFirst)
+    {
+        var findings = Alerts.Where(alert => alert is { State: "firing", Check: not null, Annotations: not null })
+            .OrderByDescending(alert => alert.Check == "down").Take(FindingsMax).ToList();
+        foreach (var finding in findings)
+        {
+            var texts = finding.Annotations!;
+            if (!isFirst) screen.WriteLine();
+            screen.WriteWrapped(texts.GetValueOrDefault("summary", finding.Name), Tone.Bad);
+            PrintAdvice(finding.Check, finding.Example, remedies.AddTo(texts.GetValueOrDefault("remedy", "")), screen);
+            if (isFirst) screen.WriteLine();
+        }
+
+        return new FiringAlerts([.. Alerts.Where(alert => !findings.Contains(alert))]);
     }
 
     /// <param name="printed">Alerts that are named after the codes of these problems would only repeat them.</param>

@@ -6,6 +6,7 @@ using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Status;
 
@@ -81,10 +82,17 @@ internal static class StatusCommand
         var alerts = FiringAlerts.ReadAsync(client, cancel);
         var (cluster, destinations) = (await all, await named);
         var overview = await judged;
+        var isTerminal = client.Screen.Width is not null;
         if (overview is not null)
         {
+            // A dead service must not come after a green headline.
+            var firing = await alerts;
+            if (isTerminal && overview.Problems.Count == 0)
+                firing = firing.PrintFindings(client.Remedies, client.Screen, isFirst: true);
             ProblemText.Print(overview, client.Screen);
-            (await alerts).Print(overview.Problems, client.Screen);
+            if (isTerminal && overview.Problems.Count > 0)
+                firing = firing.PrintFindings(client.Remedies, client.Screen, isFirst: false);
+            firing.Print(overview.Problems, client.Screen);
             ProblemText.PrintNotes(overview, client.Screen);
         }
         else
@@ -94,20 +102,35 @@ internal static class StatusCommand
         }
 
         client.Screen.WriteLine();
-        foreach (var line in ProblemText.Wrap(Describe(cluster), client.Screen.Width)) client.Screen.WriteLine(line);
-        client.Screen.WriteLine();
-        NodesCommand.Print(cluster.Members, client.Screen);
-        if (cluster.LeftOut is { Nodes: > 0 } more)
-        {
-            var troubled = more.TroubledNodes > 0 ? $", {more.TroubledNodes} of them with problems" : "";
-            client.Screen.WriteLine($"and {more.Nodes} more{troubled}: `weir nodes` lists all");
-        }
-
+        if (isTerminal && cluster is { Broker: null, Members: [var only] }) PrintAlone(cluster, only, client.Screen);
+        else PrintNodes(cluster, client.Screen);
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
+        // The problems above say the same as the table of lanes, which stays for scripts.
+        if (isTerminal && overview is not null) return ExitCodes.Done;
         PrintTroubled(cluster, client.Screen);
         if (destinations.Exists(one => one.WaitingFragments > 0))
             LanesCommand.ExplainWaiting(overview?.Waiting.Lines, client.Screen);
         return ExitCodes.Done;
+    }
+
+    private static void PrintAlone(ClusterAnswer cluster, MemberView node, Screen screen)
+    {
+        screen.WriteWrapped(Describe(cluster));
+        screen.WriteWrapped(
+            $"{node.Name}, Weir {node.Version}, up {Readable.Duration(node.UptimeSeconds)}", prefix: "  ");
+        if (node.Spool is not { } spool) return;
+        screen.WriteWrapped(
+            $"Disk buffer (spool): {Amount.Bytes(spool.Bytes)} of {Amount.Bytes(spool.BytesMax)} used", prefix: "  ");
+    }
+
+    private static void PrintNodes(ClusterAnswer cluster, Screen screen)
+    {
+        screen.WriteWrapped(Describe(cluster));
+        screen.WriteLine();
+        NodesCommand.Print(cluster.Members, screen);
+        if (cluster.LeftOut is not { Nodes: > 0 } more) return;
+        var troubled = more.TroubledNodes > 0 ? $", {more.TroubledNodes} of them with problems" : "";
+        screen.WriteLine($"and {more.Nodes} more{troubled}: `weir nodes` lists all");
     }
 
     private static string Describe(ClusterAnswer cluster)
@@ -159,7 +182,10 @@ internal static class StatusCommand
     {
         if (destinations.Count == 0) return;
         screen.WriteLine();
-        var table = new TextTable("destination", "waiting", "bytes", "lag", "endpoints");
+        var isPiped = screen.Width is null;
+        Column[] columns = isPiped ? ["destination", "waiting", "bytes", "lag", "endpoints"]
+            : ["destination", "batches", "backlog", "oldest", "endpoints"];
+        var table = new TextTable(columns) { Wraps = true };
         foreach (var destination in destinations)
         {
             if (!destination.IsDefined && hasBroker)
@@ -171,8 +197,10 @@ internal static class StatusCommand
                 continue;
             }
 
+            // A count of batches is easily taken for lines, but a broker's backlog has no other measure.
+            var batches = isPiped || hasBroker ? Readable.Count(destination.WaitingFragments) : "";
             table.Add(
-                destination.Id, Readable.Count(destination.WaitingFragments), Readable.Bytes(destination.WaitingBytes),
+                destination.Id, batches, Readable.Bytes(destination.WaitingBytes),
                 Readable.Duration(destination.LagSeconds), destination.IsDefined
                     ? string.Join(", ", destination.Endpoints) : new Cell("NO ENDPOINT", Tone.Bad));
         }

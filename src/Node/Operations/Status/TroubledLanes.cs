@@ -22,8 +22,7 @@ internal static class TroubledLanes
                BacklogBytes = parts.Sum(part => part.BacklogBytes),
                BytesPerSecond = parts.Sum(part => part.BytesPerSecond),
                RefusedEntries = parts.Sum(part => part.RefusedEntries),
-            // The problem or note above the table has the estimate.
-            Storms = [.. (first.Storms ?? []).Select(storm => storm with { SecondsLeft = null })],
+               Storms = null, // they are no errors, and a problem or a note above the table names them
            },
     ];
 }

@@ -28,10 +28,7 @@ internal sealed class LaneProblems : IProblemKind
                 + $"{Amount.Of(lanes.Sum(lane => lane.RefusedLately), "entry", "entries")} in the last 5 minutes";
         }
 
-        var oldest = TimeSpan.FromSeconds(late.Max(lane => lane.LagSeconds));
-        return $"{Amount.Of(late.DistinctBy(lane => lane.Id).Count(), "lane has", "lanes have")} "
-            + $"{Amount.Bytes(late.Sum(lane => lane.BacklogBytes))} waiting, the oldest "
-            + $"{Counted.One(late.Select(lane => lane.Destination))} for {Amount.Time(oldest)}";
+        return LaneHeadline.Create(facts, late, found);
     }
 
     /// <summary>A lane may have parts on several nodes and in several shards.</summary>
@@ -72,12 +69,16 @@ internal sealed class LaneProblems : IProblemKind
         if (parts.Any(IsFarBehind)) fault = fault with { Level = FaultLevel.Error };
         fault = fault.With(Fault.Promtail, facts.HasPromtailClient(lane));
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
+        // A writer must not send its reader to a writer.
+        if (LaneErrors.IsWithheld(fault) && facts.Shown.Any(member => member.IsWriter))
+            fault = fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.Withheld)] };
         var problem = Problem.Create(
-            fault, facts.Names.Of(lane.Node), NameOf(lane), $"lanes/{lane.Id}",
+            fault, facts.Names.Of(lane.Node), $"lane {lane.Destination} → {NameEndpoint(lane)}", $"lanes/{lane.Id}",
             oldest > TimeSpan.Zero ? facts.Now - oldest : null);
         var remedy = RemedyText.Create(fault.RemedyTemplate + LaneFaults.Alternatives, fault);
         return problem.WithRemedy(remedy with { ReloadsWriters = lane.IsWriterError }) with
         {
+            Title = $"delivery to {NameEndpoint(lane)}",
             Cause = problem.Cause + FaultText.Render(LaneFaults.Consequences, fault),
             Nodes = [.. parts.Select(part => facts.Names.Of(part.Node))],
             Impact = DescribeImpact(lane, parts.Sum(part => part.BacklogBytes), oldest),
@@ -115,11 +116,11 @@ internal sealed class LaneProblems : IProblemKind
         _ => LaneFaults.Behind.Create().With("rate", (long)lane.BytesPerSecond),
     };
 
-    private static string NameOf(LaneView lane)
+    private static string NameEndpoint(LaneView lane)
     {
         // Weir's own names, @broker and @writers, are words.
         var endpoint = lane.Endpoint is LaneKey.Broker or LaneKey.Writers
             ? $"the {lane.Endpoint[1..]}" : lane.Endpoint.TrimStart('@').Split('#')[0];
-        return $"lane {lane.Destination} → {endpoint}{(lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "")}";
+        return $"{endpoint}{(lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "")}";
     }
 }

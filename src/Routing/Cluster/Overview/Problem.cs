@@ -26,6 +26,10 @@ public sealed record Problem(
     /// <summary>Identifies the kind of problem in <c>docs/reference/problems.md</c>. Stable across releases.</summary>
     public string Code { get; init; } = "";
 
+    /// <summary>Replaces the subject for people; null if that is plain enough. Alerts and silences use the subject.
+    /// </summary>
+    public string? Title { get; init; }
+
     /// <summary>Further nodes that have the same.</summary>
     public int MoreNodes { get; init; }
 

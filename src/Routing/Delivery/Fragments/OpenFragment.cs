@@ -124,6 +124,7 @@ internal sealed class OpenFragment
         var fragment = new Fragment(key, endpoints, facts, block)
         {
             Rented = block.Array, Source = source, Streams = _streams.Take(),
+            HasOldLines = _checkpoints.Exists(checkpoint => checkpoint.HasOldLines),
             Elements = _elements.Count > 0 ? [.. _elements] : null,
             Plain = isKept ? new ArraySegment<byte>(_buffer, 0, _used) : [],
         };

@@ -8,17 +8,19 @@ namespace Weir.Routing.Delivery.Fragments;
 /// hour.</remarks>
 internal sealed class StreamTally
 {
-    private readonly Dictionary<(LabelSet Labels, int Hour), (int Entries, long Hash)> _counts = [];
+    private readonly Dictionary<(LabelSet Labels, int Hour), (int Entries, long Hash, int Bytes)> _counts = [];
     private LabelSet? _labels;
     private long _start; // of the hour, not in it
     private int _entries;
     private long _hash;
+    private int _bytes;
 
     /// <summary>The entries that follow are of this stream.</summary>
-    public void Begin(LabelSet labels)
+    public void Begin(LabelSet labels, int encodedBytes = 0)
     {
         Flush();
         _labels = labels;
+        _bytes = encodedBytes;
     }
 
     public void Add(long timestamp)
@@ -39,8 +41,8 @@ internal sealed class StreamTally
         Flush();
         var taken = new StreamCount[_counts.Count];
         var next = 0;
-        foreach (var ((labels, hour), (entries, hash)) in _counts)
-            taken[next++] = new StreamCount(labels, hour, entries, hash);
+        foreach (var ((labels, hour), (entries, hash, bytes)) in _counts)
+            taken[next++] = new StreamCount(labels, hour, entries, hash) { EncodedBytes = bytes };
         Clear();
         return taken;
     }
@@ -57,8 +59,9 @@ internal sealed class StreamTally
     {
         if (_entries == 0) return;
         var key = (_labels!, (int)(_start / StreamCount.HourNanoseconds));
-        var (entries, hash) = _counts.GetValueOrDefault(key);
-        _counts[key] = (entries + _entries, StreamCount.Add(hash, _hash));
+        var (entries, hash, bytes) = _counts.GetValueOrDefault(key);
+        _counts[key] = (entries + _entries, StreamCount.Add(hash, _hash), bytes + _bytes);
+        _bytes = 0;
         (_entries, _hash) = (0, 0);
     }
 }

@@ -3,6 +3,8 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of a Docker or Podman engine, and of the logs of its containers.</summary>
 internal static class DockerFaults
 {
+    private const string NoEngine = "Weir cannot reach Docker, so it collects nothing from its containers";
+
     public static readonly FaultKind SocketMissing = new("docker.socket_missing", FaultLevel.Error)
     {
         Meaning = "The engine's socket does not exist. It is a note if the built-in configuration found the socket and "
@@ -10,6 +12,7 @@ internal static class DockerFaults
         Cause = "{subject} does not exist",
         Remedy = "start Docker, mount the socket into Weir's container, or remove the Docker components from the "
             + "configuration",
+        Summary = NoEngine,
     };
 
     public static readonly FaultKind SocketDenied = new("docker.socket_denied", FaultLevel.Error)
@@ -19,6 +22,7 @@ internal static class DockerFaults
         Cause = "permission denied for {subject}",
         Remedy = "add the user to the socket's group (usermod -aG docker USER; in a container, use --group-add with "
             + "the group's ID) and restart weir",
+        Summary = NoEngine,
     };
 
     public static readonly FaultKind NotRunning = new("docker.not_running", FaultLevel.Error)
@@ -27,6 +31,7 @@ internal static class DockerFaults
             + "found the socket and has never reached the engine.",
         Cause = "nothing is listening on {subject}",
         Remedy = "start Docker",
+        Summary = NoEngine,
     };
 
     public static readonly FaultKind Unreachable = new("docker.unreachable", FaultLevel.Error)
@@ -34,6 +39,7 @@ internal static class DockerFaults
         Meaning = "A connection to the engine failed. Discovery keeps its last targets.",
         Cause = "cannot reach the Docker engine at {subject}: {error}",
         Remedy = "check that Docker is running, and check host and the TLS settings",
+        Summary = NoEngine,
     };
 
     public static readonly FaultKind Unresponsive = new("docker.unresponsive", FaultLevel.Error)
@@ -41,6 +47,7 @@ internal static class DockerFaults
         Meaning = "The engine accepted a request and did not answer within 30 seconds.",
         Cause = "the Docker engine at {subject} does not respond: {error}",
         Remedy = "check whether `docker ps` hangs too, and restart Docker if it does",
+        Summary = NoEngine,
     };
 
     public static readonly FaultKind Forbidden = new("docker.forbidden", FaultLevel.Error)

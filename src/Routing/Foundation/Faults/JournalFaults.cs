@@ -3,12 +3,15 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of the systemd journal.</summary>
 internal static class JournalFaults
 {
+    private const string Unread = "the systemd journal cannot be read";
+
     public static readonly FaultKind LibraryMissing = new("journal.library_missing", FaultLevel.Error)
     {
         Meaning = "libsystemd is not installed, or is older than version 230.",
         Cause = "{subject} is not installed or is too old, and Weir needs it to read a journal[[: {error}]]",
         Remedy = "install the package libsystemd0 (Debian, Ubuntu) or systemd-libs (Fedora, Arch); Alpine has none: "
             + "use an image based on Debian",
+        Summary = Unread,
     };
 
     public static readonly FaultKind Missing = new("journal.missing", FaultLevel.Error)
@@ -18,6 +21,7 @@ internal static class JournalFaults
             + "{subject}{host:if}]][[{subject}: no journal file yet{empty:if}]]",
         Remedy = "check path, and that journald stores a journal; in a container, mount it from the host[[, with "
             + "/etc/machine-id{host:if}]]",
+        Summary = Unread,
     };
 
     public static readonly FaultKind MachineUnknown = new("journal.machine_unknown", FaultLevel.Error)
@@ -26,6 +30,7 @@ internal static class JournalFaults
         Cause = "[[no journal for this machine ({machine}) in {subject}]][[{file} cannot be read, and it identifies "
             + "this host's journal]]",
         Remedy = "in a container, also mount the host's /etc/machine-id; for another machine's journal, set path",
+        Summary = Unread,
     };
 
     public static readonly FaultKind Denied = new("journal.denied", FaultLevel.Error)
@@ -35,6 +40,7 @@ internal static class JournalFaults
             + "Weir's user [[{user} ]]lacks read permission",
         Remedy = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; in a container, use "
             + "--group-add with the group's ID) and restart weir",
+        Summary = Unread,
     };
 
     public static readonly FaultKind Unreadable = new("journal.unreadable", FaultLevel.Error)
@@ -43,6 +49,7 @@ internal static class JournalFaults
         Cause = "{error}",
         Remedy = "check the files with `journalctl --verify`[[, and raise fs.inotify.max_user_instances and "
             + "fs.inotify.max_user_watches{watch:if}]]",
+        Summary = Unread,
     };
 
     public static readonly FaultKind ClockAhead = new("journal.clock_ahead", FaultLevel.Warning)

@@ -3,11 +3,14 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of sources that listen on a port: syslog, GELF, HTTP pushes and OTLP.</summary>
 internal static class ListenerFaults
 {
+    private const string NotListening = "Weir cannot listen on {count:port}, so it receives nothing there";
+
     public static readonly FaultKind AddressInUse = new("listener.address_in_use", FaultLevel.Error)
     {
         Meaning = "Another socket is bound to the address. Weir retries every 5 seconds.",
         Cause = "cannot listen on {subject}: address already in use",
         Remedy = "another process uses this port: stop it, or give the component another port",
+        Summary = NotListening,
     };
 
     public static readonly FaultKind PortDenied = new("listener.port_denied", FaultLevel.Error)
@@ -16,6 +19,7 @@ internal static class ListenerFaults
         Cause = "cannot listen on {subject}: permission denied for a port below 1024",
         Remedy = "use a port from 1024 up, or grant CAP_NET_BIND_SERVICE: "
             + FaultText.InstallDropIn("low-ports"),
+        Summary = NotListening,
     };
 
     public static readonly FaultKind AddressUnavailable = new("listener.address_unavailable", FaultLevel.Error)
@@ -25,6 +29,7 @@ internal static class ListenerFaults
         Cause = "cannot listen on {subject}: {error}",
         Remedy = "use an address of this host (`ip address` lists them) or 0.0.0.0[[{denied:if}, and allow the port "
             + "in the SELinux or AppArmor policy]]",
+        Summary = NotListening,
     };
 
     public static readonly FaultKind SocketMismatch = new("listener.socket_mismatch", FaultLevel.Error)

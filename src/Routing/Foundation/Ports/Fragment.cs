@@ -34,6 +34,9 @@ public class Fragment(
     /// <summary>The elements of a Loki push, in order; null where it would have to be decoded to tell.</summary>
     internal StreamElement[]? Elements { get; set; }
 
+    /// <summary>Some lines were in their file before Weir opened it. Not stored.</summary>
+    internal bool HasOldLines { get; init; }
+
     public FragmentKey Key => key;
 
     public IReadOnlyList<string> Endpoints { get; internal set; } = endpoints;

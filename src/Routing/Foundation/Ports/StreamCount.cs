@@ -14,6 +14,9 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     /// <summary>Bits of a sum of hashes: two of them can be added in 64 bits.</summary>
     private const long HashMask = (1L << 62) - 1;
 
+    /// <summary>The size of the entries in a push. A batch that spans hours counts in its first.</summary>
+    internal int EncodedBytes { get; init; }
+
     /// <summary>Hours since the Unix epoch. An hour has its end and not its beginning, as the ranges of Loki's
     /// <c>count_over_time</c> have.</summary>
     public static int HourOf(long timestamp) => (int)((timestamp - 1) / HourNanoseconds);

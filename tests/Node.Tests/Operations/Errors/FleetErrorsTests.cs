@@ -61,7 +61,7 @@ public sealed class FleetErrorsTests : SearchTrial
         Push(ofA, Api, (-9 * Hour, "ERROR gone"), (-Hour, "ERROR retry 0"), (60, "WARN slow"));
         Push(ofA, Api, [.. Trace(5 * Hour, "IOException", 7), .. Trace(6 * Hour, "SQLException", 7)]);
         Push(ofB, Api, [(-3 * Hour, "INFO started"), .. Trace(7 * Hour, "IOException", 99)]);
-        Push(ofB, Api, [.. Enumerable.Range(0, 15).Select(i => (9 * Hour + i, $"ERROR retry {i}"))]);
+        Push(ofB, Api, [.. Enumerable.Range(0, 15).Select(i => (24 * Hour - 60 + i, $"ERROR retry {i}"))]);
         await using var a = await JoinAsync("a", ofA);
         await using var b = await JoinAsync("b", ofB);
         await a.UntilAsync("/api/v1/nodes", nodes => nodes.GetArrayLength() == 2);

@@ -51,7 +51,7 @@ public sealed class ClusterRoutesTests
 
         var overview = await b.UntilAsync("/api/v1/overview", answer => Text(answer, "level") == "error");
 
-        Assert.StartsWith("1 lane has ", Text(overview, "sentence"), StringComparison.Ordinal);
+        Assert.Contains(" waiting on disk", Text(overview, "sentence"), StringComparison.Ordinal);
         var problem = Assert.Single(overview.GetProperty("problems").EnumerateArray());
         Assert.Equal("endpoint.unauthorized", Text(problem, "code"));
         Assert.NotEqual("", Text(problem, "remedy"));

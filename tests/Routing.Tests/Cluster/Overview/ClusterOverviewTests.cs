@@ -133,7 +133,9 @@ public sealed class ClusterOverviewTests
 
         var overview = Of(node);
 
-        Assert.Equal("2 lanes have 1.3 GiB waiting, the oldest line for 6 min; 1 more problem.", overview.Sentence);
+        Assert.Equal(
+            "Loki rejects Weir's credentials, and other deliveries are delayed too. 1.3 GiB of data is waiting on "
+            + "disk, and none is lost; 1 more problem.", overview.Sentence);
         Assert.Equal(
             [ProblemLevel.Error, ProblemLevel.Error, ProblemLevel.Warning],
             overview.Problems.Select(problem => problem.Level));
@@ -141,7 +143,7 @@ public sealed class ClusterOverviewTests
 
     [Theory]
     [InlineData("sending", "Endpoints rejected 7 entries in the last 5 minutes.")]
-    [InlineData("retrying", "1 lane has 500 bytes waiting, the oldest line for 2 s.")]
+    [InlineData("retrying", "Delivery to Loki is failing. 500 bytes of data is waiting on disk.")]
     public void A_lane_that_refuses_entries_and_takes_others_owes_nothing(string state, string expected)
     {
         var node = NodeNamed("a");

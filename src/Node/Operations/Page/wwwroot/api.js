@@ -1,6 +1,12 @@
 // Asks the node's API.
 import { useEffect, useRef, useState } from './preact.js';
 import { getToken, isTokenAssigned, root } from './session.js';
+import { setStale } from './stale.js';
+
+// Milliseconds. A broken connection can stay silent instead of failing.
+const overdueMin = 15_000;
+const answerMax = 120_000;
+const silenceMax = 20_000; // a tail has a comment every 5 s
 
 /** An answer that is no success. `status` is 0 when the node did not answer. */
 export class Refusal extends Error {
@@ -32,7 +38,7 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
     answer = await fetch(root.origin + root.pathname + withTenant(path).slice(1),
       { method, headers, body, signal, cache: 'no-store', redirect: 'manual' });
   } catch (failure) {
-    if (signal?.aborted) throw failure;
+    if (signal?.aborted && signal.reason.name !== 'TimeoutError') throw failure;
     throw new Refusal(0, 'The node is unreachable. It may be stopped, or the network is down. Retrying.');
   }
   if (answer.ok) return answer;
@@ -74,22 +80,28 @@ export function useAnswer(path, seconds = 3, read = get) {
     const stop = new AbortController();
     let timer = 0;
     let dueAt = 0; // Infinity while a request runs
+    let answeredAt = 0;
+    let took = 0;
     const refresh = async () => {
       clearTimeout(timer);
       if (document.hidden) return;
       const began = performance.now();
       dueAt = Infinity;
+      timer = setTimeout(() => setStale(stop, answeredAt), Math.max(overdueMin, 3 * took));
       let next;
       try {
-        next = { path, data: await read(path, { signal: stop.signal }), failure: null };
+        const signal = AbortSignal.any?.([stop.signal, AbortSignal.timeout(answerMax)]) ?? stop.signal;
+        next = { path, data: await read(path, { signal }), failure: null };
+        answeredAt = Date.now();
+        took = performance.now() - began;
       } catch (failure) {
-        if (stop.signal.aborted) return;
         next = { path, failure };
       }
       if (stop.signal.aborted) return;
+      setStale(stop, next.failure ? answeredAt : 0);
       setState(before => ({ data: before.path === path ? before.data : null, ...next }));
       clearTimeout(timer);
-      const pause = Math.max(seconds * 1000, (performance.now() - began) * 10);
+      const pause = Math.max(seconds * 1000, next.failure ? 0 : took * 10);
       dueAt = Date.now() + pause;
       timer = setTimeout(refresh, pause);
     };
@@ -104,6 +116,7 @@ export function useAnswer(path, seconds = 3, read = get) {
     refresh();
     return () => {
       stop.abort();
+      setStale(stop, 0);
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', resume);
     };
@@ -114,18 +127,31 @@ export function useAnswer(path, seconds = 3, read = get) {
   };
 }
 
-/** Server-sent events of a path, until the signal. Calls `got(name, data)` for each. */
-export async function follow(path, got, signal) {
-  const reader = (await ask(path, { signal })).body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  while (true) {
-    const { done, value } = await reader.read();
-    if (done) throw new Refusal(0, 'The node ended the connection.');
-    const events = (rest + value).split('\n\n');
-    rest = events.pop();
-    for (const event of events) {
-      const [, name, data] = /^event: (.*)\ndata: (.*)$/s.exec(event) ?? [];
-      if (name) got(name, JSON.parse(data));
+/** Server-sent events, until the signal. Calls `got(name, data)` for each, and `heard()` for any data. */
+export async function follow(path, got, signal, heard = () => {}) {
+  const connection = new AbortController();
+  const close = () => connection.abort();
+  signal.addEventListener('abort', close);
+  let watchdog = setTimeout(close, silenceMax);
+  try {
+    const { body } = await ask(path, { signal: connection.signal });
+    const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let rest = ''; ;) {
+      const { done, value } = await reader.read();
+      if (done) throw new Refusal(0, 'The node ended the connection.');
+      clearTimeout(watchdog);
+      watchdog = setTimeout(close, silenceMax);
+      heard();
+      const events = (rest + value).split('\n\n');
+      rest = events.pop();
+      for (const event of events) {
+        const [, name, data] = /^event: (.*)\ndata: (.*)$/s.exec(event) ?? [];
+        if (name) got(name, JSON.parse(data));
+      }
     }
+  } finally {
+    close();
+    clearTimeout(watchdog);
+    signal.removeEventListener('abort', close);
   }
 }

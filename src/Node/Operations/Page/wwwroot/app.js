@@ -13,14 +13,18 @@ import { LabelCounts } from './screens/labels.js';
 import { Lanes } from './screens/lanes.js';
 import { LogsViews } from './screens/logs-views.js';
 import { Rollouts } from './screens/rollouts.js';
+import { FindService } from './screens/services-finder.js';
+import { Services } from './screens/services.js';
 import { Tail } from './screens/tail.js';
 import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
 import { getToken, hasClusterToken, isOpenBehindProxy, isTokenAssigned, signIn, signOut } from './session.js';
+import { StaleWarning } from './stale.js';
 
 const screens = [
   { id: 'flow', title: 'Overview', Screen: Flow },
   { id: 'logs', title: 'Logs', Screen: LogsViews },
+  { id: 'services', title: 'Services', Screen: Services },
   { id: 'alerts', title: 'Alerts', Screen: Alerts },
   { id: 'tail', title: 'Tail', Screen: Tail },
   { id: 'components', title: 'Components', Screen: Components, group: 'Pipeline' },
@@ -36,7 +40,7 @@ const screens = [
 
 // A reader token does not open the routes of a single node, and one with tenants opens only their logs.
 const nodeScreens = ['xray', 'components', 'configuration', 'rollouts'];
-const tenantScreens = ['logs', 'tail', 'alerts', 'labels'];
+const tenantScreens = ['logs', 'services', 'tail', 'alerts', 'labels'];
 
 const icon = new URL('icon.svg', import.meta.url).href;
 
@@ -154,6 +158,7 @@ function Frame({ token }) {
     }}>Skip to the content</a>
     <aside class=${isOpen ? 'open' : ''}>
       <a class="brand" href=${href('flow')}><img src=${icon} alt="" width="26" height="26" />Weir</a>
+      <${FindService} />
       <button type="button" class="menu" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${title}</button>
       <nav aria-label="Screens">
         <${ScreenLinks} screens=${listed} current=${id} close=${() => setOpen(false)} />
@@ -164,6 +169,7 @@ function Frame({ token }) {
     </aside>
     <main id="content">
       <${OpenAccess} />
+      <${StaleWarning} />
       <${Screen} key=${`${id} ${tenant}`} path=${path} query=${query} cluster=${cluster} token=${token} />
     </main>`;
 }

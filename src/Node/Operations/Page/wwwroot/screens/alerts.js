@@ -3,7 +3,7 @@ import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
 import { ago, count, duration, many, moment } from '../format.js';
 import { marked } from '../message.js';
-import { Act, Empty, Failure, Labels, Prose, Search, State, Table, Title, Waiting, href } from '../parts.js';
+import { Act, Empty, Failure, Labels, Remedy, Search, State, Table, Title, Waiting, href } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 
 /**
@@ -54,9 +54,10 @@ export const linkToLines = ({ search, since, labels: { node } }) => search || `$
 const showDetails = alert => html`
   ${Object.entries(alert.annotations).sort(([one], [other]) => Number(other === 'summary') - Number(one === 'summary'))
     .map(([name, text]) => html`
-      <p key=${name} class="why">${name !== 'summary' && html`<b>${name}: </b>`}
-        ${name === 'remedy' ? html`<${Prose} text=${showControls(text)} />` : showControls(text)}</p>`)}
-  ${alert.example && html`<p class="why">${alert.check && html`<b>Last error: </b>`}
+      <p key=${name} class="why">${name !== 'summary' && name !== 'remedy' && html`<b>${name}: </b>`}
+        ${name === 'remedy' ? html`<${Remedy} text=${showControls(text)} />` : showControls(text)}</p>`)}
+  ${alert.example && html`<p class="why">
+    ${alert.check && html`<b>Last ${alert.check === 'down' ? 'line' : 'error'}: </b>`}
     <code class="example">${marked(alert.example, null)}</code></p>`}
   ${alert.check && html`<p class="why"><a href=${linkToLines(alert)}>Show the lines from when it began</a></p>`}`;
 

@@ -74,7 +74,7 @@ function Details({ kind, wanted: { since, until, node } }) {
   };
   return html`
     <article class="kind" ref=${article}>
-      <h2><${Change} change=${kind.change} />${showControls(kind.title)}</h2>
+      <h2><${Change} change=${kind.written_ms ? 'old' : kind.change} />${showControls(kind.title)}</h2>
       <${Facts} kind=${kind} since=${since} />
       <p class="tools">
         <a class="button" href=${`${href('logs')}?${parametersOf(search)}`}>Show all entries</a>

@@ -27,16 +27,17 @@ export const Place = ({ kind: { host, file } }) => file && html`
 const Row = ({ kind, link }) => html`
   <li>
     <b class="service">${showControls(kind.service)}${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
-    <span class="what"><${Change} change=${kind.change} /><a href=${link}>${showControls(kind.title)}</a>
+    <span class="what"><${Change} change=${kind.written_ms ? 'old' : kind.change} />
+      <a href=${link}>${showControls(kind.title)}</a>
       <${Place} kind=${kind} /></span>
     <${Trend} trend=${kind.trend} />
     <b class="number" title=${many(kind.count, 'entry', 'entries')}>${count(kind.count)}</b>
     <small class="seen"><span title=${moment(kind.last_ms)}>last ${ago(kind.last_ms)}</span>
-      ${' '}<span>first ${moment(kind.first_ms)}</span></small>
+      ${' '}<span>${kind.written_ms ? 'written' : 'first'} ${moment(kind.written_ms ?? kind.first_ms)}</span></small>
   </li>`;
 
 /** @param {{ label: string, kinds: import('./errors-model.js').Kind[], query: URLSearchParams }} props */
-const Kinds = ({ label, kinds, query }) => kinds.length > 0 && html`
+export const Kinds = ({ label, kinds, query }) => kinds.length > 0 && html`
   <ol class="kinds" aria-label=${label}>${kinds.map(kind => html`
     <${Row} key=${`${kind.tenant} ${kind.id}`} kind=${kind}
       link=${linkToKind(kind, Object.fromEntries(query))} />`)}</ol>`;

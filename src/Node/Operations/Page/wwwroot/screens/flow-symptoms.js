@@ -39,7 +39,9 @@ const AlertRows = ({ title, alerts, link }) => alerts.length > 0 && html`
         <span class="what" title=${describeAlert(alert)}>${describeAlert(alert)}</span>
         <small><a href=${linkToLines(alert)} title=${`The lines around ${moment(alert.since)}`}>
           ${ago(alert.since)}</a></small>
-        ${alert.check && alert.example && html`<code title="Its last error">${showControls(alert.example)}</code>`}
+        ${alert.check && alert.example && html`
+          <code title=${alert.check === 'down' ? 'Its last line' : 'Its last error'}>
+            ${showControls(alert.example)}</code>`}
       </li>`)}</ol>
   </section>`;
 

@@ -24,6 +24,7 @@ const minute = 60_000;
 
 /** @type {Record<string, [one: string, several: string]>} by the check, in the order of urgency */
 const phrases = {
+  down: ['is down', 'services are down'],
   crashes: ['keeps crashing', 'containers keep crashing'],
   memory: ['ran out of memory', 'processes ran out of memory'],
   hang: ['does not respond', 'file systems do not respond'],
@@ -122,6 +123,13 @@ const listKinds = list => (list?.errors ?? []).map(kind => (
   { ...kind, began_ms: Math.max(kind.first_ms, list.from_ms + kind.trend.findIndex(Boolean) * list.step_ms) }));
 
 /**
+ * A crash loop that has ended in a dead container is unresolved, but the service no longer keeps crashing.
+ * @type {(finding: Alert, all: Alert[]) => boolean}
+ */
+const isOutdated = (finding, all) => finding.check === 'crashes' && all.some(other => other.check === 'down'
+  && ['node', 'project', 'service'].every(label => other.labels[label] === finding.labels[label]));
+
+/**
  * @param {{ code: string }[]} problems alerts that are named after their codes would repeat them
  * @returns {Symptoms}
  */
@@ -138,14 +146,15 @@ export function useSymptoms(problems) {
     .filter(alert => alert.state === 'firing' && !problems.some(({ code }) => code === alert.name))
     .sort((one, other) => Number(isCritical(other)) - Number(isCritical(one)));
   /** @type {Kind[]} */
-  const kinds = listKinds(sample.data ?? errors.data).filter(kind => !kind.silence);
+  const kinds = listKinds(sample.data ?? errors.data).filter(kind => !kind.silence && !kind.written_ms);
   const unusual = new Set(kinds.filter(kind => isSampled(kind) || isUnusual(kind, errors.data)));
   const services = groupByService(kinds, unusual);
   const failing = services.filter(service => unusual.has(service.kinds[0]));
   const urgencyOf = (/** @type {Alert} */ finding) => Object.keys(phrases).indexOf(finding.check);
   return {
     alerts: firing.filter(alert => !alert.check),
-    findings: firing.filter(alert => alert.check).sort((one, other) => urgencyOf(one) - urgencyOf(other)),
+    findings: firing.filter(alert => alert.check && !isOutdated(alert, firing))
+      .sort((one, other) => urgencyOf(one) - urgencyOf(other)),
     failing,
     others: services.filter(service => !failing.includes(service)),
     doubts: listDoubts(alerts, errors),

@@ -2,18 +2,19 @@
 import { useAnswer } from '../api.js';
 import { ago, bytes, count, duration, many, moment, rate } from '../format.js';
 import { isFleet } from '../navigation.js';
-import { Act, Empty, Failure, Prose, Waiting, capital, href } from '../parts.js';
+import { Act, Empty, Failure, Prose, Remedy, Waiting, capital, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
 import { reload } from './configuration.js';
 import { Balance, balancesOf } from './flow-balance.js';
-import { LastLines, Services, useLastLines } from './flow-lines.js';
+import { LastLines, useLastLines } from './flow-lines.js';
 import { riverOf, useDetails } from './flow-model.js';
 import { formatRate, useRates } from './flow-signals.js';
 import { Store } from './flow-store.js';
 import { Symptoms } from './flow-symptoms.js';
 import { judge, useSymptoms } from './flow-verdict.js';
 import { LaneActions } from './lanes.js';
+import { ServicesSection } from './services-table.js';
 
 const problemsShown = 8;
 
@@ -38,9 +39,9 @@ function Remedies({ problem, own, lanes, refresh }) {
 
 const Problem = ({ problem, isNote, ...others }) => html`
   <li class=${isNote ? 'note' : problem.level}>
-    <a href=${evidenceOf(problem)}>${capital(problem.subject)}</a>
+    <a href=${evidenceOf(problem)}>${capital(problem.title ?? problem.subject)}</a>
     <p><${Prose} text=${problem.cause} /></p>
-    ${problem.remedy && html`<p class="remedy"><${Prose} text=${problem.remedy} /></p>`}
+    ${problem.remedy && html`<p class="remedy"><${Remedy} text=${problem.remedy} /></p>`}
     <small>${problem.code && html`<code class="code">${problem.code}</code>`}${whereAndWhen(problem)}</small>
     ${!isNote && html`<${Remedies} problem=${problem} ...${others} />`}
   </li>`;
@@ -100,7 +101,7 @@ export function Flow() {
   const { data: cluster, refresh: refreshCluster } = useAnswer('/api/v1/cluster', 5);
   const details = useDetails(cluster);
   const rates = useRates(ledger);
-  const seen = useLastLines();
+  const lastLines = useLastLines();
   const symptoms = useSymptoms(overview?.problems ?? []);
   if (!overview && !cluster) return html`<${Waiting} failure=${failure} />`;
   const { level, sentence, detail } = judge({ data: overview, failure }, symptoms);
@@ -118,7 +119,7 @@ export function Flow() {
     <div class="findings"><${Symptoms} ...${symptoms} /></div>
     <${Store} namesNode=${Boolean(cluster) && isFleet(cluster)} />
     <${Notes} notes=${overview?.notes} />
-    <${Services} last=${seen.byName} tallies=${seen.tallies} />
+    <${ServicesSection} />
     <section aria-labelledby="river"><h2 id="river">Data flow</h2>
       ${overview && html`<${Figures} ...${overview} />`}
       ${details && html`<${River} ...${riverOf(cluster, details, rates)} />`}
@@ -128,5 +129,5 @@ export function Flow() {
       <${Empty} title="No line has been read yet">
         ${' '}<a href=${href('components')}>Components</a> shows which files each source has found. A line that is
         written to one of them shows up here at once.<//>`)}
-    ${(seen.lines.length > 0 || ledger?.total.read.lines > 0) && html`<${LastLines} lines=${seen.lines} />`}`;
+    ${(lastLines.length > 0 || ledger?.total.read.lines > 0) && html`<${LastLines} lines=${lastLines} />`}`;
 }

@@ -16,7 +16,7 @@ import { useEffect, useRef, useState } from '../preact.js';
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
  * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
  * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean,
- *   lastMatch?: string, wasPageEmpty?: boolean }} Held `lines` are entries, newest first
+ *   lastMatch?: string, wasPageEmpty?: boolean, filled?: object[] }} Held `lines` are entries, newest first
  */
 
 export const linesMax = 10_000;
@@ -99,7 +99,8 @@ export function merge(held, fresh, areNewer, most = linesMax) {
  * The newest or oldest entries that match, further ones on request, and new ones while they are followed.
  * @param {Wanted} wanted
  * @param {{ isFollowing: boolean, isOldestFirst: boolean, turn: number }} how another `turn` searches again
- * @returns {Held & { loadMore: () => Promise<void>, lost: number, refused: string[] }}
+ * @returns {Held & { loadMore: () => Promise<void>, lost: number, refused: string[],
+ *   gaps: import('../lines.js').Gap[] }}
  */
 export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   const [held, setHeld] = useState(nothing);
@@ -108,13 +109,13 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   const isTailed = isFollowing && !/(^|\s)-?error_kind!?=/.test(wanted.filter);
   /**
    * @param {Record<string, string | number>} more
-   * @param {(before: Held, page: Omit<Held, 'searched'>) => Partial<Held>} take
+   * @param {(before: Held, page: Held) => Partial<Held>} take
    */
   const load = async (more, take) => {
     const { signal } = stop.current;
     try {
-      const { searched, ...page } = await readPage({ ...wanted, ...more }, isOldestFirst, signal);
-      if (!signal.aborted) setHeld(before => ({ ...before, searched, ...take(before, page) }));
+      const page = await readPage({ ...wanted, ...more }, isOldestFirst, signal);
+      if (!signal.aborted) setHeld(before => ({ ...before, searched: page.searched, ...take(before, page) }));
     } catch (failure) {
       if (!signal.aborted) setHeld(before => ({ ...before, failure, isBusy: false }));
     }
@@ -137,12 +138,16 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
       clearTimeout(timer);
     };
   }, [`${parametersOf(wanted)}`, isFollowing, isOldestFirst, turn]);
-  const { lost, refused, failure } = useTail(wanted.filter || '{}', linesPerSecond, isTailed, fresh => {
+  const { lost, refused, failure, gaps } = useTail(wanted.filter || '{}', linesPerSecond, isTailed, fresh => {
     const mine = fresh.filter(line =>
       (!wanted.node || [line.node, line.node_name].includes(wanted.node))
       && (!wanted.tenant || line.tenant === wanted.tenant));
     setHeld(before => ({ ...before, lines: merge(before.lines, mine.reverse(), true) }));
   }, { contains: Boolean(wanted.contains), entries: true });
+  useAfterGap(gaps.at(-1), gap => load({}, (before, page) => ({
+    lines: merge(before.lines, page.lines, true), failure: null,
+    filled: gaps.filter(known => (known === gap ? covers(page, gap) : before.filled?.includes(known))),
+  })));
   const loadMore = async () => {
     if (held.isBusy || held.failure || !held.hasMore || !held.lastMatch || isFull(held.lines)) return;
     setHeld(before => ({ ...before, isBusy: true }));
@@ -156,8 +161,8 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   useEffect(() => {
     if (held.wasPageEmpty) loadMore(); // the list has not changed, so it does not ask
   }, [held.lastMatch]);
-  const rejected = failure?.status === 400 && !held.failure ? [failure.message] : [];
-  return { ...held, loadMore, lost: isTailed ? lost : 0, refused: isTailed ? [...refused, ...rejected] : [] };
+  const unfilled = gaps.filter(gap => !held.filled?.includes(gap));
+  return { ...held, failure: held.failure ?? failure, loadMore, lost, refused, gaps: unfilled };
 }
 
 /**
@@ -177,6 +182,16 @@ async function readPage(parameters, isOldestFirst, signal) {
     searched: answer.searched, failure: null, isBusy: false,
   };
 }
+
+/** @type {(gap: import('../lines.js').Gap | undefined, search: (gap: import('../lines.js').Gap) => void) => void} */
+const useAfterGap = (gap, search) => useEffect(() => {
+  const timer = gap && setTimeout(search, storedAfter, gap);
+  return () => clearTimeout(timer);
+}, [gap]);
+
+/** @type {(page: Held, gap: import('../lines.js').Gap) => boolean} */
+const covers = ({ searched, hasMore, lastMatch }, gap) => searched.stores === searched.nodes
+  && searched.missing.length === 0 && (!hasMore || Number(lastMatch) / 1e6 < gap.from);
 
 /** @param {Line[]} entries */
 const isFull = entries => entries.length >= linesMax

@@ -5,6 +5,7 @@ import { linesOf } from '../entries.js';
 import { correct, findOperatorMistake } from '../filter-advice.js';
 import { marksOf } from '../filter.js';
 import { count, many } from '../format.js';
+import { Gaps } from '../lines.js';
 import { Empty, Failure, href } from '../parts.js';
 import { html, useEffect, useMemo, useState } from '../preact.js';
 import { AlertRule } from './logs-alert.js';
@@ -115,6 +116,7 @@ export function Logs({ query }) {
       ${lines.length > 0 && advice}
       <${Failure} failure=${found.failure ?? failure} />
       <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
+      <${Gaps} gaps=${found.gaps} />
       ${searched?.history?.map(text => html`<p class="why" key=${text}>${text}</p>`)}
       ${searched?.is_host_alone && html`
         <p class="why">Only this host was searched. To search the fleet, use a writer's web UI.</p>`}

@@ -3,7 +3,7 @@ import { countCutBytes, textOfEntry } from '../entries.js';
 import { FieldTable } from '../field-table.js';
 import { examples } from '../filter.js';
 import { count, many, moment, nanoseconds } from '../format.js';
-import { Message, moodOfLevel, originOf, prepend, useTail } from '../lines.js';
+import { Gaps, Message, moodOfLevel, originOf, prepend, useTail } from '../lines.js';
 import { marked } from '../message.js';
 import { Failure, Labels, Title, href } from '../parts.js';
 import { html, useState } from '../preact.js';
@@ -49,7 +49,7 @@ export function Tail({ query, cluster }) {
   const [draft, setDraft] = useState(wanted);
   const [isFrozen, setFrozen] = useState(false);
   const [lines, setLines] = useState([]);
-  const { lost, refused, failure } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
+  const { lost, refused, failure, gaps } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
     for (const line of fresh) line.id ??= ++lastId;
     setLines(before => prepend(before, fresh.slice(-linesMax), linesMax));
   }, { entries: true });
@@ -75,6 +75,7 @@ export function Tail({ query, cluster }) {
     <p class="why">Words, a phrase, labels or LogQL. Earlier lines are in${' '}
       <a href=${`${href('logs')}?${new URLSearchParams({ filter: selector })}`}>Logs</a>.</p>
     <${Failure} failure=${failure} />
+    <${Gaps} gaps=${gaps} />
     ${refused.map(reason => html`<${Failure} key=${reason} failure=${{ message: reason }} />`)}
     ${lost > 0 && html`<p class="why">${many(lost, 'line')} arrived too fast to be shown.
       ${' '}Delivery is not affected.</p>`}

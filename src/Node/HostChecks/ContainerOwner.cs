@@ -1,0 +1,38 @@
+using Weir.Node.Docker;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+using Message = Docker.DotNet.Models.Message;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>What has started a container.</summary>
+internal enum OwnerKind : byte { None, Compose, ComposeRun, Swarm }
+
+/// <summary>The service that a container belongs to, by the labels of its engine.</summary>
+/// <param name="Service">The container's name, if it belongs to none.</param>
+/// <param name="Container">"" for a Swarm service, each of whose tasks is a container with a new name.</param>
+internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Project, string Container)
+{
+    /// <summary>The same for all containers of a service.</summary>
+    public string Key => $"{Project}/{Service}";
+
+    public static string GetName(ContainerListResponse container) =>
+        container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID;
+
+    public static ContainerOwner Find(ContainerListResponse container) => Find(container.Labels, GetName(container));
+
+    public static ContainerOwner Find(Message message) =>
+        Find(message.Actor?.Attributes, message.FindAttribute("name") ?? message.GetContainerId());
+
+    private static ContainerOwner Find(IDictionary<string, string>? labels, string name)
+    {
+        if (FindLabel("com.docker.swarm.service.name") is { } swarm) return new(OwnerKind.Swarm, swarm, "", "");
+        // The containers of `docker compose run` have the labels of the service, and are not part of it.
+        if (FindLabel("com.docker.compose.oneoff") == "True") return new(OwnerKind.ComposeRun, name, "", name);
+        return FindLabel("com.docker.compose.service") is { } service
+            ? new(OwnerKind.Compose, service, FindLabel("com.docker.compose.project") ?? "", name)
+            : new(OwnerKind.None, name, "", name);
+
+        string? FindLabel(string label) =>
+            labels is not null && labels.TryGetValue(label, out var value) && value?.Length > 0 ? value : null;
+    }
+}

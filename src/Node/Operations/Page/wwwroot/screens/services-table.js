@@ -1,0 +1,114 @@
+// The table of services, as `weir services` prints it.
+import { showControls } from '../ansi.js';
+import { useAnswer } from '../api.js';
+import { termOf } from '../filter.js';
+import { bytes, count, duration, many } from '../format.js';
+import { Prose, State, Table, href } from '../parts.js';
+import { html } from '../preact.js';
+
+/**
+ * A figure that is null is unknown.
+ * @typedef {{ name: string, host: string, image: string, state: string, trouble: string, uptime_seconds: number | null,
+ *   restarts: number | null, exit_code: string, exit_reason: string, exit_age_seconds: number | null,
+ *   cpu_seconds: number | null, memory_bytes: number | null }} Container
+ * @typedef {{ check: string, summary: string, remedy: string, example: string }} Finding
+ * @typedef {{ name: string, state: string, trouble: string, host_count: number, hosts: string[],
+ *   container_count: number, running_count: number, container_names: string[], lines_per_minute: number | null,
+ *   bytes_per_day: number | null, errors: number | null, has_more_errors: boolean, backlog_lines: number | null,
+ *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
+ *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null }} Service
+ * @typedef {{ services: Service[], more: number, missing: string[], notes: string[] }} ServiceList
+ */
+
+export const servicesPath = '/api/v1/services/status';
+export const listEvery = 10; // seconds
+export const unknown = () => html`<span class="soft">unknown</span>`;
+
+const servicesShown = 12;
+const missingShown = 5;
+
+/** @type {(service: Service, text: string) => string | undefined} its name or a container's, if one has the text */
+export const findName = (service, text) =>
+  [service.name, ...service.container_names].find(name => name.toLowerCase().includes(text.trim().toLowerCase()));
+
+/** @param {{ state: string, trouble: string, running_count?: number, container_count?: number }} props */
+export function ServiceState({ state, trouble, running_count: running, container_count: all }) {
+  const calm = ['running', 'logging'].includes(state) ? 'well' : 'plain';
+  const part = running > 0 && running < all ? ` ${running}/${all}` : '';
+  return html`<${State} mood=${trouble ? 'wrong' : calm}>
+    ${state}${part}${trouble && `, ${trouble.replaceAll('_', ' ')}`}<//>`;
+}
+
+/**
+ * Lines in the last hour, with the errors in front. A single error stays visible among many lines.
+ * @param {{ service: Service }} props
+ */
+function Chart({ service: { line_trend: lines, error_trend: errors } }) {
+  const most = Math.max(1, ...lines, ...errors);
+  const draw = (/** @type {number[]} */ trend) => trend.map((value, x) =>
+    (value > 0 ? `M${x} 1h.8v-${Math.max(0.15, value / most).toFixed(2)}h-.8z` : '')).join('');
+  return html`
+    <svg class="volume" viewBox=${`0 0 ${lines.length} 1`} preserveAspectRatio="none" role="img"
+      aria-label="Lines and errors in the last hour"><path d=${draw(lines)} /><path d=${draw(errors)} /></svg>`;
+}
+
+/** @type {(row: Service, search: Record<string, string>) => unknown} */
+function showErrors({ errors, has_more_errors: hasMore }, search) {
+  if (!errors) return errors === null || hasMore ? unknown() : '0';
+  return html`<a class="wrong" href=${`${href('logs', 'errors')}?${new URLSearchParams({ ...search, since: '1h' })}`}>
+    ${count(errors)}${hasMore && '+'}</a>`;
+}
+
+/** @param {Service} row */
+function showBacklog({ backlog_lines: lines, has_more_backlog: hasMore }) {
+  if (!lines) return lines === null || hasMore ? unknown() : '–';
+  return html`<span class="late">${hasMore ? `${count(lines)}+ lines` : many(lines, 'line')}</span>`;
+}
+
+/** @type {(value: number | null, format: (value: number) => string) => unknown} */
+export const showKnown = (value, format) => (value === null ? unknown() : format(value));
+
+/** @param {{ rows: Service[], service?: string }} props with `service`, the rows are its hosts */
+export function ServiceTable({ rows, service }) {
+  /** @type {([string, (row: Service) => unknown, string?] | false)[]} */
+  const columns = [
+    service ? ['Host', row => html`<b>${showControls(row.name)}</b>`, 'name']
+      : ['Service', row => html`<a href=${href('services', row.name)}><b>${showControls(row.name)}</b></a>`, 'name'],
+    ['State', row => html`<${ServiceState} ...${row} />`, 'condition'],
+    !service && new Set(rows.flatMap(row => row.hosts)).size > 1 && ['Hosts', row => html`
+      <span title=${row.hosts.join(', ')}>${row.host_count === 1 ? row.hosts[0] : count(row.host_count)}</span>`],
+    ['Last hour', row => html`<${Chart} service=${row} />`],
+    ['Lines/min', row => showKnown(row.lines_per_minute, rate => (rate > 0 && rate < 1 ? '< 1' : count(rate))),
+      'number'],
+    ['Bytes/day', row => showKnown(row.bytes_per_day, bytes), 'number'],
+    ['Errors/h', row => showErrors(row, {
+      filter: termOf('service', service ?? row.name), ...(service && row.host_count === 1 && { node: row.name }),
+    }), 'number'],
+    ['Backlog', showBacklog, 'number'],
+    ['Last line', row => showKnown(row.last_line_age_seconds, age => `${duration(Math.max(1, age))} ago`), 'number'],
+  ];
+  return html`<div class="service-table"><${Table} label=${service ? 'Hosts' : 'Services'} columns=${columns}
+    rows=${rows} keyOf=${(/** @type {Service} */ row) => row.name} isShort /></div>`;
+}
+
+/** @param {{ list: ServiceList }} props */
+export const Coverage = ({ list: { missing, notes } }) => html`
+  ${missing.length > 0 && html`
+    <p class="why wrong" title=${missing.join('\n')}>The list is partial: ${missing.slice(0, missingShown).join('; ')}
+      ${missing.length > missingShown && '; and more'}.</p>`}
+  ${notes.map(note => html`<p class="why" key=${note}><${Prose} text=${note} /></p>`)}`;
+
+/** The first services, on the first screen. */
+export function ServicesSection() {
+  /** @type {{ data: ServiceList | null, failure: import('../api.js').Refusal | null }} */
+  const { data, failure } = useAnswer(servicesPath, listEvery);
+  if (!failure && !data?.services.length && !data?.missing.length) return null;
+  const reason = failure?.status === 404 ? 'the writer runs an older version.' : failure?.message;
+  return html`
+    <section class="services" aria-labelledby="services">
+      <h2 id="services">Services${data?.services.length > servicesShown && html`
+        <a href=${href('services')}>All ${count(data.services.length + data.more)}</a>`}</h2>
+      ${data ? html`<${ServiceTable} rows=${data.services.slice(0, servicesShown)} /><${Coverage} list=${data} />`
+        : html`<p class="why">The services are unknown: ${reason}</p>`}
+    </section>`;
+}

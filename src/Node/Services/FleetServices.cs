@@ -1,0 +1,120 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Google.Protobuf;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Services;
+
+/// <summary>Asks all nodes for their services, for one request.</summary>
+internal sealed class FleetServices(Participation cluster, ListServices wanted, TimeProvider time)
+{
+    private readonly NodeNames _names = cluster.Members.Names;
+    private readonly ConcurrentQueue<NodeServices> _answers = new();
+    private readonly ConcurrentQueue<string> _missing = new();
+    private int _olderNodes;
+
+    public async Task<ServiceList> ListAsync(IReadOnlyList<ServiceFinding> findings, CancellationToken cancel)
+    {
+        var members = cluster.Members.All.Where(node => wanted.Tenants.Count == 0
+            || wanted.Tenants.Any(tenant => HostRights.IsEnrolledFor(node.State, tenant))).ToList();
+        var live = members.FindAll(node => node.IsLive);
+        using var timeUp = new CancellationTokenSource(ServiceLimits.GetFleetTimeMax(live.Count), time);
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
+        await Parallel.ForEachAsync(
+            live, new ParallelOptions { MaxDegreeOfParallelism = ServiceLimits.NodesAtOnceMax },
+            (node, _) => AskAsync(node, node.Id == cluster.Self.Id ? cancel : late.Token));
+
+        var expected = wanted.Tenants.Count == 0 ? cluster.Members.Inventory?.FindAbsent() : null;
+        var absent = members.Where(node => node.Condition != MemberCondition.Left).Select(node => node.State.Name)
+            .Concat(expected?.Select(host => host.Name) ?? []).Except(live.Select(node => node.State.Name));
+        var missing = _missing.Concat(absent.Select(name => $"node {name} is unreachable"))
+            .Order(StringComparer.Ordinal).ToList();
+        if (missing.Count > ServiceLimits.NamesMax)
+            missing = [.. missing.Take(ServiceLimits.NamesMax), $"and {missing.Count - ServiceLimits.NamesMax} more"];
+        var rows = ServiceRows.Merge(_answers, findings, showsDetails: wanted.Name.Length > 0)
+            .FindAll(row => wanted.Name.Length == 0 || row.Name == wanted.Name);
+        return new ServiceList(
+            [.. rows.Take(ServiceLimits.RowsMax)], Math.Max(0, rows.Count - ServiceLimits.RowsMax), missing,
+            [.. ListNotes(rows)]);
+    }
+
+    private IEnumerable<string> ListNotes(List<ServiceRow> rows)
+    {
+        if (cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer))
+            yield return "Only this host is included. Ask a writer to see the fleet.";
+        if (_olderNodes > 0)
+        {
+            yield return $"{Amount.Of(_olderNodes, "node runs", "nodes run")} a release before 0.7.0, which reports "
+                + "only findings and an average rate of lines.";
+        }
+
+        if (!wanted.OnlyNames && rows.Exists(row => row.Errors is null && row.BytesPerDay is not null))
+            yield return "Counting errors needs a level label or stored lines: start Weir with `--store.copy 3d`.";
+    }
+
+    private async ValueTask AskAsync(Member node, CancellationToken late)
+    {
+        var name = _names.Of(node.Id);
+        try
+        {
+            late.ThrowIfCancellationRequested();
+            var since = StreamCount.HourOf(UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.TrendPeriod));
+            var request = node.State.ListsServices
+                ? new Request { ListServices = wanted }
+                : new Request { CountStreams = new CountStreams { Selector = "{}", Since = since } };
+            var answer = await cluster.Requests.AskAsync(node.Id, request, late);
+            if (answer.IsError)
+            {
+                _missing.Enqueue($"node {name} did not answer: {answer.Error}");
+                return;
+            }
+
+            var report = node.State.ListsServices ? ServiceReport.Parser.ParseFrom(answer.Json.Span)
+                : ReadOlder(node, NodeAnswers.Read<StreamCounts>(answer), since);
+            _answers.Enqueue(new NodeServices(name, report));
+            foreach (var gap in report.Gaps) _missing.Enqueue($"node {name} {gap}");
+        }
+        catch (OperationCanceledException)
+        {
+            _missing.Enqueue($"node {name} did not answer in time");
+        }
+        catch (Exception malformed) when (malformed is InvalidProtocolBufferException or JsonException)
+        {
+            _missing.Enqueue($"node {name} returned an invalid response");
+        }
+    }
+
+    /// <summary>Nodes of 0.6.0 and earlier count lines by stream and hour.</summary>
+    private ServiceReport ReadOlder(Member node, StreamCounts counts, int since)
+    {
+        if (counts.Streams?.All(stream => stream is { Labels: not null, Hours: not null }) != true)
+            throw new JsonException("a stream is incomplete");
+        Interlocked.Increment(ref _olderNodes);
+        var first = DateTimeOffset.UnixEpoch.AddHours(since).ToUnixTimeMilliseconds();
+        var start = counts.HasEarlierLines ? first : Math.Max(first, counts.TopologySinceMs);
+        var minutes = Math.Max(1, (time.GetUtcNow().ToUnixTimeMilliseconds() - start) / 60_000.0);
+        var labelSets = new LabelSets();
+        var services =
+            from stream in counts.Streams
+            let lane = node.State.Lanes.FirstOrDefault(
+                known => known.Destination == stream.Destination && known.Tenant == stream.Tenant)
+            where ServiceReporter.IsWanted(wanted, lane?.PushedAs ?? stream.Tenant)
+            let labels = PushDecoder.ParseLabels(stream.Labels, labelSets)
+            where labels is not null
+            group stream by ServiceName.OfErrors(labels) into service
+            let lines = service.GroupBy(stream => stream.Destination)
+                .Max(copy => copy.SelectMany(stream => stream.Hours).Sum(hour => (double)hour.Entries))
+            select new ServicePart { Name = service.Key, IsRead = true, LinesPerMinute = lines / minutes };
+        return new ServiceReport { Services = { services } };
+    }
+}

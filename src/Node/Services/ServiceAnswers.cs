@@ -1,0 +1,69 @@
+namespace Weir.Node.Services;
+
+/// <param name="Services">Those in trouble first.</param>
+/// <param name="More">The number of services beyond the limit.</param>
+/// <param name="Missing">The nodes that have not answered in full, and why.</param>
+/// <param name="Notes">How to read the list.</param>
+internal sealed record ServiceList(
+    IReadOnlyList<ServiceRow> Services, int More, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes);
+
+/// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
+internal sealed record ServiceRow(string Name)
+{
+    /// <summary>The engine's word for its containers. Without any: logging, quiet or unknown.</summary>
+    public string State { get; init; } = "";
+
+    /// <summary>One of <see cref="ServiceRows.Troubles"/>, or "".</summary>
+    public string Trouble { get; init; } = "";
+
+    public int HostCount { get; init; }
+
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    /// <summary>Without one-off runs, unless it has no others.</summary>
+    public int ContainerCount { get; init; }
+
+    public int RunningCount { get; init; }
+
+    public IReadOnlyList<string> ContainerNames { get; init; } = [];
+
+    public double? LinesPerMinute { get; init; }
+
+    public double? BytesPerDay { get; init; }
+
+    /// <summary>Entries in the last hour.</summary>
+    public long? Errors { get; init; }
+
+    /// <summary>The count is a lower bound.</summary>
+    public bool HasMoreErrors { get; init; }
+
+    public long? BacklogLines { get; init; }
+
+    /// <summary>The count is a lower bound.</summary>
+    public bool HasMoreBacklog { get; init; }
+
+    public double? LastLineAgeSeconds { get; init; }
+
+    /// <summary>In equal parts of the last hour, as is <see cref="ErrorTrend"/>.</summary>
+    public long[] LineTrend { get; init; } = [];
+
+    public long[] ErrorTrend { get; init; } = [];
+
+    public IReadOnlyList<ServiceFinding> Findings { get; init; } = [];
+
+    /// <summary>Only if one service was requested, as are its containers. Each is named after its host.</summary>
+    public IReadOnlyList<ServiceRow>? ByHost { get; init; }
+
+    public IReadOnlyList<ContainerRow>? Containers { get; init; }
+}
+
+/// <summary>A finding of the host checks about containers.</summary>
+/// <param name="Service">By the labels of the engine, which the lines need not share.</param>
+internal sealed record ServiceFinding(
+    string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example);
+
+/// <param name="ExitCode">Of its last exit; "" if that is unknown, as for the reason.</param>
+/// <param name="CpuSeconds">Since its start.</param>
+internal sealed record ContainerRow(
+    string Name, string Host, string Image, string State, string Trouble, double? UptimeSeconds, long? Restarts,
+    string ExitCode, string ExitReason, double? ExitAgeSeconds, double? CpuSeconds, long? MemoryBytes);

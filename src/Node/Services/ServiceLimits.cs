@@ -1,0 +1,40 @@
+using Weir.Node.Operations.Search;
+
+namespace Weir.Node.Services;
+
+/// <summary>The periods and sizes of the list of services.</summary>
+internal static class ServiceLimits
+{
+    /// <summary>On one node: at most about 2 MB.</summary>
+    public const int ServicesMax = 2000;
+
+    /// <summary>Of one engine, and the container labels of one node.</summary>
+    public const int ContainersMax = 2000;
+
+    /// <summary>Containers of one service and engine whose details are read.</summary>
+    public const int InspectedMax = 32;
+
+    /// <summary>Rows of an answer, with those in trouble first.</summary>
+    public const int RowsMax = 5000;
+
+    /// <summary>The hosts and containers that a row names, and the nodes that an answer names as missing.</summary>
+    public const int NamesMax = 100;
+
+    /// <summary>Half of the requests that a node can have in progress.</summary>
+    public const int NodesAtOnceMax = 512;
+
+    public const int TrendBuckets = PatternScan.TrendBuckets;
+
+    public static readonly TimeSpan TrendPeriod = TimeSpan.FromHours(1);
+
+    /// <summary>A service without a container is listed for this long after its last line.</summary>
+    public static readonly TimeSpan ListedFor = TimeSpan.FromDays(1);
+
+    /// <summary>For the scan of a store or a backlog. The node's other requests wait meanwhile.</summary>
+    public static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(1);
+
+    public static readonly TimeSpan EngineTimeMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long the list waits for the answers of up to 2,000 nodes, and again for each 2,000 more.</summary>
+    public static TimeSpan GetFleetTimeMax(int nodes) => TimeSpan.FromSeconds(2.4) * (1 + nodes / 2000);
+}

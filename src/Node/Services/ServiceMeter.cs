@@ -1,0 +1,178 @@
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Services;
+
+/// <summary>Adds up the stream counts of committed fragments by service. It reads no line and has no timer. Any thread.
+/// </summary>
+internal sealed class ServiceMeter(TimeProvider time)
+{
+    private const int CachedStreamsMax = 10_000;
+
+    /// <summary>The rate of lines covers up to five minutes.</summary>
+    private const int RateBuckets = 2;
+
+    /// <summary>For this long after a start, old lines are history, which says nothing about a rate.</summary>
+    private static readonly TimeSpan CatchUpTime = TimeSpan.FromMinutes(5);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Key, Volume> _volumes = [];
+    private readonly Dictionary<(string Destination, string Tenant, LabelSet Labels), KnownStream> _streams = [];
+    private readonly long _startedAt = time.GetTimestamp();
+    private readonly long _startClock = UnixNanoseconds.Of(time.GetUtcNow());
+    private TimeSpan? _evictedAt;
+    private int _containers;
+
+    /// <summary>Services were forgotten within the last hour, because there are too many.</summary>
+    public bool IsIncomplete
+    {
+        get
+        {
+            lock (_gate) return Now - _evictedAt < ServiceLimits.TrendPeriod;
+        }
+    }
+
+    private TimeSpan Now => time.GetElapsedTime(_startedAt);
+
+    /// <summary>Runs on the committer's loop.</summary>
+    public void Add(Fragment fragment)
+    {
+        var counts = fragment.Streams;
+        if (counts.Count == 0 || fragment.ReplacedId != 0) return;
+        var facts = fragment.Facts;
+        var encodedBytes = 0.0;
+        for (var i = 0; i < counts.Count; i++) encodedBytes += counts[i].EncodedBytes;
+        var framingBytes = (encodedBytes - facts.LineBytes) / facts.Entries;
+        lock (_gate)
+        {
+            var now = Now;
+            var isHistory = now < CatchUpTime && (fragment.HasOldLines || facts.TimestampMin < _startClock);
+            for (var i = 0; i < counts.Count; i++)
+            {
+                var count = counts[i];
+                var (volume, level) = GetOrAdd(fragment.Key.Destination, fragment.Key.Tenant, count.Labels);
+                var newest = Math.Min(facts.TimestampMax, (count.Hour + 1L) * StreamCount.HourNanoseconds);
+                volume.Newest = Math.Max(volume.Newest, newest);
+                volume.SeenAt = now;
+                if (isHistory) continue;
+                volume.Lines.Add(now, count.Entries);
+                volume.Bytes.Add(now, (long)Math.Round(count.EncodedBytes - framingBytes * count.Entries));
+                if (level >= LineLevel.Error) volume.Errors.Add(now, count.Entries);
+            }
+        }
+    }
+
+    /// <summary>Lists the service of a stream from before the start, so that a restart hides no silent one.</summary>
+    public void AddEarlier(string destination, string tenant, LabelSet labels)
+    {
+        lock (_gate)
+            if (_volumes.Count < ServiceLimits.ServicesMax) GetOrAdd(destination, tenant, labels);
+    }
+
+    /// <param name="isWanted">Gets a destination and a tenant.</param>
+    public List<ServicePart> Read(Func<string, string, bool> isWanted)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            return
+            [
+                .. from known in _volumes
+                   where now - known.Value.SeenAt < ServiceLimits.ListedFor
+                       && isWanted(known.Key.Destination, known.Key.Tenant)
+                   group known by known.Key.Service into service
+                   // A line that goes to several destinations was written once.
+                   select service.GroupBy(known => known.Key.Destination, known => known.Value)
+                       .Select(volumes => Describe(service.Key, [.. volumes], now))
+                       .OrderByDescending(part => part.Lines.Sum())
+                       .ThenBy(part => part.HasLastLineAgeMs ? part.LastLineAgeMs : long.MaxValue).First(),
+            ];
+        }
+    }
+
+    private ServicePart Describe(string name, List<Volume> volumes, TimeSpan now)
+    {
+        var part = new ServicePart
+        {
+            Name = name, IsRead = true,
+            LinesPerMinute = volumes.Sum(volume => volume.Lines.ReadRate(now, RateBuckets)) * TimeSpan.SecondsPerMinute,
+            BytesPerDay = volumes.Sum(volume => volume.Bytes.ReadRate(now)) * TimeSpan.SecondsPerDay,
+            Lines = { ServiceRows.AddUp(volumes.Select(volume => volume.Lines.Read(now))) },
+            ContainerLabels = { volumes.SelectMany(volume => volume.Containers).Distinct() },
+        };
+        if (volumes.Exists(volume => volume.HasLevels))
+            part.Errors.Add(ServiceRows.AddUp(volumes.Select(volume => volume.Errors.Read(now))));
+        var newest = volumes.Max(volume => volume.Newest);
+        if (newest == 0) return part;
+        // A timestamp in the future must not hide a silence.
+        var silence = now - volumes.Max(volume => volume.SeenAt);
+        var age = time.GetUtcNow() - UnixNanoseconds.ToTime(newest);
+        part.LastLineAgeMs = (long)Math.Max(silence.TotalMilliseconds, age.TotalMilliseconds);
+        return part;
+    }
+
+    private KnownStream GetOrAdd(string destination, string tenant, LabelSet labels)
+    {
+        if (_streams.TryGetValue((destination, tenant, labels), out var known)) return known;
+        if (_streams.Count >= CachedStreamsMax) _streams.Clear();
+        var key = new Key(destination, tenant, ServiceName.OfErrors(labels));
+        if (!_volumes.TryGetValue(key, out var volume))
+        {
+            if (_volumes.Count >= ServiceLimits.ServicesMax) EvictSilent();
+            volume = _volumes[key] = new Volume();
+        }
+
+        if (labels.TryGet("container", out var container)) AddContainer(volume, container);
+        var level = LineLevels.OfStream(labels);
+        volume.HasLevels |= level is not null;
+        return _streams[(destination, tenant, labels)] = new KnownStream(volume, level);
+    }
+
+    private void AddContainer(Volume volume, string container)
+    {
+        if (!volume.Containers.Add(container) || ++_containers <= ServiceLimits.ContainersMax) return;
+        // The containers that still log return with their next line.
+        foreach (var other in _volumes.Values) other.Containers.Clear();
+        _streams.Clear();
+        volume.Containers.Add(container);
+        _containers = 1;
+    }
+
+    private void EvictSilent()
+    {
+        foreach (var (key, volume) in _volumes.OrderBy(known => known.Value.SeenAt).Take(_volumes.Count / 4))
+        {
+            _volumes.Remove(key);
+            if (Now - volume.SeenAt < ServiceLimits.ListedFor) _evictedAt = Now;
+        }
+
+        _streams.Clear();
+    }
+
+    private readonly record struct Key(string Destination, string Tenant, string Service);
+
+    private readonly record struct KnownStream(Volume Volume, LineLevel? Level);
+
+    private sealed class Volume
+    {
+        public SlidingCounts Lines { get; } = new(ServiceLimits.TrendPeriod);
+
+        public SlidingCounts Errors { get; } = new(ServiceLimits.TrendPeriod);
+
+        public SlidingCounts Bytes { get; } = new(TimeSpan.FromDays(1));
+
+        public HashSet<string> Containers { get; } = [];
+
+        /// <summary>A label has the level of its lines. Otherwise only a store can count its errors.</summary>
+        public bool HasLevels { get; set; }
+
+        /// <summary>The latest timestamp, in Unix nanoseconds; 0 if no line was read since the start.</summary>
+        public long Newest { get; set; }
+
+        public TimeSpan SeenAt { get; set; }
+    }
+}

@@ -1,0 +1,161 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Services;
+
+/// <summary>The answer of one node.</summary>
+internal sealed record NodeServices(string Host, ServiceReport Report);
+
+/// <summary>Merges the reports of nodes and the findings into one row for each service. It is pure.</summary>
+internal static class ServiceRows
+{
+    /// <summary>The worst first.</summary>
+    public static readonly string[] Troubles = ["down", "crashing", "crashed", "out_of_memory", "unhealthy"];
+
+    /// <summary>A service has the first of these states that one of its containers has.</summary>
+    private static readonly string[] States = ["running", "restarting", "paused", "exited"];
+
+    /// <summary>Limits each number from another node, so that no sum overflows.</summary>
+    private const long NumberMax = 1L << 40;
+
+    /// <returns>Those in trouble first, then those with errors, then those with a backlog.</returns>
+    public static List<ServiceRow> Merge(
+        IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails)
+    {
+        var byHost = findings.ToLookup(finding => finding.Host);
+        var shares = nodes.OrderBy(node => node.Host, StringComparer.Ordinal).SelectMany(
+            node => node.Report.Services,
+            (node, part) => new Share(node, part, [.. byHost[node.Host].Where(finding => Concerns(finding, part))]))
+            .ToList();
+        // A finding stays visible while its host does not answer.
+        shares.AddRange([.. findings.Except(shares.SelectMany(share => share.Findings)).Select(finding => new Share(
+            new NodeServices(finding.Host, new()), new ServicePart { Name = finding.Service }, [finding]))]);
+        return Sort(shares.GroupBy(share => share.Part.Name).Select(service =>
+            showsDetails ? CreateDetailed(service.Key, [.. service]) : Create(service.Key, [.. service])));
+    }
+
+    public static long[] AddUp(IEnumerable<IList<long>> trends)
+    {
+        var sum = new long[ServiceLimits.TrendBuckets];
+        foreach (var trend in trends)
+            for (var i = 0; i < Math.Min(sum.Length, trend.Count); i++) sum[i] += Math.Clamp(trend[i], 0, NumberMax);
+        return sum;
+    }
+
+    private static List<ServiceRow> Sort(IEnumerable<ServiceRow> rows) =>
+    [
+        .. rows.OrderBy(row => Rank(Troubles, row.Trouble)).ThenByDescending(row => row.Errors > 0)
+            .ThenByDescending(row => row.BacklogLines > 0).ThenBy(row => row.State is not ("running" or "logging"))
+            .ThenBy(row => row.Name, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Any other word comes last.</summary>
+    private static uint Rank(string[] order, string word) => unchecked((uint)Array.IndexOf(order, word));
+
+    private static bool Concerns(ServiceFinding finding, ServicePart part) => part.Containers.Count == 0
+        ? part.Name == finding.Service
+        : part.Containers.Any(container => container.Owner == finding.Service && container.Project == finding.Project);
+
+    private static ServiceRow CreateDetailed(string name, List<Share> shares) => Create(name, shares) with
+    {
+        ByHost = Sort(SelectHosts(shares).GroupBy(share => share.Host).Select(host => Create(host.Key, [.. host]))),
+        Containers =
+        [
+            .. shares.SelectMany(share => share.Part.Containers, Describe).OrderBy(row => Rank(Troubles, row.Trouble))
+                .ThenBy(row => $"{row.Host} {row.Name}", StringComparer.Ordinal).Take(ServiceLimits.RowsMax),
+        ],
+    };
+
+    private static List<Share> SelectHosts(List<Share> shares) =>
+        shares.TrueForAll(share => share.IsOnlyStored) ? shares : shares.FindAll(share => !share.IsOnlyStored);
+
+    private static ServiceRow Create(string name, List<Share> shares)
+    {
+        var hosts = SelectHosts(shares).Select(share => share.Host).Distinct().ToList();
+        var parts = shares.ConvertAll(share => share.Part);
+        var all = parts.SelectMany(part => part.Containers).ToList();
+        var containers = all.TrueForAll(known => known.IsOneOff) ? all : all.FindAll(known => !known.IsOneOff);
+        var findings = shares.SelectMany(share => share.Findings).OrderBy(known => Rank(Troubles, GetTrouble(known)));
+        var rate = Sum(parts.Where(part => part.HasLinesPerMinute).Select(part => part.LinesPerMinute));
+        var labels = parts.SelectMany(part => part.ContainerLabels);
+        return AddErrors(shares, new ServiceRow(name)
+        {
+            State = containers.Select(container => container.State).MinBy(state => Rank(States, state))
+                ?? rate switch { null => "unknown", > 0 => "logging", _ => "quiet" },
+            Trouble = findings.Select(GetTrouble).Concat(containers.Select(GetTrouble))
+                .MinBy(trouble => Rank(Troubles, trouble)) ?? "",
+            HostCount = hosts.Count,
+            Hosts = [.. hosts.Take(ServiceLimits.NamesMax)],
+            ContainerCount = containers.Count,
+            RunningCount = containers.Count(container => container.State == "running"),
+            ContainerNames =
+            [
+                .. all.Select(container => container.Name).Union(labels.Select(label => label.TrimStart('/')))
+                    .Take(ServiceLimits.NamesMax),
+            ],
+            LinesPerMinute = rate,
+            BytesPerDay = parts.Exists(part => part.HasLinesPerMinute && !part.HasBytesPerDay)
+                ? null : Sum(parts.Where(part => part.HasBytesPerDay).Select(part => Math.Round(part.BytesPerDay))),
+            BacklogLines =
+                (long?)Sum(parts.Where(part => part.HasBacklogLines).Select(part => 1.0 * part.BacklogLines)),
+            HasMoreBacklog = shares.Exists(share =>
+                share.Part.IsRead && (share.Node.Report.HasMoreBacklog || !share.Part.HasBacklogLines)),
+            LastLineAgeSeconds = parts.Min(part => ToSeconds(part.HasLastLineAgeMs, part.LastLineAgeMs)),
+            LineTrend = AddUp(parts.Select(part => part.Lines)),
+            Findings = [.. findings.Take(ServiceLimits.NamesMax)],
+        });
+    }
+
+    /// <summary>A writer's store can have the same lines as the copies on the hosts, so the larger count is used.
+    /// </summary>
+    private static ServiceRow AddErrors(List<Share> shares, ServiceRow row)
+    {
+        var counted = shares.FindAll(share => share.Part.Errors.Count > 0);
+        if (counted.Count == 0) return row;
+        var trend = counted.GroupBy(share => share.Part.IsCentral, share => share.Part.Errors)
+            .Select(trends => AddUp(trends)).MaxBy(sum => sum.Sum())!;
+        var lacksHosts = !counted.Exists(share => share.Part.IsCentral)
+            && shares.Exists(share => share.Part.IsRead && share.Part.Errors.Count == 0);
+        return row with
+        {
+            Errors = trend.Sum(), ErrorTrend = trend,
+            HasMoreErrors = lacksHosts || counted.Exists(share => share.Node.Report.HasMoreErrors),
+        };
+    }
+
+    private static double? Sum(IEnumerable<double> numbers)
+    {
+        var known = numbers.Where(double.IsFinite).ToList();
+        return known.Count == 0 ? null : Math.Round(known.Sum(number => Math.Clamp(number, 0, long.MaxValue)), 2);
+    }
+
+    private static double? ToSeconds(bool isKnown, long milliseconds) => isKnown ? milliseconds / 1000.0 : null;
+
+    private static string GetTrouble(ServiceFinding finding) => finding.Check switch
+    {
+        "down" => "down",
+        "crashes" => "crashing",
+        "memory" => "out_of_memory",
+        _ => "unhealthy",
+    };
+
+    private static string GetTrouble(ContainerPart container)
+    {
+        if (container.State == "restarting" && container.ExitReason != "finished") return "crashing";
+        if (container.HasCrashed) return "crashed";
+        return container.IsUnhealthy ? "unhealthy" : "";
+    }
+
+    private static ContainerRow Describe(Share share, ContainerPart container) => new(
+        container.Name, share.Host, container.Image, container.State, GetTrouble(container),
+        ToSeconds(container.HasUptimeMs, container.UptimeMs), container.HasRestarts ? container.Restarts : null,
+        container.ExitCode, container.ExitReason, ToSeconds(container.HasExitAgeMs, container.ExitAgeMs),
+        container.HasCpuNs ? container.CpuNs / 1e9 : null, container.HasMemoryBytes ? container.MemoryBytes : null);
+
+    /// <summary>One service on one node.</summary>
+    private sealed record Share(NodeServices Node, ServicePart Part, ServiceFinding[] Findings)
+    {
+        public string Host => Node.Host;
+
+        public bool IsOnlyStored => !Part.IsRead && Part.Containers.Count == 0 && Findings.Length == 0;
+    }
+}

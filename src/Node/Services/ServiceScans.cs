@@ -1,0 +1,115 @@
+using System.Text;
+using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Services;
+
+internal sealed record TenantService(string Tenant, string Name);
+
+/// <summary>The counts of one scan. They are lower bounds unless it is complete.</summary>
+internal sealed record ScanResult<T>(Dictionary<TenantService, T> Counts, bool IsComplete);
+
+/// <summary>Counts each service's errors in the store and its lines in the spool. One caller at a time.</summary>
+internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore? store, TimeProvider time)
+{
+    /// <summary>A result is reused for this multiple of the time that it took, however many people look.</summary>
+    private const int RestFactor = 10;
+
+    /// <summary>Younger lines are in transit, which is no backlog.</summary>
+    private static readonly TimeSpan BacklogAgeMin = TimeSpan.FromSeconds(5);
+
+    private long _scannedAt;
+    private TimeSpan _rest;
+
+    public ScanResult<long[]> Errors { get; private set; } = new([], IsComplete: true);
+
+    public ScanResult<long> Backlog { get; private set; } = new([], IsComplete: true);
+
+    public List<TenantService> ListStored()
+    {
+        if (store is null) return [];
+        var from = UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.ListedFor);
+        return [.. store.Tenants.SelectMany(tenant => store.Streams(tenant, from, long.MaxValue)).Select(stream =>
+            new TenantService(stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant, stream.Service))
+            .Distinct()];
+    }
+
+    public async Task RefreshAsync()
+    {
+        if (time.GetElapsedTime(_scannedAt) < _rest) return;
+        _scannedAt = time.GetTimestamp();
+        using var late = new CancellationTokenSource(ServiceLimits.ScanTimeMax, time);
+        var errors = CountErrorsAsync(late.Token);
+        Backlog = await CountBacklogAsync(late.Token);
+        Errors = await errors;
+        _rest = time.GetElapsedTime(_scannedAt) * RestFactor;
+    }
+
+    private static async Task<bool> TryCompleteAsync(Task scan)
+    {
+        try
+        {
+            await scan;
+            return true;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or IOException or PushException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Groups them as <c>weir errors</c> does, so that both have the same counts.</summary>
+    private async Task<ScanResult<long[]>> CountErrorsAsync(CancellationToken late)
+    {
+        if (store is null) return Errors;
+        var now = time.GetUtcNow();
+        var from = UnixNanoseconds.Of(now - ServiceLimits.TrendPeriod);
+        var query = new LineQuery(LogFilter.All, from, UnixNanoseconds.Of(now));
+        var grouping = new ErrorGrouping(query, new GroupErrors { HistoryFrom = from });
+        // On a thread of its own: those of the pool are for delivery.
+        var isComplete = await TryCompleteAsync(Task.Factory.StartNew(
+            () => new StoreSearch(store, new LabelSets()).VisitErrors(query, grouping.Add, late), late,
+            TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var part = grouping.Complete(oldest: 0, isCopy: false);
+        var counts = part.Kinds.Where(kind => !kind.IsOld)
+            .GroupBy(kind => new TenantService(kind.Tenant, kind.Service), kind => kind.Trend)
+            .ToDictionary(trends => trends.Key, trends => ServiceRows.AddUp(trends));
+        return new(counts, isComplete && part.Unlisted == 0);
+    }
+
+    private async Task<ScanResult<long>> CountBacklogAsync(CancellationToken late)
+    {
+        var counts = new Dictionary<TenantService, long>();
+        if (!delivery.Lanes.Any(lane => lane.OldestAge >= BacklogAgeMin)) return new(counts, IsComplete: true);
+        var labelSets = new LabelSets();
+        var isFirstCopy = SeenLines.CreateFilter(delivery);
+        var search = new SpoolSearch(spool, delivery, labelSets, tenant: null, (_, _) => true, Count);
+        return new(counts, await TryCompleteAsync(search.ReadAsync(isForward: true, late)));
+
+        void Count(ReadOnlyMemory<byte> body, LineOrigin origin)
+        {
+            late.ThrowIfCancellationRequested();
+            if (origin.State != LineState.Waiting) return;
+            var reader = new PushRequestReader(LogFragments.Unpack(body.Span));
+            for (var token = reader.Read(); token == PushToken.Stream;)
+            {
+                var stream = PushDecoder.ParseLabels(Encoding.UTF8.GetString(reader.Labels), labelSets);
+                if (stream is null) return;
+                var lines = 0;
+                for (token = reader.Read(); token == PushToken.Entry; token = reader.Read())
+                    if (isFirstCopy?.Invoke(origin.Tenant, stream, reader.Timestamp, reader.Line) != false) lines++;
+                var service = new TenantService(origin.Tenant, ServiceName.OfErrors(stream));
+                counts[service] = counts.GetValueOrDefault(service) + lines;
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Weir.Node.Alerting;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Features;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Services;
+
+/// <summary>The state of every service of the fleet, computed on request.</summary>
+/// <param name="getAlerts">Returns null in a trial.</param>
+internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [ServicesCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [new Routes(fleet, getAlerts)];
+
+    private sealed class Routes(FleetContext fleet, Func<AlertService?> getAlerts) : IAdminRoutes
+    {
+        public void Map(IEndpointRouteBuilder routes) => routes.MapGet(FilterHints.ServicesPath, ListAsync);
+
+        private async Task ListAsync(HttpContext context)
+        {
+            var query = context.Request.Query;
+            var wanted = new ListServices { Name = $"{query["name"]}", OnlyNames = query["brief"] == "true" };
+            var tenant = $"{query["tenant"]}";
+            if (context.Features.Get<TenantScope>() is { } scope) wanted.Tenants.Add(scope.Tenants);
+            else if (tenant.Length > 0) wanted.Tenants.Add(tenant);
+            var list = await new FleetServices(fleet.Cluster, wanted, fleet.Time)
+                .ListAsync(wanted.Tenants.Count == 0 ? ListFindings() : [], context.RequestAborted);
+            await AdminServer.JsonAsync(context, list);
+        }
+
+        private List<ServiceFinding> ListFindings()
+        {
+            if (getAlerts() is not { Context.IsHost: false } alerts) return [];
+            var names = fleet.Cluster.Members.Names;
+            return
+            [
+                .. from alert in alerts.State.List().Active
+                   let kind = HostCheckKind.Find(alert)
+                   where kind is not null && alert.Labels.ContainsKey("service")
+                   let isKnown = fleet.Cluster.Members.Find(alert.HostId) is not null
+                   select new ServiceFinding(
+                       kind.Id, isKnown ? names.Of(alert.HostId) : alert.Labels.GetValueOrDefault("node", ""),
+                       alert.Labels["service"], alert.Labels.GetValueOrDefault("project", ""),
+                       alert.Annotations.GetValueOrDefault("summary", ""),
+                       alert.Annotations.GetValueOrDefault("remedy", ""), alert.Example),
+            ];
+        }
+    }
+}

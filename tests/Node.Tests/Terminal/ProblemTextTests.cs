@@ -1,0 +1,16 @@
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Tests.Terminal;
+
+public sealed class ProblemTextTests : CommandTrial
+{
+    [Theory]
+    [InlineData(80, "  → wait (a; b)\n  → run `c; d`\n")]
+    [InlineData(null, "  → wait (a; b); run `c; d`\n")]
+    public void A_terminal_gets_a_remedy_in_steps_and_a_pipe_in_one_line(int? width, string expected)
+    {
+        ProblemText.PrintRemedy("wait (a; b); run `c; d`", new Screen(Output, width, HasColour: false));
+
+        Assert.Equal(expected, Output.ToString());
+    }
+}
