@@ -57,7 +57,8 @@ public sealed class LokiPushClientTests
         var answer = await client.PushAsync(Body, "", default);
 
         Assert.Equal(
-            new PushAnswer(PushOutcome.Answered, status, TimeSpan.FromSeconds(seconds), "rate limit exceeded"), answer);
+            new PushAnswer(PushOutcome.Answered, status, TimeSpan.FromSeconds(seconds), "rate limit exceeded"),
+            answer with { Address = null });
     }
 
     [Fact]

@@ -62,7 +62,8 @@ internal sealed class WriterPaths(
             result.State = PathState.Working;
 
             // With TLS 1.3 the client finishes first, and Akka logs an error if it closes before the server has.
-            await Task.Delay(HandshakeWithin, time, cancel);
+            // It also logs one after 3 s without a message.
+            await Task.Delay(HandshakeWithin / 2, time, cancel);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

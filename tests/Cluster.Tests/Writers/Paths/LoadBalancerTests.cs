@@ -36,6 +36,12 @@ public sealed class LoadBalancerTests(ITestOutputHelper output)
             () => Task.FromResult(string.Join(' ', Membership.Read(host.Storage)!.Addresses)),
             addresses => addresses == $"{balancer.Machine.Address}:12346 {survivor.Machine.Address}:12346");
         AssertOnlySilentConnectionsAreReplaced(Membership.Read(host.Storage)!);
+
+        // The forgotten writer does not hide a later node of the same name.
+        var namesake = await fleet.AddGuestAsync("namesake");
+        var token = (await survivor.ClusterAsync("token", "--address", survivor.Machine.Address)).Expect(0);
+        (await namesake.ClusterAsync("join", token, "--no-start", "--cluster.node-name", dead.Name)).Expect(0);
+        (await survivor.AskAsync("cluster", "forget", dead.Name)).Expect(0, Membership.Read(namesake.Storage)!.Id);
     }
 
     /// <summary>Pings would find the dead connection too, only later. This opens no connection.</summary>
