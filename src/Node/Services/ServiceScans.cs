@@ -38,7 +38,7 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
     {
         if (store is null) return [];
         var from = UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.ListedFor);
-        return [.. store.Tenants.SelectMany(tenant => store.Streams(tenant, from, long.MaxValue)).Select(stream =>
+        return [.. store.ListRecentStreams(from).Select(stream =>
             new TenantService(stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant, stream.Service))
             .Distinct()];
     }

@@ -182,7 +182,26 @@ internal sealed class LogStore : IDisposable
         lock (_gate) return [.. _table.Streams.Where(stream => stream.Tenant == tenant)];
     }
 
-    /// <summary>Those of them that are in a push of this time range.</summary>
+    /// <summary>The streams of all tenants whose last push reaches this time. It costs one lookup for each stream,
+    /// however many pushes there are.</summary>
+    public List<StreamRow> ListRecentStreams(long from)
+    {
+        var streams = new List<StreamRow>();
+        lock (_gate)
+        {
+            using var query = _database.Query(
+                """
+                SELECT id FROM streams WHERE ?1 <= (
+                  SELECT newest FROM pushes WHERE id = (SELECT max(push) FROM occurrences WHERE stream = streams.id))
+                """).Bind(1, from);
+            while (query.Step())
+                if (_table.FindStream(query.Long(0)) is { } stream) streams.Add(stream);
+        }
+
+        return streams;
+    }
+
+    /// <summary>The tenant's streams that are in a push of this time range.</summary>
     public IReadOnlyList<StreamRow> Streams(string tenant, long from, long to)
     {
         var streams = new List<StreamRow>();

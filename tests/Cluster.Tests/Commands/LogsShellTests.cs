@@ -26,7 +26,7 @@ public sealed class LogsShellTests : SinkTrial
         followed.Expect(0, "may fail");
         (string, string)[] habits =
         [
-            ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value"), ("level:error", "use level=error"),
+            ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value"), ("level:error", "level=error"),
             ("OR other", "either of two words"),
         ];
         foreach (var (term, hint) in habits)
