@@ -105,9 +105,9 @@ public sealed class LogsTests : SinkTrial
             "the copy", () => client.GetStringAsync("/api/v1/logs/counts"), text => text.Contains("\"lines\": 5"));
 
         await OpenAsync(browser, weir, "flow");
-        await _page.GetByRole(AriaRole.Link, new() { Name = "20 %" }).ClickAsync();
+        await _page.Locator(".services").GetByRole(AriaRole.Link, new() { Name = "1", Exact = true }).ClickAsync();
 
-        await Expect(Rows.Locator("code")).ToHaveTextAsync(["lvl=fatal no disk"]);
+        await Expect(_page.Locator(".kinds a")).ToContainTextAsync("no disk");
     }
 
     [Theory]
