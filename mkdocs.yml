@@ -1,4 +1,4 @@
-# The manual as a site with search: see "The documentation site" in CONTRIBUTING.md.
+# The manual as a site with search: see "The documentation site" in docs/contributing/releases.md.
 site_name: Weir
 site_dir: artifacts/site
 strict: true
@@ -51,6 +51,7 @@ nav:
       - glossary.md
       - project/CHANGELOG.md
   - Logs and alerts:
+      - services.md
       - search.md
       - levels.md
       - errors.md
@@ -124,6 +125,9 @@ nav:
       - reference/ottl.md
   - Contribute:
       - project/CONTRIBUTING.md
+      - contributing/extending.md
+      - contributing/testing.md
+      - contributing/releases.md
       - project/ARCHITECTURE.md
       - decisions/README.md
       - formats/README.md

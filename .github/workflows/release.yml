@@ -1,4 +1,4 @@
-# Images are published only if the repository variable IMAGE_PREFIX is set: see "Make a release" in CONTRIBUTING.md.
+# Images are published only if the repository variable IMAGE_PREFIX is set: see docs/contributing/releases.md.
 name: release
 on:
   push:

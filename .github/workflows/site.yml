@@ -1,4 +1,4 @@
-# Publishes the manual with GitHub Pages: see "The documentation site" in CONTRIBUTING.md.
+# Publishes the manual with GitHub Pages: see "The documentation site" in docs/contributing/releases.md.
 name: site
 on:
   workflow_dispatch:

@@ -11,7 +11,7 @@ version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$source/Directory.Build
 fail() { echo "release.sh: $*" >&2; exit 2; }
 
 for program in dotnet gcc strip dpkg-deb rpmbuild helm syft jq; do
-  command -v "$program" > /dev/null || fail "$program is not installed. See \"Make a release\" in CONTRIBUTING.md."
+  command -v "$program" > /dev/null || fail "$program is not installed. See docs/contributing/releases.md."
 done
 [ "$(dpkg --print-architecture)" = amd64 ] || fail "a release is built on amd64. Use build.sh for this machine's packages."
 [ "${WEIR_TAG:-v$version}" = "v$version" ] || fail "the tag is $WEIR_TAG, but Directory.Build.props has version $version."

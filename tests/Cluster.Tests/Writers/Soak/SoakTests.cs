@@ -25,7 +25,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     /// pass for one. So only the last cycle before the next storm is judged.</summary>
     private const int CyclesPerStorm = 3;
 
-    // What a round of new names leaves behind by design, beyond the test. CONTRIBUTING.md lists the limits.
+    // What a round of new names leaves behind by design. docs/contributing/testing.md lists the limits.
     private const int PositionsHeap = 1500, LabelSetsHeap = 3000, OutcomesHeap = 1000, ErrorKindsHeap = 1000;
     private const int PositionRows = 500, StreamAndLedgerRows = 1100;
 
