@@ -43,6 +43,9 @@ internal static class OfferLimits
     /// <summary>Bytes of an offer in one message of a call. A writer refuses messages of twice that.</summary>
     public const int ChunkBytesMax = 64 * 1024;
 
+    /// <summary>Bytes of the progress in a proposal, so that both fit into a message.</summary>
+    public const int ProgressBytesMax = 48 * 1024;
+
     /// <summary>Offers whose bytes a writer demands of one host at a time.</summary>
     public const int UploadsMax = 4;
 

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
@@ -114,7 +115,7 @@ internal sealed class LaneOffer(
         {
             Protocol = OfferLimits.Protocol, Destination = destination, Endpoint = endpoint, Tenant = tenant,
             Partition = partition, IsInDoubt = State == OfferState.InDoubt, IsLeased = LeaseLeft > TimeSpan.Zero,
-            LeasedTo = _lease?.Writer ?? 0,
+            LeasedTo = _lease?.Writer ?? 0, KeepsProgress = lane.KeepsProgress,
         };
         var (bytes, linkBytes) = (0L, 0L);
         foreach (var fragment in fragments.Take(OfferLimits.FragmentsMax))
@@ -129,7 +130,55 @@ internal sealed class LaneOffer(
             });
         }
 
+        AddProgress(proposal);
         return proposal;
+    }
+
+    /// <summary>Keeps what a writer has reported. Never waits.</summary>
+    public void NoteProgress(ByteString record)
+    {
+        if (record.IsEmpty) return;
+        var reported = ProgressRecord.Read(record.ToByteArray()).ToLookup(one => one.Key.Id, one => one.Value);
+        lane.NoteProgress(fragments.Where(fragment => reported.Contains(fragment.Id))
+            .ToDictionary(fragment => fragment, fragment => reported[fragment.Id].First()));
+    }
+
+    /// <summary>Call it before an upload to a writer that will send entries without reporting it first.</summary>
+    public async ValueTask PutInDoubtAsync(Proposal proposal)
+    {
+        var known = ListProgress(proposal);
+        if (known.Count == 0) return;
+        lane.NoteProgress(known.ToDictionary(one => one.Key, one => one.Value.PutInDoubt()));
+        await FlushProgressAsync();
+    }
+
+    public ValueTask FlushProgressAsync() => lane.FlushProgressAsync(CancellationToken.None);
+
+    private Dictionary<Fragment, FragmentProgress> ListProgress(Proposal proposal)
+    {
+        var known = new Dictionary<Fragment, FragmentProgress>();
+        foreach (var fragment in fragments.Take(proposal.Fragments.Count))
+        {
+            var progress = lane.GetProgress(fragment);
+            if (progress is not null) known[fragment] = progress;
+        }
+
+        return known;
+    }
+
+    /// <summary>Halves the proposal until its progress fits. That of a single fragment is left out instead.</summary>
+    private void AddProgress(Proposal proposal)
+    {
+        var known = ListProgress(proposal);
+        if (known.Count == 0) return;
+        var record = ProgressRecord.Write(known.ToDictionary(one => FragmentName.Of(one.Key), one => one.Value));
+        var half = proposal.Fragments.Count / 2;
+        if (record.Length <= OfferLimits.ProgressBytesMax) proposal.Progress = ByteString.CopyFrom(record);
+        else if (half > 0)
+        {
+            while (proposal.Fragments.Count > half) proposal.Fragments.RemoveAt(half);
+            AddProgress(proposal);
+        }
     }
 
     /// <summary>The spool's mark follows, so that every state but Unsent is InDoubt after a restart.</summary>

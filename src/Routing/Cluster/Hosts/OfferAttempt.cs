@@ -34,7 +34,8 @@ internal sealed class OfferAttempt(
 
     public Task<IOfferAttempt> UploadAsync() => RunStepAsync(async () =>
     {
-        uplink.BeginUpload(Last!.GivesReceipts);
+        if (!Last!.ReportsProgress || proposal.Progress.IsEmpty) await offer.PutInDoubtAsync(proposal);
+        uplink.BeginUpload(Last.GivesReceipts);
         try
         {
             var bytes = proposal.Fragments.Sum(one => one.Length);
@@ -78,10 +79,13 @@ internal sealed class OfferAttempt(
             forwarder.NoteMessage(Last, address);
             // The writer is still waiting for bytes that the window expected to arrive at once.
             if (Last.Waits && _next != default && !_isPaced) uplink.Reset();
+            offer.NoteProgress(Last.Progress);
             if (!Last.Heartbeat) continue;
             offer.RenewLease(Last.Incarnation);
+            if (!Last.Progress.IsEmpty) await offer.FlushProgressAsync();
             var witness = Last.WantsWitness ? await forwarder.FindWitnessAsync() : null;
-            await call.SendAsync(new HostMessage { IsAlive = true, Witness = witness });
+            var answer = new HostMessage { IsAlive = true, Witness = witness, WantsEnd = forwarder.IsStopping };
+            await call.SendAsync(answer);
         }
         while (Last.BodyCase != wanted && !HasEnded);
     }

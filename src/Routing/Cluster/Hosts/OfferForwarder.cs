@@ -42,7 +42,9 @@ internal sealed class OfferForwarder : LaneRunner
     private TimeSpan _delay; // before the next attempt
     private int _proposalBytes; // held in the uplink until the writer answers
     private volatile bool _mayBePaused = true; // until a writer has said otherwise
-    private volatile bool _hasLateOffer; // the current attempt has late lines
+    private volatile bool _isSplit; // the writer needs several requests for the current attempt
+    private volatile bool _isHeld; // by a writer that can end it on request
+    private CancellationToken _stop;
     private int _attempts; // in a row, that finished no fragment
 
     /// <param name="offeredAs">The lane under the names that the writers know.</param>
@@ -60,6 +62,8 @@ internal sealed class OfferForwarder : LaneRunner
 
     public override bool MayBePaused => _mayBePaused || _route.LinkTrouble() is not null || base.MayBePaused;
 
+    public bool IsStopping => _stop.IsCancellationRequested;
+
     /// <summary>Updates the lane's status from any message of a writer.</summary>
     public void NoteMessage(WriterMessage said, string address)
     {
@@ -68,6 +72,7 @@ internal sealed class OfferForwarder : LaneRunner
         if (said.Waits || said.Heartbeat) _lane.Release();
         if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
         if (said.Demands) _mayBePaused = false;
+        if (said.Demands) _isHeld = said.ReportsProgress;
         if (said.Demands || said.KnowsSideLanes) _writerKnowsSideLanes = said.KnowsSideLanes;
         if (said.KnowsSideLanes) ReleaseSideTurn();
         if (said.Trouble is not { } trouble) return;
@@ -87,7 +92,8 @@ internal sealed class OfferForwarder : LaneRunner
     /// <summary>Acknowledges the fragments that an attempt has finished, and schedules the next attempt.</summary>
     public void Conclude(OfferAttempt attempt)
     {
-        _hasLateOffer = false;
+        _isSplit = false;
+        _isHeld = false;
         if (attempt.Last is { } last)
         {
             _call.Finish(attempt.Proposal, last);
@@ -108,6 +114,7 @@ internal sealed class OfferForwarder : LaneRunner
     protected override async ValueTask DeliverAsync(CancellationToken cancel)
     {
         _offer.Begin(wasOffered: IsInDoubt);
+        _stop = cancel;
         using var grace = new StopGrace(IsFinishing, _time, cancel);
         await _route.Calls.ForwardAsync(() => ReadAsync(cancel, grace.Token));
     }
@@ -165,8 +172,10 @@ internal sealed class OfferForwarder : LaneRunner
         _sideTurn = null;
     }
 
-    /// <summary>A writer splits a push of late lines, and needs the lease until its last request.</summary>
-    private bool IsFinishing() => _hasLateOffer && _offer.State != OfferState.Unsent && Progress.IsProgressing;
+    /// <summary>Only the outcome tells which requests were answered. A writer of 0.6.0 sends it after the last one.
+    /// </summary>
+    private bool IsFinishing() =>
+        _isSplit && _offer.State != OfferState.Unsent && (_isHeld || Progress.IsProgressing);
 
     private void ReleaseProposal()
     {
@@ -182,8 +191,9 @@ internal sealed class OfferForwarder : LaneRunner
         (proposal.SetAsideRoom, proposal.IsSetAside) = (_lane.SetAsideRoom, _lane.Key.IsSetAside);
         proposal.IsSide = _lane.Key.Side > 0;
         var lateBefore = UnixNanoseconds.Of(_time.GetUtcNow() - LokiLimits.LateAfter);
-        _hasLateOffer = FragmentKinds.Of(_lane.Key.Destination) == FragmentKind.LokiPush
+        var isLate = FragmentKinds.Of(_lane.Key.Destination) == FragmentKind.LokiPush
             && InFlight.Exists(fragment => fragment.Facts.TimestampMin < lateBefore);
+        _isSplit = isLate || proposal.Fragments.Sum(one => (long)one.Contents.LineBytes) > OfferLimits.LineBytesMax;
         return new OfferAttempt(this, _offer, proposal, address, _call.Open(address, cancel), uplink);
     }
 

@@ -37,9 +37,9 @@ internal static partial class HostTexts
         if (letter.StatusCode == 0 && letter.Reason == DropReason.IngesterError)
             return "the writer got no response from the endpoint";
         var text = isJoined && !SampleRefusal.IsFixedPhrase(letter.Detail) ? KeepOwn(letter) : letter.Detail;
-        // The host chooses its remedy by these words, and Loki's line with them names no stream.
-        if (isJoined && Rejections.Classify(letter.Detail) == RejectionFaults.TooFarBehind)
-            text = $"entry too far behind: {text}";
+        // The host chooses its remedy by these words, and the line with them may name no stream.
+        var words = isJoined && text != letter.Detail ? Rejections.FindWords(letter.Detail) : null;
+        if (words is not null) text = $"{words}: {text}";
         if (address.Length > 0) text = text.Replace(address, "the endpoint", StringComparison.OrdinalIgnoreCase);
         return Address().Replace(text, "(address)");
     }

@@ -48,6 +48,7 @@ internal sealed class Offer
         }
 
         Fragments = fragments;
+        Progress = new OfferProgress(proposal);
     }
 
     public Caller Host { get; }
@@ -76,8 +77,7 @@ internal sealed class Offer
     /// <summary>Null while it waits for one.</summary>
     public Pusher? Pusher { get; set; }
 
-    /// <summary>Of the fragments whose push was interrupted.</summary>
-    public Dictionary<Fragment, FragmentProgress> Progress { get; } = [];
+    public OfferProgress Progress { get; }
 
     public WitnessRequest Witness { get; } = new();
 
@@ -141,6 +141,15 @@ internal sealed class Offer
         return first;
     }
 
+    /// <summary>Notes that no push has reached the later fragments, so that a kill does not put them in doubt.
+    /// </summary>
+    public void NoteUnsent()
+    {
+        if (Proposal.IsInDoubt) return;
+        foreach (var fragment in Unfinished.Where(fragment => fragment.Id > _begunTo))
+            if (Progress.Find(fragment) is null) Progress.Note(fragment, FragmentProgress.Create(EntryState.Unsent));
+    }
+
     /// <summary>A push with the fragment begins.</summary>
     public void Begin(Fragment fragment) => _begunTo = Math.Max(_begunTo, fragment.Id);
 
@@ -173,7 +182,6 @@ internal sealed class Offer
             _buffer = null;
             // Akka.Streams keeps the last element of a connection, and the fragments refer to the buffer.
             Fragments = [];
-            Progress.Clear();
             outcome.Finished.Add(_outcomes.TakeWhile(one => one is not null));
             if (_unverified is not null) outcome.Unverified.Add(_unverified.Take(outcome.Finished.Count));
             outcome.Letters.Add(_letters.Where(letter => letter.Fragment < outcome.Finished.Count));
@@ -182,6 +190,7 @@ internal sealed class Offer
         _isRevoked = true;
         Room.Dispose();
         _ended.SetResult(outcome);
+        Progress.Due.Set();
     }
 
     private int PlaceOf(Fragment fragment) => Fragments.TakeWhile(one => !ReferenceEquals(one, fragment)).Count();

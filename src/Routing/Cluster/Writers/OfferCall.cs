@@ -137,9 +137,13 @@ internal sealed class OfferCall(
 
             if (offer!.LeaseLeft < LeaseMin && await BeatAsync(offer) is { } early) return Refuse(early);
             slot.Add(announced, offer);
-            for (var ended = EndedAsync(offer); !await IsDoneWithinAsync(ended, UntilHeartbeat);)
+            while (!await HasEndedAsync(offer))
                 if (await BeatAsync(offer) is { } fault) return Refuse(fault);
-            return new WriterMessage { Outcome = await offer.Ended, HasRoom = slot.HasRoom };
+
+            return new WriterMessage
+            {
+                Outcome = await offer.Ended, HasRoom = slot.HasRoom, Progress = offer.Progress.TakeChanges(),
+            };
         }
         finally
         {
@@ -150,9 +154,13 @@ internal sealed class OfferCall(
                 lane.Remember(proposal, await offer.Ended);
             }
         }
+    }
 
-        // A simulation orders only what is awaited in its own context.
-        static async Task EndedAsync(Offer offer) => await offer.Ended;
+    /// <returns>False when a heartbeat is due first, by its time or for new progress.</returns>
+    private async ValueTask<bool> HasEndedAsync(Offer offer)
+    {
+        if (!offer.Ended.IsCompleted) await offer.Progress.Due.WaitAsync(UntilHeartbeat, _context.Time, cancel);
+        return offer.Ended.IsCompleted;
     }
 
     /// <summary>A slow upload can outlast every stand-in, so it moves on to the next one.</summary>
@@ -190,11 +198,16 @@ internal sealed class OfferCall(
     {
         if (intake.IsRevoked(_host.Id)) return Refusals.Revoked;
         _askedAt = _context.Time.GetTimestamp();
-        await SendAsync(new WriterMessage { Heartbeat = true, WantsWitness = offer.Witness.IsWanted });
+        await SendAsync(new WriterMessage
+        {
+            Heartbeat = true, WantsWitness = offer.Witness.IsWanted, Progress = offer.Progress.TakeChanges(),
+        });
         var answer = await call.ReceiveAsync();
         if (!answer.IsAlive) return ProposalCheck.Undemanded;
         offer.Witness.Answer(answer.Witness);
         offer.Renew(_askedAt);
+        if (answer.WantsEnd) _slot!.Revoke(offer);
+        offer.Progress.NoteAnswer();
         return null;
     }
 
@@ -247,6 +260,7 @@ internal sealed class OfferCall(
     {
         message.Incarnation = _context.Incarnation;
         message.KnowsSideLanes = true;
+        message.ReportsProgress = true;
         if (_endpoint is not null) message.PushTimeoutMs = (long)WaitFor(_endpoint).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
             message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());

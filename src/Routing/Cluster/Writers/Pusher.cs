@@ -70,6 +70,14 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     public int SetAsideRoom => (int)Math.Min(
         ListWithRoom().Sum(offer => (long)offer.Proposal.SetAsideRoom), FailingStreamsMax);
 
+    public bool KeepsProgress
+    {
+        get
+        {
+            lock (_slot.Gate) return _taken.Values.All(offer => offer.Proposal.KeepsProgress);
+        }
+    }
+
     /// <summary>The push has fragments of several hosts. Read it under the slot's lock.</summary>
     private bool IsJoined => _taken.Values.DistinctBy(offer => offer.Host.Id).Count() > 1;
 
@@ -180,7 +188,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
     public FragmentProgress? GetProgress(Fragment fragment)
     {
-        lock (_slot.Gate) return _taken[fragment].Progress.GetValueOrDefault(fragment);
+        lock (_slot.Gate) return _taken[fragment].Progress.Find(fragment);
     }
 
     public void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress)
@@ -189,7 +197,31 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         {
             var isJoined = IsJoined;
             foreach (var (fragment, own) in progress)
-                _taken[fragment].Progress[fragment] = HostTexts.OfProgress(own, isJoined, _slot.Endpoint.Host);
+                _taken[fragment].Progress.Note(fragment, HostTexts.OfProgress(own, isJoined, _slot.Endpoint.Host));
+            foreach (var offer in _taken.Values.Distinct()) offer.NoteUnsent();
+        }
+    }
+
+    /// <summary>Waits until each host has stored its progress. One that does not answer loses its lease.</summary>
+    public async ValueTask FlushProgressAsync(CancellationToken cancel)
+    {
+        List<Offer> offers;
+        lock (_slot.Gate) offers = [.. _taken.Values.Distinct().Where(offer => !offer.Progress.IsStored)];
+        foreach (var offer in offers) offer.Progress.Due.Set();
+        foreach (var offer in offers)
+        {
+            while (!offer.Progress.IsStored)
+            {
+                var left = offer.LeaseLeft;
+                if (left <= TimeSpan.Zero)
+                {
+                    offer.Revoke();
+                    Interrupt();
+                }
+
+                await offer.Progress.Answered.WaitAsync(
+                    left > TimeSpan.Zero ? left : OfferLimits.Lease, _context.Time, cancel);
+            }
         }
     }
 
@@ -312,7 +344,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
             _isInterrupted = true;
         }
 
-        return !_isInterrupted || (_writer.IsSplit && _taken.Values.All(offer => offer.TryContinue()));
+        return !_isInterrupted || (_writer.OutlastsStop && _taken.Values.All(offer => offer.TryContinue()));
     }
 
     private OfferedLetter Describe(DeadLetter letter, bool isJoined) => new()

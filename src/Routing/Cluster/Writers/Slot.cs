@@ -179,7 +179,7 @@ internal sealed class Slot
         lock (Gate)
         {
             _announced.Remove(announced);
-            if (_isClosed) End(offer);
+            if (_isClosed || offer.Ended.IsCompleted) End(offer);
             else _inHand.Add(offer);
         }
 

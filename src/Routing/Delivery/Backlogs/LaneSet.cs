@@ -53,6 +53,8 @@ internal sealed class LaneSet(
 
     public DiscardMarks Discards { get; } = new(spool.PositionsAtOpen, committer);
 
+    public ProgressStore Progress { get; } = new(spool, committer, context.Time);
+
     /// <summary>Sets the settings for new runners and fragments. Existing runners are not affected.</summary>
     public void Configure(string destination, DestinationSettings settings)
     {
@@ -337,6 +339,9 @@ internal sealed class LaneSet(
         lock (_gate)
         {
             Discards.Remove(mark => !_lanes.TryGetValue(mark.Lane, out var lane) || lane.SettledTo >= mark.LastId);
+            // Their fragments were moved, or delivered by a release that ignores the record.
+            foreach (var key in Progress.ListLanes())
+                if (_lanes.GetValueOrDefault(key)?.IsEmpty != false) Progress.Forget(key, long.MaxValue);
             expired = [.. _lanes.Values.Where(lane => lane.IdleFor >= idle).Select(lane => lane.Key)];
             foreach (var key in expired) _ = TryRemove(key);
         }
@@ -417,7 +422,7 @@ internal sealed class LaneSet(
         _tenants.Lanes.Add(key.Destination, key.Tenant);
         var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted || key.IsSetAside ? _noWindow : _window;
         if (!_groups.TryGetValue(key.Whole, out var group)) _groups[key.Whole] = group = new LaneGroup();
-        var lane = new Lane(key, spool, committer, window, context.Time) { Group = group };
+        var lane = new Lane(key, spool, committer, window, context.Time) { Group = group, Progress = Progress };
         group.Add(lane);
         return _lanes[key] = lane;
     }

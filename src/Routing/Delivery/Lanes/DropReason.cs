@@ -76,6 +76,10 @@ public static class DropReason
     /// <summary>The series has no place under <c>max_series</c> of <c>series_guard</c>.</summary>
     internal const string SeriesLimit = "series_limit";
 
+    /// <summary>Whether an endpoint's answer can give this reason.</summary>
+    internal static bool IsRejection(string reason) => reason is IngesterError or RateLimited or IngestionBlocked
+        or TenantRefused or PartlyStored or Unconfirmed or StreamLimitReached or ServerError;
+
     /// <summary>Whether the configuration wants it so; else it is a failure.</summary>
     public static bool IsOnPurpose(string reason) =>
         reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels or BacklogFull

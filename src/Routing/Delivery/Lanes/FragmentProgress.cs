@@ -71,6 +71,10 @@ internal sealed class FragmentProgress
         return low < _ranges.Count && _ranges[low].First <= place ? _ranges[low] : StoredEntry;
     }
 
+    /// <summary>For a push that will not report which entries it sends.</summary>
+    public FragmentProgress PutInDoubt() =>
+        new(_ranges.Select(range => range.IsWaiting ? range with { State = EntryState.InDoubt } : range));
+
     /// <summary>The progress of a fragment that has only these entries.</summary>
     public FragmentProgress Select(int[] places) =>
         new(places.Select((place, index) => Find(place) with { First = index, Count = 1 }));

@@ -17,6 +17,10 @@ internal interface ILaneQueue
     /// <summary>How many more streams of the taken fragments can be set aside.</summary>
     int SetAsideRoom => 0;
 
+    /// <summary>The progress of the taken fragments outlives their runner, so a stop need not wait for their push.
+    /// </summary>
+    bool KeepsProgress => false;
+
     /// <summary>Waits for fragments, then takes as many as fit in a push of <paramref name="lineBytesMax"/>: at least
     /// one.</summary>
     /// <param name="taken">Empty; takes them.</param>
@@ -39,6 +43,9 @@ internal interface ILaneQueue
     void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress)
     {
     }
+
+    /// <summary>Returns when the noted progress would survive a kill.</summary>
+    ValueTask FlushProgressAsync(CancellationToken cancel) => default;
 
     /// <summary>Fragments count as begun when they are taken. This says that those after an id are not begun after
     /// all, or that those up to it are by now.</summary>

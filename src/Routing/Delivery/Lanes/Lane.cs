@@ -44,6 +44,11 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public LaneGroup Group { get; init; } = new();
 
+    /// <summary>Null if the progress of its pushes is not kept.</summary>
+    public ProgressStore? Progress { get; init; }
+
+    public bool KeepsProgress => Progress is not null;
+
     /// <summary>Its runner sends nothing, so the order does not matter. Set it while the lane has no runner.</summary>
     public bool IgnoresBarrier { get; set; }
 
@@ -226,9 +231,23 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         Remove(fragments);
     }
 
+    /// <summary>Removes taken fragments with the caller's own acknowledgements.</summary>
+    public void Settle(List<Fragment> fragments, List<Acknowledgement> acknowledgements)
+    {
+        committer.Acknowledge(acknowledgements, []);
+        Remove(fragments);
+    }
+
+    public FragmentProgress? GetProgress(Fragment fragment) => Progress?.Find(key, fragment);
+
+    public void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress) => Progress?.Note(key, progress);
+
+    public ValueTask FlushProgressAsync(CancellationToken cancel) => Progress?.FlushAsync(cancel) ?? default;
+
     /// <summary>Releases taken fragments whose acknowledgements the committer or the spool has.</summary>
     public void Remove(List<Fragment> fragments)
     {
+        if (fragments.Count > 0) Progress?.Forget(key, fragments[^1].Id);
         lock (_gate)
         {
             foreach (var fragment in fragments)

@@ -34,11 +34,15 @@ internal static partial class Rejections
     };
 
     /// <summary>Ignores the label values that the response quotes, because they can contain any words.</summary>
-    public static FaultKind Classify(string response)
+    public static FaultKind Classify(string response) => Find(response).Kind ?? RejectionFaults.Other;
+
+    /// <returns>The fixed words by which a response is classified, if it has any.</returns>
+    public static string? FindWords(string response) => Find(response).Words;
+
+    private static (string? Words, FaultKind? Kind) Find(string response)
     {
         var text = LabelValue().Replace(response, "");
-        return Array.Find(Responses, one => text.Contains(one.Words, StringComparison.OrdinalIgnoreCase)).Kind
-            ?? RejectionFaults.Other;
+        return Array.Find(Responses, one => text.Contains(one.Words, StringComparison.OrdinalIgnoreCase));
     }
 
     [GeneratedRegex("""

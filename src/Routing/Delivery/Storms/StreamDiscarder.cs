@@ -99,8 +99,11 @@ internal sealed class StreamDiscarder(
         if (PushEntries.Read(FragmentKind.LokiPush, [fragment], context.Encoders) is not { } entries) return;
 
         var earlier = lanes.Discards.List(key, fragment.Id);
-        var keepsAny = false;
-        foreach (var places in entries.ByStream(entries.All))
+        // The lane books the entries that an interrupted push has settled.
+        var progress = lanes.Progress.Find(key, fragment);
+        var waiting = Array.FindAll(entries.All, place => progress?.Find(place).IsWaiting != false);
+        var keepsAny = waiting.Length < entries.Count;
+        foreach (var places in entries.ByStream(waiting))
         {
             var stream = entries[places[0]].Stream;
             if (Array.Exists(earlier, mark => mark.Streams.IsMatch(stream))) continue;

@@ -1,17 +1,20 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Drops the backlog of a lane, because an operator said so.</summary>
-internal sealed class LaneDiscarder(ILaneQueue lane, WriterContext context)
+internal sealed class LaneDiscarder(Lane lane, WriterContext context)
     : LaneRunner("discarder", lane, endpoint: null, LineBytesMax, context)
 {
     private const int LineBytesMax = 1024 * 1024;
 
-    private readonly ILaneQueue _lane = lane;
+    private readonly Lane _lane = lane;
     private readonly WriterContext _context = context;
     private long _entries;
 
@@ -20,17 +23,41 @@ internal sealed class LaneDiscarder(ILaneQueue lane, WriterContext context)
 
     protected override ValueTask DeliverAsync(CancellationToken cancel)
     {
-        var key = _lane.Key;
-        foreach (var fragment in InFlight)
-        {
-            var facts = fragment.Facts;
-            Interlocked.Add(ref _entries, facts.Entries);
-            _context.LaneEvents.EntriesDropped(
-                key.Destination, key.Endpoint, key.Tenant, DropReason.Discarded, facts.Entries, facts.LineBytes);
-        }
-
-        _lane.Acknowledge(InFlight, [], _ => LedgerOutcome.Discarded);
+        _lane.Settle(InFlight, InFlight.ConvertAll(Discard));
         InFlight.Clear();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>The entries that an interrupted push has delivered stay delivered.</summary>
+    private Acknowledgement Discard(Fragment fragment)
+    {
+        var key = _lane.Key;
+        var done = new Acknowledgement(fragment.Id, key.Endpoint);
+        var progress = _lane.GetProgress(fragment);
+        var entries = progress is null ? null
+            : PushEntries.Read(FragmentKinds.Of(key.Destination), [fragment], _context.Encoders);
+        if (progress is null || entries is null)
+        {
+            Count(fragment.Facts);
+            return done with { Outcome = LedgerOutcome.Discarded };
+        }
+
+        var byState = entries.All.ToLookup(place => progress.Find(place).State);
+        int[] gone = [.. entries.All.Except(byState[EntryState.Stored]).Except(byState[EntryState.Unverified])];
+        var facts = gone.Length == 0 ? default : entries.Slice(gone).Facts;
+        Count(facts);
+        return done with
+        {
+            Discarded = facts.Entries, DiscardedBytes = facts.LineBytes,
+            Unverified = byState[EntryState.Unverified].Count(),
+        };
+    }
+
+    private void Count(in FragmentFacts facts)
+    {
+        var key = _lane.Key;
+        Interlocked.Add(ref _entries, facts.Entries);
+        _context.LaneEvents.EntriesDropped(
+            key.Destination, key.Endpoint, key.Tenant, DropReason.Discarded, facts.Entries, facts.LineBytes);
     }
 }

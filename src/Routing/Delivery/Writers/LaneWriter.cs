@@ -28,8 +28,8 @@ internal sealed class LaneWriter : LaneRunner
         LookupsOffFor = _lane.Endpoint.GetLookup(_lane.Tenant)?.OffFor ?? TimeSpan.Zero,
     };
 
-    /// <inheritdoc cref="PushDriver.IsSplit"/>
-    public bool IsSplit => _driver.IsSplit;
+    /// <inheritdoc cref="PushDriver.OutlastsStop"/>
+    public bool OutlastsStop => _driver.OutlastsStop;
 
     /// <summary>Creates the writer of any queue, with the backend of its endpoint.</summary>
     public static LaneWriter Create(

@@ -27,6 +27,9 @@ internal interface IBackend
 
     ServerErrorRule ServerErrors => ServerErrorRule.Retry;
 
+    /// <summary>The age from which entries need a request for each stream; null if age does not matter.</summary>
+    TimeSpan? LateAfter => null;
+
     /// <returns>Requests with the same entries. Those with a common stream are sent in this order.</returns>
     List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt);
 

@@ -23,6 +23,7 @@ internal sealed class Push
     private readonly Queue<AnsweredPart> _answered = new(); // of the last parallel requests
     private PushStep.Attempt? _attempt;
     private PushStep? _last;
+    private List<PushPart>? _begun; // in the saved progress; null while nothing is saved
     private Settlement _stuck; // the answer that postponed parts wait with
     private bool _hasDecision; // about the last request
 
@@ -42,15 +43,22 @@ internal sealed class Push
             var group = fragments[first..(end < 0 ? fragments.Count : end)];
             if (isNew) _plan.Add(group, doubt);
             else PushProgress.Restore(group, getProgress, context.Decode, _plan, Result);
-            IsSplit |= !isNew;
+            if (!isNew) _begun = [];
             first += group.Count;
         }
+
+        IsSplit = _begun is not null;
+        SavesProgress = _begun is not null;
     }
 
     public PushResult Result { get; } = new();
 
     /// <summary>It takes several requests, so starting over would repeat some that were answered.</summary>
     public bool IsSplit { get; private set; }
+
+    /// <summary>Each group of requests is marked as begun before it is sent, so that a kill puts no others in doubt.
+    /// </summary>
+    public bool SavesProgress { get; private set; }
 
     /// <summary>Answers have arrived and are not evaluated yet. An interruption would put their parts in doubt.
     /// </summary>
@@ -65,6 +73,14 @@ internal sealed class Push
             else if (_answered.TryDequeue(out var answered)) BeginAttempts(answered.Part, answered.Answer, now);
             else if (_plan.Parts.Count == 0) _steps.Enqueue(new PushStep.Finish());
             else Schedule(_plan.Parts[0], now);
+        }
+
+        var begun = SavesProgress ? ListBegun(_steps.Peek()) : null;
+        if (begun is not null && !IsSaved(begun))
+        {
+            _begun = begun;
+            return new PushStep.Save(
+                PushProgress.Capture(_fragments, _plan, Result, part => MayBeStored(part) || begun.Contains(part)));
         }
 
         _last = _steps.Dequeue();
@@ -153,6 +169,20 @@ internal sealed class Push
     private static bool MayBeStored(PushPart part) =>
         part.Doubt != Doubt.None || part.State is PartState.Sent or PartState.Searching;
 
+    /// <returns>The parts that a step sends: none for a wait, and null for a step that changes nothing.</returns>
+    private static List<PushPart>? ListBegun(PushStep step) => step switch
+    {
+        PushStep.SendAll all => all.Parts,
+        PushStep.Search { Settled: null or { Verdict: Verdict.TooLarge or Verdict.Stuck } } search => [search.Part],
+        PushStep.Attempt { Attempts.SendsEntries: true } attempt => [attempt.Part],
+        PushStep.Attempt { Attempts.Step: PushStep.Wait } or PushStep.Pace or PushStep.AwaitEndpoint => [],
+        _ => null,
+    };
+
+    /// <remarks>Without saved progress, the whole push counts as begun.</remarks>
+    private bool IsSaved(List<PushPart> begun) =>
+        _begun?.SequenceEqual(begun) ?? (begun.Count == _plan.Parts.Count && !_plan.HasResults);
+
     private void ApplyAgeLimit(PushTime now)
     {
         var ageMax = _context.Endpoint.AgeMax;
@@ -164,6 +194,7 @@ internal sealed class Push
 
     private void Schedule(PushPart first, PushTime now)
     {
+        SavesProgress = SavesProgress || _plan.Parts.Any(part => part.Request.IsRepeatHarmful);
         IsSplit |= _plan.Parts.Count > 1 || first.Request.AvoidsDoubt;
         if (first.State == PartState.Postponed)
         {

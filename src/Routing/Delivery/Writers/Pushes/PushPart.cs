@@ -48,6 +48,10 @@ internal class PushRequest(List<Fragment> fragments)
     /// any is sent alone.</summary>
     public virtual IEnumerable<int> OrderKeys => [];
 
+    /// <summary>The endpoint may reject a repeat of it although it has the entries, so its push saves its progress.
+    /// </summary>
+    public virtual bool IsRepeatHarmful => false;
+
     /// <summary>Doubt about it is costly, so an empty request tests an endpoint that may be down first.</summary>
     public bool AvoidsDoubt { get; set; }
 }

@@ -11,6 +11,9 @@ internal sealed class PushPlan(PushContext context, PushResult result)
 
     public IReadOnlyList<PushPart> Parts => _parts;
 
+    /// <summary>A part has been concluded, or found stored.</summary>
+    public bool HasResults { get; private set; }
+
     /// <summary>Fragments whose newest entry is older than this timestamp are not sent.</summary>
     public long KeptFrom { get; set; } = long.MinValue;
 
@@ -37,6 +40,7 @@ internal sealed class PushPlan(PushContext context, PushResult result)
     public void Replace(PushPart part, IReadOnlyList<List<Fragment>> groups)
     {
         var requests = groups.SelectMany(group => Compose(group, part.Doubt)).ToList();
+        HasResults |= groups.Count == 0;
         var index = _parts.IndexOf(part);
         _parts.RemoveAt(index);
         _parts.InsertRange(index, requests.ConvertAll(

@@ -21,6 +21,9 @@ internal abstract record PushStep
     /// <summary>Ask for several parts in doubt together, which takes far fewer queries.</summary>
     public sealed record LookUpAll(List<PushPart> Parts, List<PushEntries?> Entries, PushBody Body) : PushStep;
 
+    /// <summary>Make the progress durable.</summary>
+    public sealed record Save(Dictionary<Fragment, FragmentProgress> Progress) : PushStep;
+
     /// <summary>Send empty requests while the endpoint is down.</summary>
     public sealed record AwaitEndpoint : PushStep;
 

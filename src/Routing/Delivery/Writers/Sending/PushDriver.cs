@@ -24,6 +24,7 @@ internal sealed class PushDriver : IPushPort
     private readonly PushContext _context;
     private readonly FailingStreamSearch _failingStreams;
     private StopGrace? _grace; // of the current push
+    private volatile StopRule _stopRule;
 
     public PushDriver(
         BackendContext lane, IPushGate gate, WriterControls writer,
@@ -43,18 +44,26 @@ internal sealed class PushDriver : IPushPort
         };
     }
 
+    /// <summary>What a stop waits for, as long as the endpoint answers.</summary>
+    private enum StopRule : byte
+    {
+        Nothing,
+
+        /// <summary>The answers to the requests in flight.</summary>
+        Answers,
+
+        /// <summary>Further requests too: those of a search, or of a push whose progress would be lost.</summary>
+        Requests,
+    }
+
     public IBackend Backend { get; }
 
     public IEndpointLink Link => _requests;
 
     public LaneMetrics Metrics => _requests.Metrics;
 
-    /// <summary>A push of several requests is in progress. Any thread may read it.</summary>
-    public bool IsSplit
-    {
-        get => Volatile.Read(ref field);
-        private set => Volatile.Write(ref field, value);
-    }
+    /// <summary>A stop would still let the current push send requests. Any thread may read it.</summary>
+    public bool OutlastsStop => _stopRule == StopRule.Requests;
 
     private PushTime Now => new(_time.GetElapsedTime(_createdAt), _time.GetUtcNow());
 
@@ -69,8 +78,9 @@ internal sealed class PushDriver : IPushPort
         {
             for (var step = push.Next(Now); step is not PushStep.Finish; step = push.Next(Now))
             {
-                IsSplit = push.IsSplit;
-                var isEvaluating = push.HasAnswers || step is PushStep.Search;
+                var isEvaluating = push.HasAnswers || step is PushStep.Search { Settled: not null };
+                _stopRule = ChooseStopRule(push, isEvaluating || step is PushStep.Search);
+                if (stop.IsCancellationRequested && !isEvaluating && !OutlastsStop) grace.EndNow();
                 if (!isEvaluating) grace.Token.ThrowIfCancellationRequested();
                 await RunAsync(push, step, grace.Token);
             }
@@ -79,13 +89,14 @@ internal sealed class PushDriver : IPushPort
         }
         catch (OperationCanceledException) when (grace.Token.IsCancellationRequested)
         {
-            if (push.IsSplit) _queue.NoteProgress(push.GetProgress());
+            // Entries that are fresh now can be late at the next start, and doubt about those is costly.
+            if (push.IsSplit || Backend.LateAfter is not null) _queue.NoteProgress(push.GetProgress());
             stop.ThrowIfCancellationRequested();
             return null;
         }
         finally
         {
-            IsSplit = false;
+            _stopRule = StopRule.Nothing;
             _failingStreams.KeepAnswered(null);
         }
     }
@@ -112,7 +123,18 @@ internal sealed class PushDriver : IPushPort
         cancel.ThrowIfCancellationRequested();
     }
 
-    private bool IsFinishing() => IsSplit && _writer.Progress.IsProgressing && _requests.CanContinue;
+    private StopRule ChooseStopRule(Push push, bool isSearching)
+    {
+        if (!push.IsSplit && !push.SavesProgress) return StopRule.Nothing;
+        return isSearching || (push.IsSplit && !_queue.KeepsProgress) ? StopRule.Requests : StopRule.Answers;
+    }
+
+    private bool IsFinishing() => _stopRule switch
+    {
+        StopRule.Answers => _requests.ExpectsAnswer,
+        StopRule.Requests => _writer.Progress.IsProgressing && _requests.CanContinue,
+        _ => false,
+    };
 
     private async ValueTask RunAsync(Push push, PushStep step, CancellationToken cancel)
     {
@@ -129,7 +151,11 @@ internal sealed class PushDriver : IPushPort
                 push.OnLookup(lookUp, await Backend.Lookup!.FindMissingAsync(lookUp.Body, cancel));
                 break;
             case PushStep.Search search:
-                push.OnConclusion(search, await SearchAsync(search, cancel), Now);
+                push.OnConclusion(search, await SearchAsync(push, search, cancel), Now);
+                break;
+            case PushStep.Save save:
+                _queue.NoteProgress(save.Progress);
+                await _queue.FlushProgressAsync(cancel);
                 break;
             case PushStep.AwaitEndpoint:
                 await AwaitEndpointAsync(cancel);
@@ -173,13 +199,13 @@ internal sealed class PushDriver : IPushPort
         attempts.OnDone();
     }
 
-    private async ValueTask<Conclusion?> SearchAsync(PushStep.Search search, CancellationToken cancel)
+    private async ValueTask<Conclusion?> SearchAsync(Push push, PushStep.Search search, CancellationToken cancel)
     {
         var (part, settled) = search;
         var conclusion = settled is null
             ? await Backend.SendApartAsync(part, cancel)
             : await Backend.ConcludeAsync(part, settled.Value, cancel);
-        if (IsSplit && conclusion?.Resent.Count == 0) _failingStreams.KeepAnswered(part.Request.Fragments[^1]);
+        if (push.IsSplit && conclusion?.Resent.Count == 0) _failingStreams.KeepAnswered(part.Request.Fragments[^1]);
         return conclusion;
     }
 

@@ -18,10 +18,14 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
 
     private static readonly TimeSpan ResponsiveFor = TimeSpan.FromSeconds(10);
 
+    /// <summary>An answer is overdue after this time plus a few times the usual <see cref="Latency"/>.</summary>
+    private static readonly TimeSpan AnswerMargin = TimeSpan.FromSeconds(2);
+
     private readonly Func<bool> _mayLeave = () => gate.IsOpen;
     private readonly RequestSizeLimit _sizeLimit = new(lane.Endpoint.Timeout);
     private long? _answeredAt; // null after a failure
     private int _inFlight;
+    private long _sentAt;
 
     public LaneMetrics Metrics { get; } =
         lane.Writer.LaneEvents.MetricsOf(lane.Lane.Destination, lane.Endpoint.Host, lane.Tenant);
@@ -36,6 +40,10 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
 
     /// <summary>A request is in flight, or the lease allows another. Any thread may read it.</summary>
     public bool CanContinue => Volatile.Read(ref _inFlight) > 0 || gate.IsOpen;
+
+    /// <summary>A request is in flight, and its answer is not overdue. Any thread may read it.</summary>
+    public bool ExpectsAnswer => Volatile.Read(ref _inFlight) > 0
+        && lane.Time.GetElapsedTime(Volatile.Read(ref _sentAt)) < AnswerMargin + 4 * Latency;
 
     /// <param name="repeats">Earlier attempts with this body.</param>
     /// <param name="onSent">Called with 0 when the gate has let the request pass.</param>
@@ -124,6 +132,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
     {
         var tenant = lane.Tenant;
         var started = lane.Time.GetTimestamp();
+        Volatile.Write(ref _sentAt, started);
         Interlocked.Increment(ref _inFlight);
         try
         {

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Writers.Sending;
 
-/// <summary>Delays a stop until a push of several requests has ended. The spool acknowledges whole fragments, so a stop
-/// between two requests would replay those that were answered.</summary>
+/// <summary>Delays a stop while that keeps entries out of doubt, such as until the requests in flight are answered.
+/// </summary>
 internal sealed class StopGrace : IDisposable
 {
     /// <summary>After this time the push is cancelled, and is in doubt as after a crash.</summary>
@@ -20,7 +20,7 @@ internal sealed class StopGrace : IDisposable
 
     public CancellationToken Token => _ended.Token;
 
-    /// <summary>Cancels the push without a stop.</summary>
+    /// <summary>Cancels the push at once.</summary>
     public void EndNow() => _ended.Cancel();
 
     public void Dispose()

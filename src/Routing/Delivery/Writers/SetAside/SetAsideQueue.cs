@@ -32,7 +32,6 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     private readonly Dictionary<long, Fragment> _parts = []; // the set-aside entries of taken fragments, by their id
     private readonly Dictionary<long, Fragment> _discarded = []; // likewise
     private readonly Dictionary<long, int[]> _places = []; // the entries that the runner got of a fragment that was cut
-    private readonly Dictionary<long, FragmentProgress> _progress = [];
     private readonly List<Fragment> _finished = [];
     private readonly List<Acknowledgement> _acknowledged = []; // of _finished, as the next two
     private readonly List<DeadLetter> _letters = [];
@@ -48,6 +47,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     public LaneRefusals Refusals => lane.Refusals;
 
     public int SetAsideRoom => Key.IsSetAside ? 0 : Math.Max(SetAsideLimits.StreamsMax - aside.List(Key).Length, 0);
+
+    public bool KeepsProgress => lane.KeepsProgress;
 
     private bool HasSamples => FragmentKinds.Of(Key.Destination) == FragmentKind.RemoteWrite;
 
@@ -80,7 +81,6 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         IReadOnlyList<UnverifiedLines>? unverified = null)
     {
         _handed -= fragments.Count;
-        _progress.Clear();
         if (_parts.Count + _discarded.Count == 0)
         {
             _taken.RemoveRange(0, fragments.Count);
@@ -106,15 +106,16 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     public FragmentProgress? GetProgress(Fragment fragment)
     {
-        var progress = _progress.GetValueOrDefault(fragment.Id);
+        var progress = lane.GetProgress(GetWhole(fragment));
         return _places.TryGetValue(fragment.Id, out var places) ? progress?.Select(places) : progress;
     }
 
-    public void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress)
-    {
-        foreach (var (fragment, own) in progress)
-            _progress[fragment.Id] = _places.TryGetValue(fragment.Id, out var places) ? own.Spread(places) : own;
-    }
+    public void NoteProgress(IReadOnlyDictionary<Fragment, FragmentProgress> progress) =>
+        lane.NoteProgress(progress.ToDictionary(
+            part => GetWhole(part.Key),
+            part => _places.TryGetValue(part.Key.Id, out var places) ? part.Value.Spread(places) : part.Value));
+
+    public ValueTask FlushProgressAsync(CancellationToken cancel) => lane.FlushProgressAsync(cancel);
 
     public bool TrySetAside(IReadOnlyCollection<string> streams)
     {
@@ -143,7 +144,6 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     {
         lane.Rewind([.. _finished, .. _taken]);
         _taken.Clear();
-        _progress.Clear();
         ClearFinished();
     }
 
@@ -224,6 +224,9 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         _places[fragment.Id] = earlier is null ? kept : Array.ConvertAll(kept, place => earlier[place]);
         return (leftOut, kept);
     }
+
+    private Fragment GetWhole(Fragment part) =>
+        _places.ContainsKey(part.Id) ? _taken.First(whole => whole.Id == part.Id) : part;
 
     private static Fragment CreatePart(Fragment whole, PushBody part) =>
         new(whole.Key, [], part.Facts, part.Pieces[0]) { Id = whole.Id, Account = whole.Account };

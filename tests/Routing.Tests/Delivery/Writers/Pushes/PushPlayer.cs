@@ -15,6 +15,10 @@ internal sealed class PushPlayer(PushRig rig, List<Fragment> fragments, Func<str
 
     public Push Push { get; private set; } = new(rig.Context, fragments, Doubt.None, _ => null, default);
 
+    public List<string> EverRejected { get; } = [];
+
+    public int Saves { get; private set; }
+
     public List<string> Stored { get; } = [];
 
     /// <summary>Requests at the same time are joined by a plus sign.</summary>
@@ -31,8 +35,11 @@ internal sealed class PushPlayer(PushRig rig, List<Fragment> fragments, Func<str
     public void Stop()
     {
         _progress = Push.GetProgress();
-        Push = new Push(rig.Context, fragments, Doubt.Open, _progress.GetValueOrDefault, _now);
+        Kill();
     }
+
+    /// <summary>Continues from the progress that was saved last.</summary>
+    public void Kill() => Push = new Push(rig.Context, fragments, Doubt.Open, _progress.GetValueOrDefault, _now);
 
     /// <returns>False when the push has finished.</returns>
     public bool Step()
@@ -41,6 +48,10 @@ internal sealed class PushPlayer(PushRig rig, List<Fragment> fragments, Func<str
         {
             case PushStep.Finish:
                 return false;
+            case PushStep.Save save:
+                _progress = save.Progress;
+                Saves++;
+                break;
             case PushStep.SendAll all:
                 Requests.Add(string.Join('+', all.Parts.Select(part => Describe(part.CreateBody()))));
                 Push.OnAnswers(all, [.. all.Parts.Select((part, index) => Send(part, part.CreateBody(), index))]);
@@ -106,6 +117,7 @@ internal sealed class PushPlayer(PushRig rig, List<Fragment> fragments, Func<str
         if (settled.Verdict == Verdict.TooLarge && missing.Length > 1)
             return new Conclusion { Resent = [[entries.Cut(missing[..1])], [entries.Cut(missing[1..])]] };
         entries.Refuse(missing, settled);
+        if (missing.Length > 0) EverRejected.AddRange(PushRig.ReadLines(entries.Slice(missing)));
         return Conclusion.From(entries);
     }
 }

@@ -33,6 +33,8 @@ internal sealed class PushRig : IBackend, IEndpointLink, ILookup
 
     public ILookup Lookup => this;
 
+    public bool IsLate { get; init; }
+
     public bool IsOn { get; init; }
 
     public TimeSpan SettleTime => TimeSpan.FromSeconds(1);
@@ -94,7 +96,7 @@ internal sealed class PushRig : IBackend, IEndpointLink, ILookup
     [
         .. from entries in fragments.Select(fragment => Decode([fragment]))
            from stream in entries.ByStream(entries.All)
-           select new Request(entries.Cut(stream), entries[stream[0]].Stream[6], Revision),
+           select new Request(entries.Cut(stream), entries[stream[0]].Stream[6], Revision, IsLate),
     ];
 
     public bool IsStale(PushRequest request) => ((Request)request).Revision < Revision;
@@ -113,9 +115,11 @@ internal sealed class PushRig : IBackend, IEndpointLink, ILookup
 
     public void TurnOff(in Lookup lookup) => throw new NotSupportedException();
 
-    private sealed class Request(Fragment fragment, int stream, int revision) : PushRequest([fragment])
+    private sealed class Request(Fragment fragment, int stream, int revision, bool isLate) : PushRequest([fragment])
     {
         public int Revision => revision;
+
+        public override bool IsRepeatHarmful => isLate;
 
         public override IEnumerable<int> OrderKeys => [stream];
     }

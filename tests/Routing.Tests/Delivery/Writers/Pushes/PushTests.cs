@@ -50,6 +50,31 @@ public sealed class PushTests
         Assert.Equal(["b2"], player.Rejected);
     }
 
+    [Theory]
+    [InlineData("a1 b2 c3 d4", false, 0)]
+    [InlineData("a1 b2 c3", true, 0)]
+    [InlineData("a1 b2 c3 d4", true, 2)]
+    public void Only_a_late_push_of_several_groups_saves_its_progress(string lines, bool isLate, int saves)
+    {
+        var player = CreatePlayer(new PushRig { IsLate = isLate }, lines, "");
+
+        while (player.Step()) Assert.Empty(player.Replayed);
+
+        Assert.Equal(saves, player.Saves);
+    }
+
+    [Fact]
+    public void A_kill_puts_only_the_last_group_in_doubt()
+    {
+        var player = CreatePlayer(new PushRig { IsLate = true }, "a1 b2 c3 d4 e5 f6 g7", "");
+        while (player.Requests.Count < 2) player.Step();
+
+        player.Kill();
+
+        var ranges = Assert.Single(player.Push.GetProgress()).Value.Ranges;
+        Assert.Equal([new(3, 3, EntryState.InDoubt), new(6, 1, EntryState.Unsent)], ranges);
+    }
+
     [Fact]
     public void An_entry_in_doubt_does_not_overtake_an_unsent_one()
     {
@@ -68,7 +93,8 @@ public sealed class PushTests
             var lines = Enumerable.Range(10, random.Next(1, 30)).Select(n => $"{"abcde"[random.Next(5)]}{n}").ToList();
             var fragments = lines.Chunk(random.Next(1, 12))
                 .Select(one => PushRig.CreateFragment(string.Join(' ', one)));
-            var rig = new PushRig { IsOn = random.Next(2) == 0 };
+            var rig = new PushRig { IsOn = random.Next(2) == 0, IsLate = random.Next(2) == 0 };
+            var kills = random.Next(2) == 0;
             var failures = random.Next(2) * 6; // of one stream, which is then postponed
             var player = new PushPlayer(rig, [.. fragments],
                 sent => sent[0][0] == 'a' && failures-- > 0 ? "500" : Answers[random.Next(Answers.Length)])
@@ -81,10 +107,13 @@ public sealed class PushTests
                 rig.IsResponsive = random.Next(4) > 0;
                 if (random.Next(20) == 0) rig.Revision++;
                 if (random.Next(40) == 0) player.Stop();
+                if (kills && random.Next(60) == 0) player.Kill();
             }
 
             Assert.Equal(lines.Order(), player.Stored.Distinct().Concat(player.Rejected).Order());
-            Assert.All(player.Stored.Distinct().GroupBy(line => line[0]), own => Assert.Equal(own.Order(), own));
+            // A kill can forget a rejection, and the endpoint may accept that line the next time.
+            var inOrder = player.Stored.Distinct().Except(kills ? player.EverRejected : []);
+            Assert.All(inOrder.GroupBy(line => line[0]), own => Assert.Equal(own.Order(), own));
             Assert.Empty(player.Replayed);
             if (rig.IsOn) Assert.Distinct(player.Stored);
         });

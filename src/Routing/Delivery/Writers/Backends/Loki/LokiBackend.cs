@@ -22,6 +22,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
     public ServerErrorRule ServerErrors => ServerErrorRule.Search;
 
+    public TimeSpan? LateAfter => NeedsProof ? Knowledge.LateAfter : null;
+
     public EndpointKnowledge Knowledge { get; } = lane.Shared.GetOrAdd(() => new EndpointKnowledge(lane.Time));
 
     public RefusalMemory Memory { get; } = new(lane.Time);

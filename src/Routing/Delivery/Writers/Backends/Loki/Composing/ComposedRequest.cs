@@ -12,6 +12,8 @@ internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<Pu
 
     public override IEnumerable<int> OrderKeys => streams.Select(stream => stream.Hash);
 
+    public override bool IsRepeatHarmful => Own?.IsLate == true;
+
     /// <summary>The late or fast stream that is its only element; null for a shared request.</summary>
     public PushedStream? Own { get; init; }
 
