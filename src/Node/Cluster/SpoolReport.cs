@@ -14,7 +14,8 @@ internal static class SpoolReport
         var stranded = events.HeldSources.Stranded.Values.OrderBy(fault => fault.Subject, StringComparer.Ordinal);
         foreach (var fault in Fault.Merge(stranded).Prepend(events.SpoolFault ?? events.HeldSources.ReserveFault))
             if (fault is not null) state.Faults.Add(FaultMessages.Write(fault));
-        var losses = spool.ListLosses().Concat(events.LateClocks.Review(UnixNanoseconds.Of(now)));
+        var losses = spool.ListLosses().Select(events.DeliveryNotes.Describe)
+            .Concat(events.LateClocks.Review(UnixNanoseconds.Of(now)));
         state.Losses.Add(losses.Select(loss => FaultMessages.Write(loss)));
     }
 }

@@ -38,9 +38,12 @@ public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions 
         }
 
         var isPlain = response.StatusCode == HttpStatusCode.NoContent;
-        var text = isPlain ? "" : await LokiServer.ReadTextAsync(response, cancel);
-        return new(PushOutcome.Answered, (int)response.StatusCode, PushExchange.RetryAfter(response), text)
+        var status = (int)response.StatusCode;
+        var bytesMax = status == 400 ? PushAnswer.LongDetailMax : PushAnswer.DetailMax;
+        var text = isPlain ? "" : await LokiServer.ReadTextAsync(response, cancel, bytesMax);
+        return new(PushOutcome.Answered, status, PushExchange.RetryAfter(response), LokiServer.Cut(text))
         {
+            LongDetail = text.Length > PushAnswer.DetailMax ? text : null,
             Written = written,
             CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader),
         };

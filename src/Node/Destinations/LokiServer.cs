@@ -69,18 +69,18 @@ internal sealed class LokiServer : IDisposable
         detail.Length <= PushAnswer.DetailMax ? detail : detail[..PushAnswer.DetailMax];
 
     /// <summary>The answer's beginning. The status is what counts: an answer that breaks off is an answer.</summary>
-    public static async Task<string> ReadTextAsync(HttpResponseMessage response, CancellationToken cancel)
+    public static async Task<string> ReadTextAsync(
+        HttpResponseMessage response, CancellationToken cancel, int bytesMax = PushAnswer.DetailMax)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(PushAnswer.DetailMax);
-        var length = 0;
+        var bytes = new ArrayBufferWriter<byte>();
         try
         {
             await using var stream = await response.Content.ReadAsStreamAsync(cancel);
-            while (length < PushAnswer.DetailMax)
+            while (bytes.WrittenCount < bytesMax)
             {
-                var read = await stream.ReadAsync(buffer.AsMemory(length, PushAnswer.DetailMax - length), cancel);
+                var read = await stream.ReadAsync(bytes.GetMemory(), cancel);
                 if (read == 0) break;
-                length += read;
+                bytes.Advance(read);
             }
         }
         catch (IOException)
@@ -92,8 +92,6 @@ internal sealed class LokiServer : IDisposable
             // Likewise.
         }
 
-        var text = Encoding.UTF8.GetString(buffer, 0, length);
-        ArrayPool<byte>.Shared.Return(buffer);
-        return text;
+        return Encoding.UTF8.GetString(bytes.WrittenSpan[..Math.Min(bytes.WrittenCount, bytesMax)]);
     }
 }

@@ -204,7 +204,7 @@ internal sealed class OfferForwarder : LaneRunner
         {
             case WriterMessage.BodyOneofCase.Outcome:
                 if (!said.IsRelayed) _owner = address;
-                NextLineBytesMax = said.HasRoom ? GetRoomyLineBytes(proposal) : OfferLimits.LineBytesMax;
+                NextTake = GetTakeLimit(said, proposal);
                 return Settle(said.Outcome, proposal.Fragments.Count);
             case WriterMessage.BodyOneofCase.MovedTo when said.MovedTo.Length > 0:
                 _owner = said.MovedTo;
@@ -254,9 +254,16 @@ internal sealed class OfferForwarder : LaneRunner
         return delay;
     }
 
-    /// <summary>Bytes of lines that fit the link, if they compress like those of the last offer.</summary>
-    private int GetRoomyLineBytes(Proposal last) => (int)Math.Clamp(
-        _route.Calls.Uplink.OfferBytes * last.Fragments.Sum(one => (long)one.Contents.LineBytes)
-            / last.Fragments.Sum(one => one.Length),
-        OfferLimits.LineBytesMax, OfferLimits.RoomyLineBytesMax);
+    /// <summary>A larger offer has to fit the link too, if it compresses like the last one.</summary>
+    private TakeLimit GetTakeLimit(WriterMessage said, Proposal last)
+    {
+        var fitting = _route.Calls.Uplink.OfferBytes * last.Fragments.Sum(one => (long)one.Contents.LineBytes)
+            / last.Fragments.Sum(one => one.Length);
+        var lineBytesMax = said.HasRoom ? OfferLimits.RoomyLineBytesMax : OfferLimits.LineBytesMax;
+        return new TakeLimit((int)Math.Clamp(fitting, OfferLimits.LineBytesMax, lineBytesMax))
+        {
+            LateAfter = said.CatchUpBytes > 0 ? LokiLimits.LateAfter : null,
+            CatchUpBytes = (int)Math.Min(fitting, Math.Min(said.CatchUpBytes, TakeLimit.CatchUpBytesMax)),
+        };
+    }
 }

@@ -103,17 +103,17 @@ internal sealed class ShardLane(
         _more.Set();
     }
 
-    public async ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel)
+    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         while (true)
         {
             TimeSpan wait;
             lock (_gate)
             {
-                wait = GetFillDelay(lineBytesMax);
+                wait = GetFillDelay(limit.LineBytes);
                 if (wait == TimeSpan.Zero)
                 {
-                    Take(taken, lineBytesMax);
+                    Take(taken, limit.LineBytes);
                     if (taken.Count > 0) return _taken[taken[0].Id].IsInDoubt;
                     continue;
                 }

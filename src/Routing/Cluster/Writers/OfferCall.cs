@@ -143,6 +143,7 @@ internal sealed class OfferCall(
             return new WriterMessage
             {
                 Outcome = await offer.Ended, HasRoom = slot.HasRoom, Progress = offer.Progress.TakeChanges(),
+                CatchUpBytes = slot.CatchUpBytes,
             };
         }
         finally

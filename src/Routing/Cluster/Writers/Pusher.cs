@@ -32,6 +32,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     private readonly List<Offer> _offers = [];
     private readonly Dictionary<Fragment, Offer> _taken = [];
     private CancellationTokenSource _interruption = new();
+    private int _catchUpBytes; // reserved in the budget
     private int _requests; // in flight
     private bool _isInterrupted;
 
@@ -132,7 +133,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         interruption.Cancel();
     }
 
-    public ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel)
+    public ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         lock (_slot.Gate)
         {
@@ -144,7 +145,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
                 .SelectMany(offer => offer.Unfinished.Select(fragment => (offer, fragment))))
             {
                 bytes += fragment.Facts.LineBytes;
-                if (taken.Count > 0 && bytes > lineBytesMax) break;
+                if (taken.Count > 0 && bytes > limit.LineBytes && !TryExtend(offer, fragment, limit)) break;
                 taken.Add(fragment);
                 _taken[fragment] = offer;
             }
@@ -269,7 +270,12 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
     public void Rewind(List<Fragment> fragments)
     {
-        lock (_slot.Gate) _taken.Clear();
+        lock (_slot.Gate)
+        {
+            _taken.Clear();
+            _context.Budget.EndStall(_catchUpBytes);
+            _catchUpBytes = 0;
+        }
     }
 
     public void Release() => _slot.Stall(_writer.Status, _writer.UntilNextAttempt);
@@ -308,6 +314,18 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
 
         if (isInterrupted) Interrupt();
+    }
+
+    /// <summary>Adds a late fragment to a push beyond its batch. A stop has to wait for the whole push of a host that
+    /// keeps no progress, so that one stays small.</summary>
+    private bool TryExtend(Offer offer, Fragment fragment, TakeLimit limit)
+    {
+        var bytes = fragment.Facts.UncompressedLength;
+        var fits = (long)limit.LineBytes + _catchUpBytes + bytes <= limit.CatchUpBytes;
+        if (!fits || !offer.Proposal.KeepsProgress || !limit.IsLate(fragment, _context.Time.GetUtcNow())) return false;
+        if (!_context.Budget.TryReserveCatchUp(bytes)) return false;
+        _catchUpBytes += bytes;
+        return true;
     }
 
     /// <summary>The offers of the current push whose hosts can set streams aside.</summary>

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
@@ -75,6 +76,12 @@ internal sealed class Slot
     /// a crash leaves in doubt can be looked up.</summary>
     public bool HasRoom => Endpoint.GetLookup(Key.Tenant) is { IsOn: true }
         && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
+
+    /// <summary>Uncompressed bytes of late lines that a host may put into its next offer; 0 for no more than usual.
+    /// </summary>
+    public int CatchUpBytes =>
+        FragmentKinds.Of(Key.Destination) == FragmentKind.LokiPush && Endpoint.ProvesPushes && _flowing.IsMostlyFree
+            ? TakeLimit.CatchUpBytesMax : 0;
 
     public TimeSpan IdleFor
     {

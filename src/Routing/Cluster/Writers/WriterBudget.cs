@@ -36,11 +36,17 @@ internal sealed class WriterBudget(long bytes)
         lock (_gate) return _flowing[(destination, endpoint)];
     }
 
-    public bool TryStall(int more)
+    /// <summary>Reserves memory for the requests of a catch-up, which are composed in advance. It takes at most half of
+    /// the part for stalled offers, and is given back by <see cref="EndStall"/>.</summary>
+    public bool TryReserveCatchUp(int more) => TryAdd(more, bytes / 4);
+
+    public bool TryStall(int more) => TryAdd(more, bytes / 2);
+
+    private bool TryAdd(int more, long most)
     {
         lock (_gate)
         {
-            if (_stalled + more > bytes / 2) return false;
+            if (_stalled + more > most) return false;
             _stalled += more;
             return true;
         }

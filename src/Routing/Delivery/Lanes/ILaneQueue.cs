@@ -21,12 +21,11 @@ internal interface ILaneQueue
     /// </summary>
     bool KeepsProgress => false;
 
-    /// <summary>Waits for fragments, then takes as many as fit in a push of <paramref name="lineBytesMax"/>: at least
-    /// one.</summary>
+    /// <summary>Waits for fragments, then takes as many as the limit allows.</summary>
     /// <param name="taken">Empty; takes them.</param>
     /// <returns>Whether an earlier push with these fragments may have reached the endpoint. It is so for all of them
     /// or for none.</returns>
-    ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel);
+    ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel);
 
     /// <summary>Removes fragments that were delivered or became <paramref name="letters"/>. The letters are stored
     /// first. Never waits.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -23,6 +24,18 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     private const int ReadFragmentsMax = 256;
 
+    /// <summary>An outage leaves a small fragment for each second.</summary>
+    private const int LargeReadFragmentsMax = 1000;
+
+    /// <summary>Bytes of lines from which a late fragment looks like the first read of old files.</summary>
+    private const int BulkLineBytes = 64 * 1024;
+
+    /// <summary>Lets the other files of a first read arrive, so that the lines of a stream are sorted together.
+    /// </summary>
+    private static readonly TimeSpan GatherTime = TimeSpan.FromSeconds(1.5);
+
+    private static readonly TimeSpan GatherAgainAfter = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private readonly Queue<Fragment> _ready = new();
     private readonly AgeMarks _ages = new(time);
@@ -36,6 +49,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _bytes;
     private long _lineBytes; // too low after a restart, because the spool lists only compressed sizes
     private long _settledTo;
+    private long? _lateAt; // when the runner last took late fragments
     private volatile bool _isAtBarrier;
     private bool _hasLargeRead; // until the last fragment of it is released
     private long _usedAt = time.GetTimestamp();
@@ -197,17 +211,25 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         _more.Set();
     }
 
-    public async ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel)
+    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
-        while (true)
+        for (var hasGathered = false; ;)
         {
             var barrier = await PassBarrierAsync(cancel);
+            var late = hasGathered ? null : FindLate(limit);
+            if (late is not null)
+            {
+                hasGathered = true;
+                await GatherAsync(late.Facts, limit, cancel);
+                continue;
+            }
+
             long after, until;
             bool isInDoubt;
             lock (_gate)
             {
                 if (_ready.TryPeek(out var first) && first.Id > barrier) continue; // it has just arrived
-                isInDoubt = Take(taken, lineBytesMax, barrier);
+                isInDoubt = Take(taken, limit, barrier);
                 (after, until) = (_cursors.LoadedTo, _cursors.LastId);
             }
 
@@ -218,7 +240,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             }
 
             if (after >= until) await _more.WaitAsync(cancel);
-            else await ReadAsync(after, until, wantsMore: lineBytesMax >= LargeReadBytesMax, cancel);
+            else await ReadAsync(after, until, wantsMore: limit.LineBytes >= LargeReadBytesMax, cancel);
         }
     }
 
@@ -379,16 +401,48 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
+    /// <returns>The next fragment in memory, if it is late.</returns>
+    private Fragment? FindLate(TakeLimit limit)
+    {
+        lock (_gate) return _ready.TryPeek(out var next) && limit.IsLate(next, time.GetUtcNow()) ? next : null;
+    }
+
+    /// <summary>Brings the fragments of a catch-up into memory.</summary>
+    private async ValueTask GatherAsync(FragmentFacts first, TakeLimit limit, CancellationToken cancel)
+    {
+        var spansTime = first.TimestampMax - (double)first.TimestampMin > 60.0 * UnixNanoseconds.PerSecond;
+        var wasQuiet = _lateAt is null || time.GetElapsedTime(_lateAt.Value) > GatherAgainAfter;
+        if (wasQuiet && spansTime && first.LineBytes >= BulkLineBytes) await Task.Delay(GatherTime, time, cancel);
+        _lateAt = time.GetTimestamp();
+
+        long after, until;
+        lock (_gate)
+        {
+            var loaded = _ready.Sum(fragment => (long)fragment.Facts.UncompressedLength);
+            if (!_cursors.IsSpilled || loaded >= limit.CatchUpBytes) return;
+            // Fragments from the spool cannot follow those in the window, so all of them are read.
+            Release();
+            after = _cursors.LoadedTo;
+            until = _cursors.LastId;
+        }
+
+        await ReadAsync(after, until, wantsMore: true, cancel);
+    }
+
     /// <returns>Whether the fragments are in doubt.</returns>
-    private bool Take(List<Fragment> taken, int lineBytesMax, long barrier)
+    private bool Take(List<Fragment> taken, TakeLimit limit, long barrier)
     {
         if (!_ready.TryPeek(out var first)) return false;
         var isInDoubt = _cursors.IsInDoubt(first.Id);
+        var lineBytes = 0L;
         var bytes = 0L;
         while (_ready.TryPeek(out var fragment) && fragment.Id <= barrier)
         {
-            bytes += fragment.Facts.LineBytes;
-            if (taken.Count > 0 && (bytes > lineBytesMax || _cursors.IsInDoubt(fragment.Id) != isInDoubt)) break;
+            lineBytes += fragment.Facts.LineBytes;
+            bytes += fragment.Facts.UncompressedLength;
+            var fits = lineBytes <= limit.LineBytes
+                || (bytes <= limit.CatchUpBytes && limit.IsLate(fragment, time.GetUtcNow()));
+            if (taken.Count > 0 && (!fits || _cursors.IsInDoubt(fragment.Id) != isInDoubt)) break;
             Debug.Assert(taken.Count == 0 || taken[^1].Id < fragment.Id, "a lane would change the order of its lines");
             taken.Add(_ready.Dequeue());
         }
@@ -406,7 +460,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             bytesMax = _hasLargeRead ? LargeReadBytesMax : ReadBytesMax;
         }
 
-        var read = await spool.ReadAsync(key, after, ReadFragmentsMax, bytesMax, cancel);
+        var fragmentsMax = wantsMore ? LargeReadFragmentsMax : ReadFragmentsMax;
+        var read = await spool.ReadAsync(key, after, fragmentsMax, bytesMax, cancel);
         lock (_gate)
         {
             var before = _ready.Count;

@@ -22,7 +22,7 @@ internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusa
     /// <summary>What it has refused.</summary>
     public IReadOnlyList<DeadLetter> Letters { get; private set; } = [];
 
-    public ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel)
+    public ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         taken.AddRange(parts);
         return ValueTask.FromResult(false);

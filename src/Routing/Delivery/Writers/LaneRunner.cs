@@ -35,7 +35,7 @@ internal abstract class LaneRunner(
     protected LaneProgress Progress { get; } = new(lane, context.LaneEvents, context.Time);
 
     /// <summary>How much it takes the next time; 0: one fragment.</summary>
-    protected int NextLineBytesMax { get; set; } = lineBytesMax;
+    protected TakeLimit NextTake { get; set; } = lineBytesMax;
 
     /// <summary>Fragments that were taken and are not acknowledged yet.</summary>
     protected List<Fragment> InFlight { get; } = [];
@@ -110,7 +110,7 @@ internal abstract class LaneRunner(
         {
             try
             {
-                IsInDoubt = await lane.TakeAsync(InFlight, NextLineBytesMax, cancel);
+                IsInDoubt = await lane.TakeAsync(InFlight, NextTake, cancel);
                 return;
             }
             catch (IOException fault)

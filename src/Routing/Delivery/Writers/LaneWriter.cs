@@ -21,6 +21,7 @@ internal sealed class LaneWriter : LaneRunner
         _lane = lane;
         var controls = new WriterControls(Progress, ResumedAsync, DelayAsync);
         _driver = new PushDriver(lane, gate, controls, BackendList.Create);
+        NextTake = GetTakeLimit();
     }
 
     public override LaneStatus Status => _lane.Queue.Refusals.AddTo(base.Status) with
@@ -52,8 +53,18 @@ internal sealed class LaneWriter : LaneRunner
 
         var pause = _driver.Backend.EndPush(result);
         Acknowledge(result);
-        NextLineBytesMax = Math.Min(_lane.Endpoint.BatchBytes, _driver.Link.BytesMax);
+        NextTake = GetTakeLimit();
         if (pause > TimeSpan.Zero) await Task.Delay(pause, _lane.Time, cancel);
+    }
+
+    private TakeLimit GetTakeLimit()
+    {
+        var batchBytes = Math.Min(_lane.Endpoint.BatchBytes, _driver.Link.BytesMax);
+        return new TakeLimit(batchBytes)
+        {
+            LateAfter = _driver.Backend.LateAfter,
+            CatchUpBytes = (int)Math.Min((long)batchBytes * TakeLimit.CatchUpBatches, TakeLimit.CatchUpBytesMax),
+        };
     }
 
     private void Acknowledge(PushResult result)

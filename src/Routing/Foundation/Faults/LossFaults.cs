@@ -4,6 +4,7 @@ namespace Weir.Routing.Foundation.Faults;
 /// subject is the source or destination, or empty for the spool.</summary>
 internal static class LossFaults
 {
+    private const string Streams = "[[ (in streams such as {streams}, between {from} and {to})]]";
     private const string Section = "WeirEntriesLost";
     private const string Missed = "{count:line} could not be collected: {reason}";
     private const string MissedSummary = "{count:line} could not be collected, and cannot be read again";
@@ -39,7 +40,7 @@ internal static class LossFaults
     public static readonly FaultKind Unverified = new("delivery.unverified", FaultLevel.Note)
     {
         Meaning = "Loki accepted late or fast streams in requests whose response can hide a rejection.",
-        Cause = "Loki accepted {count:line} of late or fast streams without proof of storage",
+        Cause = "Loki accepted {count:line}, but its response does not prove that it stored them" + Streams,
         Remedy = "`weir audit` compares the delivered lines with Loki",
         Runbook = Section,
     };
@@ -47,7 +48,8 @@ internal static class LossFaults
     public static readonly FaultKind UnverifiedAmidRejections = new("delivery.possibly_lost", FaultLevel.Warning)
     {
         Meaning = "Lines are unverified, and Loki has rejected late or fast streams of their tenant within an hour.",
-        Cause = "Loki accepted {count:line} without proof of storage, while it rejected late or fast streams",
+        Cause = "Loki accepted {count:line} without proof of storage, while it rejected late or fast streams"
+            + Streams,
         Remedy = "`weir audit` shows whether Loki lacks lines; correct the time zone of streams that are always late; "
             + "this warning ends when an audit finds all lines, or an hour after the last such line",
         Summary = "{count:line} may be missing in Loki",

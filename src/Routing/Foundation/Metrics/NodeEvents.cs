@@ -49,6 +49,8 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     internal LateClocks LateClocks { get; } = new();
 
+    internal DeliveryNotes DeliveryNotes { get; } = new();
+
     /// <summary>While there are any, <c>series_guard</c> keeps places for them.</summary>
     internal UnscrapedTargets UnscrapedTargets { get; } = new();
 

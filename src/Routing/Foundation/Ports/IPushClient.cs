@@ -28,6 +28,13 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The endpoint would have reported an error about any stream. Loki does so only for the last.</summary>
     internal bool CoversAllStreams { get; init; }
 
+    /// <summary>Bytes that are read of a 400. Loki takes about 200 for each second of entries that are too old.
+    /// </summary>
+    internal const int LongDetailMax = 4 * 1024 * 1024;
+
+    /// <summary>The text of a 400 that does not fit into <see cref="Detail"/>; otherwise null.</summary>
+    internal string? LongDetail { get; init; }
+
     /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
     public long? Written { get; init; }
 

@@ -128,24 +128,79 @@ public sealed class ProofTests
     }
 
     [Fact]
-    public void Proof_ends_with_its_budget_and_the_other_lines_are_unverified()
+    public void Every_late_stream_is_proven_with_few_requests_and_at_most_32_at_a_time()
     {
         _loki.Latency = TimeSpan.FromMilliseconds(150);
+        foreach (var app in Apps(50)) _loki.Advance(app);
+        var parallel = 0;
+        _loki.Gateway = _ =>
+        {
+            parallel = Math.Max(parallel, _loki.Unanswered.Count + 1);
+            return null;
+        };
 
         Run(_loki.CreateSettings(canRead: false) with { BatchBytes = 50_000 },
             () => SendAsync(Apps(500), Enumerable.Range(0, 20).Select(i => 170.0 - 5 * i), bytes: 100));
 
-        var proven = _loki.Client.Pushes.Where(push => push.Entries.DistinctBy(one => one.Stream).Count() == 1)
-            .SelectMany(push => push.Entries).ToList();
-        Assert.Equal(500, proven.DistinctBy(entry => entry.Stream).Count());
-        Assert.InRange(_loki.Client.Pushes.Count, 1000, 30 / 0.15 * 8);
-        Assert.Equal((10_000, 10_000 - proven.Count), (Ledger.Delivered.Lines, Ledger.Unverified));
+        AssertExact(stored: 9000, deadLetters: 1000);
+        Assert.InRange(_loki.Client.Pushes.Count, 500, 1500);
+        Assert.Equal(32, parallel);
+    }
+
+    [Fact]
+    public void Files_of_one_stream_are_sorted_together_although_they_exceed_a_batch()
+    {
+        Run(_loki.CreateSettings(canRead: false), async () =>
+        {
+            for (var file = 0; file < 3; file++)
+            {
+                await SendAsync(["web"], Enumerable.Range(0, 300).Select(i => 150 - i / 2.0), bytes: 5000);
+                await WaitAsync(0.1);
+            }
+        });
+
+        AssertExact(stored: 900);
+    }
+
+    [Theory]
+    [InlineData(7 * 24)]
+    [InlineData(24)]
+    public void Only_the_lines_before_the_age_limit_are_dead_letters(int hours)
+    {
+        var window = (TimeSpan.FromHours(hours), TimeSpan.FromMinutes(10));
+        _loki = new StockLoki(_fixture.Time, new LokiRules(_fixture.Time) { Window = window });
+
+        Run(_loki.CreateSettings(canRead: true),
+            () => SendAsync(["web"], Enumerable.Range(0, 2000).Select(i => hours * 60 + (1000 - i) / 300.0)));
+
+        Assert.InRange(_loki.Held.Count, 980, 1000);
+        AssertExact(_loki.Held.Count, deadLetters: 2000 - _loki.Held.Count);
+    }
+
+    [Fact]
+    public void A_failed_proof_puts_the_lines_since_the_last_one_in_doubt()
+    {
+        Run(_loki.CreateSettings(canRead: false), async () =>
+        {
+            for (var i = 0; i < 40; i++)
+            {
+                if (i == 20) _loki.Advance("app0");
+                await SendAsync(Apps(3), [120]);
+                await WaitAsync(5);
+            }
+        });
+
+        var lost = Ledger.Delivered.Lines - _loki.Held.Count;
+        Assert.InRange(_fixture.Metrics.Sum("weir_unverified_entries_total"), Math.Max(lost, 1), 12);
+        var fault = Losses.CreateFault(DeliveryFixture.Id, Losses.NoProofAmidRejections, lost);
+        Assert.Equal("{app=\"app0\"}", _fixture.Events.DeliveryNotes.Describe(fault)["streams"]);
     }
 
     [Theory]
     [InlineData(0, true, 0, 0)]
     [InlineData(120, false, 0, 0)]
     [InlineData(120, true, 8 * 9, 14 * 9)]
+    [InlineData(60, true, 100 * 9, 100 * 9)]
     public void Fresh_streams_share_a_request_and_a_wrong_time_zone_is_proven_once_a_minute(
         int age, bool proves, int extraMin, int extraMax)
     {
@@ -159,7 +214,7 @@ public sealed class ProofTests
         });
 
         Assert.InRange(_loki.Client.Pushes.Count - 100, extraMin, extraMax);
-        Assert.Equal(extraMin > 0, Ledger.Unverified > 0);
+        AssertExact(stored: 1000);
     }
 
     [Fact]
@@ -180,18 +235,23 @@ public sealed class ProofTests
         AssertExact(stored: 150, deadLetters: 1);
     }
 
-    [Fact]
-    public void A_stop_between_the_requests_of_a_push_waits_for_the_others()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_discard_between_the_requests_of_a_push_counts_only_the_others(bool byStream)
     {
-        var settings = DeliveryFixture.Settings(_loki.CreateSettings(canRead: false));
-
-        _fixture.Run(settings with { DrainTimeout = TimeSpan.FromMilliseconds(100) }, async () =>
+        Run(_loki.CreateSettings(canRead: false), async () =>
         {
             await SendAsync(Apps(400), [100, 90]);
-            while (_loki.Held.Count == 0) await WaitAsync(0.01);
+            while (_loki.Held.Count < 100) await WaitAsync(0.01);
+            var lane = LanePauses.IdOf(_fixture.Delivery.Lanes[0].Lane);
+            var all = new StreamFilter("{app=~\".+\"}");
+            if (byStream) await _fixture.Delivery.DiscardStreamsAsync(lane, all, false, TimeSpan.FromSeconds(5));
+            else await _fixture.Delivery.DiscardAsync(lane, isForced: true, default);
         });
 
-        AssertExact(stored: 800);
+        Assert.InRange(_loki.Held.Count, 100, 300);
+        AssertExact(_loki.Held.Count);
     }
 
     [Theory]

@@ -12,11 +12,8 @@ internal interface IEndpointLink
     /// <summary>Uncompressed bytes that can be sent without a timeout.</summary>
     int BytesMax { get; }
 
-    /// <summary>Requests of one push at a time.</summary>
+    /// <summary>Requests that may start now, by the limit of the endpoint and tenant.</summary>
     int ParallelMax { get; }
-
-    /// <summary>A moving average over answered requests.</summary>
-    TimeSpan Latency { get; }
 }
 
 /// <summary>The I/O that a backend's searches can use. Each call is cancelled if the queue takes the push back.

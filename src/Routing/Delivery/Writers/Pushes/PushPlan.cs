@@ -7,6 +7,10 @@ namespace Weir.Routing.Delivery.Writers.Pushes;
 /// with the same stream. No I/O.</summary>
 internal sealed class PushPlan(PushContext context, PushResult result)
 {
+    /// <summary>Parts among which a parallel group is chosen. It bounds the cost when few streams have many parts.
+    /// </summary>
+    private const int LookAheadMax = 256;
+
     private readonly List<PushPart> _parts = [];
 
     public IReadOnlyList<PushPart> Parts => _parts;
@@ -85,12 +89,18 @@ internal sealed class PushPlan(PushContext context, PushResult result)
 
         var parallel = new List<PushPart>();
         var streams = new HashSet<int>();
-        long room = context.Link.BytesMax;
-        foreach (var part in _parts.Take(context.Link.ParallelMax))
+        var countMax = context.Link.ParallelMax;
+        // Together they must neither time out on a slow link, nor exceed a tenant's burst.
+        var room = Math.Min(context.Link.BytesMax, RequestSizes.GetBytesMax(context.Endpoint));
+        foreach (var part in _parts.Take(LookAheadMax))
         {
             var keys = part.Request.OrderKeys;
+            var isBlocked = streams.Overlaps(keys);
+            streams.UnionWith(keys);
+            if (isBlocked) continue;
+
             room -= part.Request.Bytes;
-            if (!keys.Any() || !keys.All(streams.Add) || room < 0) break;
+            if (!keys.Any() || room < 0 || parallel.Count >= countMax) break;
             if (part.State != PartState.Queued || IsStale(part) || !mayJoin(part)) break;
             parallel.Add(part);
         }

@@ -12,13 +12,15 @@ internal static class RequestSizes
     /// <summary>Uncompressed.</summary>
     public static long GetBytesMax(EndpointSettings endpoint) => Math.Max(BytesMax, 2L * endpoint.BatchBytes);
 
+    public static bool Fit(List<Fragment> fragments, EndpointSettings endpoint) =>
+        fragments.Sum(fragment => (long)fragment.Facts.Entries) <= endpoint.EntriesMax
+        && fragments.Sum(fragment => (long)fragment.Facts.UncompressedLength) <= GetBytesMax(endpoint);
+
     /// <summary>Halves the fragments until each group fits, or is a single fragment.</summary>
     public static List<List<Fragment>> Split(List<Fragment> fragments, EndpointSettings endpoint)
     {
-        var fits = fragments.Sum(fragment => (long)fragment.Facts.Entries) <= endpoint.EntriesMax
-            && fragments.Sum(fragment => (long)fragment.Facts.UncompressedLength) <= GetBytesMax(endpoint);
         var half = fragments.Count / 2;
-        if (fits || half == 0) return [fragments];
+        if (half == 0 || Fit(fragments, endpoint)) return [fragments];
         return [.. Split(fragments[..half], endpoint), .. Split(fragments[half..], endpoint)];
     }
 

@@ -51,8 +51,7 @@ internal sealed class LookupEvents(NodeEvents node)
                 (LogSeverity.Info, "looked up a push of unknown outcome: only missing entries are resent"),
             LookupOutcome.Refused when isOff => (LogSeverity.Warn,
                 "the endpoint rejects queries: pushes of unknown outcome are resent without a check; next try in "
-                + $"{EndpointLookup.AskAgainAfter.TotalMinutes:0} minutes; add credentials with read access to the "
-                + "reconcile block"),
+                + $"{EndpointLookup.AskAgainAfter.TotalMinutes:0} minutes; give the credentials read access"),
             LookupOutcome.Unreachable => (LogSeverity.Debug, "a push of unknown outcome cannot be looked up yet"),
             _ => (LogSeverity.Warn, "a push of unknown outcome could not be looked up"),
         };

@@ -23,6 +23,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
 
     private readonly Func<bool> _mayLeave = () => gate.IsOpen;
     private readonly RequestSizeLimit _sizeLimit = new(lane.Endpoint.Timeout);
+    private readonly RequestWindow _window = lane.Shared.GetOrAdd(() => new RequestWindow());
     private long? _answeredAt; // null after a failure
     private int _inFlight;
     private long _sentAt;
@@ -32,9 +33,10 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
 
     public int BytesMax => _sizeLimit.Bytes;
 
-    public int ParallelMax => 8;
+    public int ParallelMax => _window.Room;
 
-    public TimeSpan Latency { get; private set; } = TimeSpan.FromMilliseconds(100);
+    /// <summary>A moving average over answered requests.</summary>
+    private TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(100);
 
     public bool IsResponsive => _answeredAt is { } at && lane.Time.GetElapsedTime(at) < ResponsiveFor;
 
@@ -68,6 +70,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         {
             foreach (var body in bodies)
             {
+                if (exchanges.Count > 0 && _window.Room <= 0) break; // another lane has taken the room meanwhile
                 await EnterAsync(body.Facts.LineBytes, cancel);
                 onSent(exchanges.Count);
                 exchanges.Add(ExchangeAsync(body, repeats: 0, cancel));
@@ -87,6 +90,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         var answers = new List<PushAnswer?>();
         foreach (var exchange in exchanges)
             answers.Add(exchange.IsCanceled ? null : Note(bodies[answers.Count], await exchange));
+        _window.Note(answers);
         return answers;
     }
 
@@ -134,6 +138,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         var started = lane.Time.GetTimestamp();
         Volatile.Write(ref _sentAt, started);
         Interlocked.Increment(ref _inFlight);
+        _window.Enter();
         try
         {
             var answer = await (lane.Endpoint.Client switch
@@ -148,6 +153,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         finally
         {
             Interlocked.Decrement(ref _inFlight);
+            _window.Leave();
             gate.Leave(body.Facts.LineBytes);
         }
     }

@@ -53,12 +53,12 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     private bool HasSamples => FragmentKinds.Of(Key.Destination) == FragmentKind.RemoteWrite;
 
     /// <exception cref="SetAsideException">Call it again later.</exception>
-    public async ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel)
+    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         while (true)
         {
             if (_finished.Count > 0) await StoreAsync(cancel);
-            if (_taken.Count == 0) _isInDoubt = await lane.TakeAsync(_taken, lineBytesMax, cancel);
+            if (_taken.Count == 0) _isInDoubt = await lane.TakeAsync(_taken, limit, cancel);
             _scan = null;
             _parts.Clear();
             _discarded.Clear();

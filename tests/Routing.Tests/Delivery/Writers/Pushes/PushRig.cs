@@ -45,8 +45,6 @@ internal sealed class PushRig : IBackend, IEndpointLink, ILookup
 
     public int ParallelMax => 3;
 
-    public TimeSpan Latency => TimeSpan.Zero;
-
     /// <summary>Requests of an earlier revision are stale.</summary>
     public int Revision { get; set; }
 

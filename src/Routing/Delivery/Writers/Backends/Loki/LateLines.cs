@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
@@ -9,8 +10,7 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
 /// <summary>How certain a <see cref="LineSearch"/> is of the lines of a request: which rejected ones are certainly
 /// absent from Loki, and which of the others have no proof. Lines are places in <see cref="PushEntries"/>.</summary>
-/// <param name="getVisibleFrom">The oldest timestamp of which a query shows all stored lines.</param>
-internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntries entries, Func<long> getVisibleFrom)
+internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntries entries, LokiLookup lookup)
 {
     private readonly List<int> _absent = [];
     private readonly HashSet<int> _proven = [];
@@ -22,8 +22,6 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
 
-    public bool IsVisible(PushEntry entry) => entry.Timestamp >= getVisibleFrom();
-
     /// <summary>Call it for each answer of the search. Doubt about a part counts for the whole request.</summary>
     public void NoteDoubt(in Settlement settled)
     {
@@ -33,18 +31,22 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
 
     /// <summary>Refuses lines that Loki has rejected as too far behind. It rejects a repeat of a stored line in the
     /// same way, so lines that an earlier attempt may have stored are unconfirmed.</summary>
-    public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(
-        lines, settled, isAbsent: entry => _doubt == Doubt.None || (_doubt == Doubt.NotFound && IsVisible(entry)));
+    public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(lines, settled,
+        isAbsent: entry => _doubt == Doubt.None || (_doubt == Doubt.NotFound && lookup.IsVisible(entry.Timestamp)));
 
     /// <summary>Refuses lines of a rejected stream that a query has not found.</summary>
-    public void RefuseMissing(int[] lines, in Settlement settled) => Refuse(lines, settled, IsVisible);
+    public void RefuseMissing(LinePresence lines, in Settlement settled)
+    {
+        Refuse(lines.Absent, settled, isAbsent: _ => true);
+        Refuse(lines.Unknown, settled, isAbsent: _ => false);
+    }
 
     public void NoteProven(IEnumerable<int> lines) => _proven.UnionWith(lines);
 
     public void NoteUnverified(int[] lines) => _unverified.UnionWith(lines);
 
     /// <summary>Loki cannot remove duplicates across streams, so only absent lines may go to a time shard.</summary>
-    public int[] ListShardable() => [.. _absent.Where(line => !TimeShards.IsShard(entries[line].Stream)).Order()];
+    public int[] ListShardable() => [.. _absent.Where(line => !TimeShards.IsFinal(entries[line].Stream)).Order()];
 
     /// <param name="stored">The lines that count as delivered.</param>
     public int[] ListUnverified(int[] stored)

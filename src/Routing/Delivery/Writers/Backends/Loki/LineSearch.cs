@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Searching;
@@ -59,8 +60,9 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
                 await FindInvalidAsync(part, settled, cancel);
                 return;
             case Verdict.Blocked when Entries.ByStream(part).Length > 1:
-                if (await FindMissingAsync(part, cancel) is { } missing) Entries.Refuse(missing, settled);
-                else await ProveAsync(part, cancel);
+                var lines = await LookUpAsync(part, cancel);
+                Entries.Refuse(lines.Absent, settled);
+                await ProveAsync(lines.Unknown, cancel);
                 return;
             case Verdict.StreamLimit when Entries.ByStream(part).Length > 1:
                 Memory.NoteStreamLimit(settled);
@@ -89,30 +91,17 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         loki.Knowledge.NoteTooFarBehind(LateLines.Hash(Entries[behind.Stream[0]].Stream), behind.OldestAccepted);
         late.RefuseRejected(behind.Rejected, settled);
         var open = Entries.NotRefused(behind.Stream);
-        if (open.Length > 0 && !behind.IsExact)
-        {
-            var missing = await FindMissingAsync(open, cancel);
-            if (missing is null) Entries.Refuse(open, settled.AsUnconfirmed());
-            else late.RefuseMissing(missing, settled);
-        }
-
+        if (!behind.IsExact) late.RefuseMissing(await LookUpAsync(open, cancel), settled);
         late.NoteProven(open);
     }
 
     /// <summary>An ingester's error about one stream says nothing about the others, and hides their errors.</summary>
     private async ValueTask VerifyOthersAsync(int[] others, CancellationToken cancel)
     {
-        var missing = others.Length == 0 ? null : await FindMissingAsync(others, cancel);
-        if (missing is null)
-        {
-            late.NoteUnverified(others);
-            return;
-        }
-
-        var (absent, unknown) = Entries.Separate(missing, late.IsVisible);
-        late.NoteProven(others.Except(missing));
-        late.NoteUnverified(unknown);
-        await SendAsync(Entries.ByStream(absent), isInDoubt: false, cancel); // to hear why
+        var lines = await LookUpAsync(others, cancel);
+        late.NoteProven(lines.Present);
+        late.NoteUnverified(lines.Unknown);
+        await SendAsync(Entries.ByStream(lines.Absent), isInDoubt: false, cancel); // to hear why
     }
 
     private async ValueTask FindInvalidAsync(int[] part, Settlement settled, CancellationToken cancel)
@@ -121,38 +110,34 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
         Entries.Refuse(named.Refused, settled);
         int[] open = [.. part.Except(named.Refused).Except(named.Stored)];
         if (open.Length == 0) return;
-        // When the text lists all invalid entries, a stream that it does not name may still be blocked.
-        switch (await FindMissingAsync(open, cancel))
+        var lines = await LookUpAsync(open, cancel);
+        if (named.IsWhole)
         {
-            case { } missing when named.IsWhole:
-                await SendAsync([missing], isInDoubt: false, cancel); // to hear why
-                return;
-            case { } missing:
-                Entries.Refuse(missing, settled);
-                return;
-            case null when named.IsWhole:
-                await ProveAsync(open, cancel);
-                return;
-            default:
-                Entries.Refuse(open, settled.Because(DropReason.PartlyStored));
-                return;
+            // The text lists all invalid entries, but a stream that it does not name may still be blocked.
+            await SendAsync([lines.Absent], isInDoubt: false, cancel); // to hear why
+            await ProveAsync(lines.Unknown, cancel);
+            return;
         }
+
+        Entries.Refuse(lines.Absent, settled);
+        var (hidden, unasked) = Entries.Separate(
+            lines.Unknown, entry => loki.Lookup.IsOn && !loki.Lookup.IsVisible(entry.Timestamp));
+        Entries.Refuse(hidden, settled.AsUnconfirmed());
+        Entries.Refuse(unasked, settled.Because(DropReason.PartlyStored));
     }
 
     /// <summary>Settles streams that were sent at the stream limit: the endpoint has those that it knew.</summary>
     /// <param name="named">Entries of the stream that the answer names.</param>
     private async ValueTask FindAdmittedAsync(int[] part, int[] named, Settlement limit, CancellationToken cancel)
     {
-        if (await FindMissingAsync(part, cancel) is { } missing)
-        {
-            Entries.Refuse(missing, limit);
-            if (missing.Length > 0) Memory.NoteStreamLimit(limit);
-            NoteActive(part);
-            return;
-        }
+        var lines = await LookUpAsync(part, cancel);
+        Entries.Refuse(lines.Absent, limit);
+        if (lines.Absent.Length > 0) Memory.NoteStreamLimit(limit);
+        NoteActive(lines.Present);
 
-        Refuse(named, limit);
-        Entries.Refuse(await SendAloneAsync(Entries.NotRefused(part), isInDoubt: false, cancel), limit.AsUnconfirmed());
+        Refuse([.. named.Intersect(lines.Unknown)], limit);
+        var left = await SendAloneAsync(Entries.NotRefused(lines.Unknown), isInDoubt: false, cancel);
+        Entries.Refuse(left, limit.AsUnconfirmed());
     }
 
     /// <summary>Gives each stream a request of its own, whose answer is about it alone.</summary>
@@ -189,6 +174,6 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
             Entries.Refuse(streams, answer.Verdict == Verdict.Blocked ? answer : answer.AsUnconfirmed()),
         cancel);
 
-    private async ValueTask<int[]?> FindMissingAsync(int[] part, CancellationToken cancel) =>
-        loki.Lookup.IsOn ? await loki.Lookup.FindMissingAsync(Entries.Slice(part), cancel) : null;
+    private ValueTask<LinePresence> LookUpAsync(int[] part, CancellationToken cancel) =>
+        loki.Lookup.FindAsync(Entries, part, cancel);
 }

@@ -16,9 +16,10 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBackend
 {
     private readonly ProofBudget _budget = new(lane.Time);
-    private bool _hasAnswer; // without proof, the push would have ended by now
 
-    public ILookup Lookup { get; } = new LokiLookup(lane, port);
+    public LokiLookup Lookup { get; } = new(lane, port);
+
+    ILookup IBackend.Lookup => Lookup;
 
     public ServerErrorRule ServerErrors => ServerErrorRule.Search;
 
@@ -32,8 +33,18 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
     private bool NeedsProof => lane.Endpoint.ProvesPushes && !Knowledge.ReportsEveryError;
 
-    public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt) =>
-        [.. RequestSizes.Split(fragments, lane.Endpoint).SelectMany(group => Compose(group, GetAllowance()))];
+    private TimeShards Shards => field ??= new(Knowledge, lane.Writer.Encoders, lane.Random.Next(1, TimeShards.Hour));
+
+    public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt)
+    {
+        var requests = Compose(fragments);
+        if (!lane.Endpoint.TimeSharding || doubt != Doubt.None) return [.. requests];
+
+        var before = UnixNanoseconds.Of(lane.Time.GetUtcNow() - LokiLimits.OutOfOrderWindow);
+        var heavy = requests.FindAll(one => one.Own?.Oldest < before && one.Own.Bytes >= TimeShards.HeavyBytes);
+        var moved = heavy.ConvertAll<Fragment>(request => Shards.MoveUnsent(request.Fragments[0], before));
+        return [.. requests.Except(heavy), .. Compose(moved)];
+    }
 
     /// <remarks>An outage makes fresh lines late, and a complaint about a rate makes streams fast.</remarks>
     public bool IsStale(PushRequest request)
@@ -44,19 +55,7 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
     public TimeSpan Reserve(IReadOnlyList<PushPart> parts)
     {
-        var wait = TimeSpan.Zero;
-        var cost = TimeSpan.Zero;
-        foreach (var request in parts.Select(part => (ComposedRequest)part.Request))
-        {
-            if (request.Departure is not null) continue;
-            request.Departure = Knowledge.Reserve(request, mayWait: _budget.Left > TimeSpan.Zero);
-            if (request.Departure.Wait > wait) wait = request.Departure.Wait;
-            if (request.Own is not { IsLate: true, WasRejected: false }) continue;
-            var ownCost = request.Departure.ProofWait + (_hasAnswer ? port.Link.Latency : TimeSpan.Zero);
-            if (ownCost > cost) cost = ownCost;
-        }
-
-        _budget.Spend(cost);
+        var wait = _budget.Reserve(parts, Knowledge);
         return NeedsProof ? wait : TimeSpan.Zero;
     }
 
@@ -73,6 +72,10 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
     public PushAnswer Review(PushBody body, PushAnswer answer)
     {
         if (answer.Status is >= 200 and < 300) Knowledge.ReportsEveryError = answer.CoversAllStreams;
+        answer = RefusalText.Condense(answer);
+        var cutoff = answer.Status == 400 ? RefusalText.FindCutoff(answer.Detail) : null;
+        if (cutoff > 0) Knowledge.AgeMax = lane.Time.GetUtcNow() - UnixNanoseconds.ToTime(cutoff.Value);
+
         var limit = answer.Status == AnswerTable.TooManyRequests ? StreamRateLimit.Read(answer.Detail) : null;
         if (limit is null) return answer;
 
@@ -95,14 +98,13 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         var entries = lane.Decode(request.Fragments);
         if (entries is null) return null;
 
-        var late = new LateLines(request, part.Doubt, entries, GetVisibleFrom);
+        var late = new LateLines(request, part.Doubt, entries, Lookup);
         await new LineSearch(entries, port, this, late).SendApartAsync(part.Doubt == Doubt.Open, cancel);
         return Conclude(request, entries, late);
     }
 
     public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
     {
-        _hasAnswer = true;
         var request = (ComposedRequest)part.Request;
         if (settled.Verdict == Verdict.Accepted) return await AcceptAsync(request, cancel);
         var halves = Conclusion.TryHalve(request, settled);
@@ -110,42 +112,40 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
         var entries = lane.Decode(request.Fragments);
         if (entries is null) return Conclusion.Reject(request, settled, lane.Decode);
-        var late = new LateLines(request, part.Doubt, entries, GetVisibleFrom);
+
+        // As parts of the push, the halves keep their progress while they wait for a rate limit.
+        var open = settled.Rest ?? entries.All;
+        var half = open.Length / 2;
+        if (settled.Verdict == Verdict.TooLarge && half > 0)
+            return new Conclusion { Resent = [[entries.Cut(open[..half])], [entries.Cut(open[half..])]] };
+
+        var late = new LateLines(request, part.Doubt, entries, Lookup);
         await new LineSearch(entries, port, this, late).RunAsync(settled, cancel);
         return Conclude(request, entries, late);
     }
 
     public TimeSpan EndPush(PushResult result)
     {
-        _hasAnswer = false;
-        if (result.Unverified.Count == 0) return TimeSpan.Zero;
-        lane.Writer.LookupEvents.EntriesUnverified(lane.Lane.Destination, lane.Endpoint.Host, lane.Tenant,
-            result.Unverified.Sum(origin => (long)origin.Entries), Knowledge.HasRejections);
+        if (result.Unverified.Count > 0)
+            UnverifiedReport.Add(lane, result.Unverified, lane.Decode, Knowledge.HasRejections);
         return TimeSpan.Zero;
     }
 
-    private ProofAllowance? GetAllowance()
-    {
-        if (!NeedsProof) return null;
-
-        // The optional requests of one push must fit into the grace of a stop.
-        var ticks = Math.Clamp(_budget.Left.Ticks, 0, (StopGrace.Longest - TimeSpan.FromSeconds(2)).Ticks);
-        var requests = ticks / Math.Max(port.Link.Latency.Ticks, 1) * port.Link.ParallelMax;
-        return new ProofAllowance((int)Math.Min(requests, int.MaxValue), MayWait: ticks > 0);
-    }
-
-    private List<ComposedRequest> Compose(List<Fragment> fragments, ProofAllowance? allowance)
+    private List<ComposedRequest> Compose(List<Fragment> fragments)
     {
         var now = lane.Time.GetUtcNow();
         var rateLimits = Knowledge.RateLimits;
         var isPacing = Knowledge.IsPacing;
-        var requests = RequestComposer.Compose(fragments, Knowledge, allowance, lane.Writer.Encoders, now);
+        var rules = new CompositionRules(lane.Endpoint, Knowledge, now, NeedsProof, _budget.MayWait);
+        var requests = RequestComposer.Compose(fragments, rules, lane.Writer.Encoders);
         foreach (var request in requests)
         {
             var isLate = request.Own?.IsLate == true;
             // An entry that is almost late now is still inside Loki's window then.
             request.LateAt = isLate ? null : now + Knowledge.LateAfter / 2;
-            request.RateLimits = isPacing && request.Own?.IsFast == true ? null : rateLimits;
+            var isPaced = isPacing && request.Own?.IsFast == true;
+            var isSmall = isLate && request.OwnBytes < RequestComposer.LargeBytesMin;
+            request.RateLimits = isPaced || isSmall ? null : rateLimits;
             // Lines in doubt cannot go to a time shard.
             request.AvoidsDoubt = isLate && lane.Endpoint.TimeSharding;
         }
@@ -155,9 +155,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
     private async ValueTask<Conclusion> AcceptAsync(ComposedRequest request, CancellationToken cancel)
     {
-        Knowledge.NoteAnswered(request, isAccepted: true);
-        if (!NeedsProof) return Conclusion.Stored;
-        if (!request.Departure!.MayHideError) return new Conclusion { Unverified = request.Unproven };
+        NoteAnswered(request, isAccepted: true);
+        if (!NeedsProof || !request.Departure!.MayHideError) return Conclusion.Stored;
 
         var verified = await VerifyAsync(request, request.Own!, cancel);
         return verified ?? new Conclusion { Unverified = ComposedFragment.ListOrigins(request.Fragments[0]) };
@@ -168,15 +167,12 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
     private async ValueTask<Conclusion?> VerifyAsync(
         ComposedRequest request, PushedStream stream, CancellationToken cancel)
     {
-        var isAffordable = stream.WasRejected || _budget.Left > TimeSpan.Zero;
-        if (!Lookup.IsOn || !isAffordable || request.Fragments[0].Facts.TimestampMin < GetVisibleFrom()) return null;
+        if (!Lookup.IsOn || !Lookup.IsVisible(request.Fragments[0].Facts.TimestampMin)) return null;
         var entries = lane.Decode(request.Fragments);
         if (entries is null) return null;
 
-        var started = lane.Time.GetTimestamp();
         var body = PushBody.Join(request.Fragments, isInDoubt: false) with { Places = entries.All };
         var missing = await Lookup.FindMissingAsync(body, cancel);
-        if (!stream.WasRejected) _budget.Spend(lane.Time.GetElapsedTime(started));
         // The last shard was stored. An endpoint that shows none of the lines is slow to show new ones.
         if (missing is null || missing.Length == entries.Count) return null;
         if (missing.Length == 0) return Conclusion.Stored;
@@ -188,7 +184,7 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
     private Conclusion Conclude(ComposedRequest request, PushEntries entries, LateLines late)
     {
-        Knowledge.NoteAnswered(request, isAccepted: false);
+        NoteAnswered(request, isAccepted: false);
         var stored = entries.NotRefused(entries.All);
         if (stored.Length > 0)
             LastAccepted.Keep(entries.Slice([.. entries.ByStream(stored).Select(stream => stream[^1]).Order()]));
@@ -203,26 +199,18 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         return new Conclusion
         {
             Unverified = unverified,
-            Rejected = entries.ListRefused().ConvertAll(RemoveTimeShards),
-            Redirected = sharded.Length == 0 ? [] : AddTimeShards(entries.Cut(sharded)),
+            Rejected = entries.ListRefused().ConvertAll(Shards.RemoveLabel),
+            Redirected = sharded.Length == 0 ? [] : Compose([Shards.MoveRejected(entries.Cut(sharded))]),
         };
     }
 
-    private List<ComposedRequest> AddTimeShards(Fragment rejected)
+    private void NoteAnswered(ComposedRequest request, bool isAccepted)
     {
-        using var cutter = new FragmentCutter(lane.Writer.Encoders);
-        var entries = cutter.ReadEntries([rejected]);
-        TimeShards.AddLabel(entries);
-        return Compose([cutter.Write(entries)], ProofAllowance.Unlimited);
-    }
+        var unvouched = Knowledge.NoteAnswered(request, isAccepted);
+        if (unvouched == 0) return;
 
-    private RejectedEntries RemoveTimeShards(RejectedEntries letter)
-    {
-        using var cutter = new FragmentCutter(lane.Writer.Encoders);
-        var runs = cutter.ReadRuns(letter.Entries);
-        TimeShards.RemoveLabel(runs);
-        return letter with { Entries = cutter.Write(runs) };
+        // Those lines have left the queue, so this request stands for their stream and time in the status.
+        var origin = ComposedFragment.ListOrigins(request.Fragments[0])[0] with { Entries = unvouched };
+        UnverifiedReport.Add(lane, [origin], lane.Decode, hasRejections: true);
     }
-
-    private long GetVisibleFrom() => UnixNanoseconds.Of(lane.Time.GetUtcNow() - LokiVisibility.IngesterWindow);
 }

@@ -7,6 +7,7 @@ using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 
@@ -32,6 +33,7 @@ internal static class RefusalText
 {
     private const string ManyErrors = " errors like: ";
     private const string Oldest = "oldest acceptable timestamp is: ";
+    private const string TooOld = "timestamp too old";
     private const long Second = 1_000_000_000;
 
     // Loki cuts its text at 1,024 characters: what is nearly as long may name only some of the refusals.
@@ -53,6 +55,10 @@ internal static class RefusalText
             else if (stream.Length > 0 && RuleOf(text) is var (isRefused, isCertain))
             {
                 var (matching, _) = entries.Separate(stream, isRefused);
+                // The cutoff is rounded down to the second, so the count tells where it is within that second.
+                var cutoff = FindCutoff(text);
+                var (near, _) = entries.Separate(stream, entry => entry.Timestamp < cutoff + Second);
+                counted.UnionWith(near.OrderBy(place => entries[place].Timestamp).Take((int)errors));
                 stated += errors;
                 counted.UnionWith(matching);
                 if (isCertain) certain.UnionWith(matching);
@@ -65,6 +71,25 @@ internal static class RefusalText
             return new NamedEntries([.. certain.Order()], [], IsWhole: false);
         certain.UnionWith(counted);
         return new NamedEntries([.. certain.Order()], [.. examined.Except(certain).Order()], IsWhole: true);
+    }
+
+    /// <returns>The oldest timestamp that Loki accepts, if the text rejects an entry for its age.</returns>
+    public static long? FindCutoff(string text) =>
+        text.Contains(TooOld, StringComparison.Ordinal) ? TimeAfter(text, Oldest) : null;
+
+    /// <summary>Loki lists a group for each second that is too old. This joins those of each stream, so that the text
+    /// of a large request is still complete.</summary>
+    public static PushAnswer Condense(in PushAnswer answer)
+    {
+        var whole = answer.LongDetail ?? answer.Detail;
+        if (answer.Status != 400 || !whole.Contains(ManyErrors, StringComparison.Ordinal) || FindCutoff(whole) is null)
+            return answer with { LongDetail = null };
+
+        var groups = Groups(whole)
+            .GroupBy(group => FindCutoff(group.Text) is null ? group.Text : StreamIn(group.Text) ?? group.Text)
+            .Select(alike => $"{alike.Sum(group => (decimal)group.Errors)}{ManyErrors}{alike.First().Text}");
+        var text = string.Join("; ", groups.Select(group => group.TrimEnd(';', ' ', '\n')));
+        return answer with { Detail = FaultText.Cut(text, PushAnswer.DetailMax), LongDetail = null };
     }
 
     /// <summary>The entries of the stream that a 429 for the stream limit names.</summary>
@@ -142,8 +167,7 @@ internal static class RefusalText
     /// <returns>Also whether the rule never takes in an entry that was stored.</returns>
     private static (Func<PushEntry, bool> IsRefused, bool IsCertain)? RuleOf(string text)
     {
-        if (text.Contains("timestamp too old", StringComparison.Ordinal) && TimeAfter(text, Oldest) is { } oldest)
-            return (entry => entry.Timestamp < oldest, true);
+        if (FindCutoff(text) is { } oldest) return (entry => entry.Timestamp < oldest, true);
         // The time is the entry's own, to the second: earlier ones of that second may have been taken.
         if (TimeAfter(text, "timestamp too new: ") is { } tooNew) return (entry => entry.Timestamp >= tooNew, false);
         if (NumberAfter(text, "ax entry size '") is { } longest) return (entry => entry.LineBytes > longest, true);

@@ -1,4 +1,3 @@
-using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
 
@@ -19,9 +18,6 @@ internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<Pu
 
     /// <summary>The part of <see cref="Own"/> that it carries.</summary>
     public int OwnBytes { get; init; }
-
-    /// <summary>The entries of late streams in a shared request. No answer proves them.</summary>
-    public IReadOnlyList<EntryOrigin> Unproven { get; init; } = [];
 
     /// <summary>When its entries that were fresh at its composition become late; null if that does not matter.
     /// </summary>

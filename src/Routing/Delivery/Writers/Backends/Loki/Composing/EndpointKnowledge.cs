@@ -31,8 +31,9 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     /// <summary>A stream that would have to wait longer is sharded already.</summary>
     private const double ProofWaitMax = 2;
 
-    /// <summary>Requests of one push at a time, so those of this many streams take one round trip.</summary>
-    public const int ParallelMax = 8;
+    // A lag this close to Loki's window is rejected only now and then, so it takes longer to trust.
+    private const double EdgeWidth = 5 * Minute;
+    private const double SteadyAtEdgeAfter = 10 * Minute;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<int, StreamState> _streams = [];
@@ -42,6 +43,7 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     private double _namedAt = StreamState.Never;
     private TimeSpan _lateAfter;
     private double _behindAt = StreamState.Never;
+    private TimeSpan _ageMax = LokiLimits.AgeMax;
     private volatile int _rateLimits;
     private volatile bool _reportsEveryError;
 
@@ -82,6 +84,20 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
+    /// <summary>The age from which Loki rejects entries: its default, or what it has named last.</summary>
+    public TimeSpan AgeMax
+    {
+        get
+        {
+            lock (_gate) return _ageMax;
+        }
+
+        set
+        {
+            lock (_gate) _ageMax = value;
+        }
+    }
+
     private double Now => time.GetElapsedTime(_createdAt).TotalSeconds;
 
     /// <summary>Sets the risks of the streams of a push.</summary>
@@ -106,26 +122,27 @@ internal sealed class EndpointKnowledge(TimeProvider time)
         }
     }
 
-    /// <summary>Lists the late streams that are due for a proof, starting with those that have waited longest. A
-    /// stream that is always late, as with a wrong time zone, is due once a minute.</summary>
-    public List<PushedStream> ListDue(List<PushedStream> late)
+    /// <summary>Whether a late stream needs a proof in this push. One that is always equally late, as with a wrong time
+    /// zone, is due once a minute: Loki's window only moves forward, so two proofs vouch for the lines between them.
+    /// </summary>
+    public bool IsDue(PushedStream stream)
     {
-        // Amid rejections, unverified lines are a warning. A few streams are cheap enough to prove every time.
-        var areAllDue = late.Count <= ParallelMax && HasRejections;
         lock (_gate)
         {
             var now = Now;
-            return [.. late.Where(IsDue).OrderBy(stream => GetState(stream.Hash, now).ProvenAt)];
-
-            bool IsDue(PushedStream stream)
-            {
-                var state = GetState(stream.Hash, now);
-                var isSteady = now - state.LaggingSince >= SteadyAfter
-                    && Math.Abs(GetLag(stream.Newest) - state.Lag) <= LagTolerance
-                    && GetLag(stream.Oldest) - state.Lag <= Minute;
-                return areAllDue || !isSteady || now - state.ProvenAt >= Minute;
-            }
+            var state = GetState(stream.Hash, now);
+            var isAtEdge = Math.Abs(state.Lag - LokiLimits.OutOfOrderWindow.TotalSeconds) <= EdgeWidth;
+            var isSteady = now - state.LaggingSince >= (isAtEdge ? SteadyAtEdgeAfter : SteadyAfter)
+                && Math.Abs(GetLag(stream.Newest) - state.Lag) <= LagTolerance
+                && GetLag(stream.Oldest) - state.Lag <= Minute;
+            return stream.WasRejected || !isSteady || now - state.ProvenAt >= Minute;
         }
+    }
+
+    /// <returns>The hours for which the stream has asked for a time shard, including these.</returns>
+    public int AddShardedHours(int stream, int hours)
+    {
+        lock (_gate) return GetState(stream, Now).ShardedHours += hours;
     }
 
     /// <summary>The size of the requests into which a stream at risk is cut.</summary>
@@ -158,16 +175,25 @@ internal sealed class EndpointKnowledge(TimeProvider time)
     }
 
     /// <summary>Loki has decided about a request.</summary>
-    public void NoteAnswered(ComposedRequest request, bool isAccepted)
+    /// <returns>Earlier lines for which nothing vouches any more, because their stream was rejected since.</returns>
+    public int NoteAnswered(ComposedRequest request, bool isAccepted)
     {
         lock (_gate)
         {
             var now = Now;
+            var unvouched = 0;
             foreach (var stream in request.Streams)
             {
                 var state = GetState(stream.Hash, now);
                 state.NoteArrived(request.GetBytes(stream));
-                if (request.Own is not null) state.ProvenAt = now;
+                if (request.Own is not null)
+                {
+                    if (state.RejectedAt > state.ProvenAt) unvouched += state.UnprovenLines;
+                    state.UnprovenLines = 0;
+                    state.ProvenAt = now;
+                }
+                else if (isAccepted && stream.IsLate) state.UnprovenLines += stream.Lines;
+
                 if (!isAccepted) continue;
                 state.AcceptedAt = now;
                 state.Newest = Math.Max(state.Newest, stream.Newest);
@@ -175,6 +201,8 @@ internal sealed class EndpointKnowledge(TimeProvider time)
                 state.Lag = GetLag(stream.Newest);
                 state.LaggingSince = now;
             }
+
+            return unvouched;
         }
     }
 

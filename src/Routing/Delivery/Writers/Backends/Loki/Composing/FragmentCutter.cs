@@ -31,7 +31,8 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
 
     /// <summary>Consecutive runs with equal labels become one element.</summary>
     /// <param name="runs">At least one.</param>
-    public ComposedFragment Write(List<EntryRun> runs)
+    /// <param name="isKept">It may wait long among many others, so it takes no oversized buffer of the pool.</param>
+    public ComposedFragment Write(List<EntryRun> runs, bool isKept = false)
     {
         var bytesMax = runs.Sum(run => PushRequestWriter.StreamBytes(run.Labels.Length, run.Bytes));
         var request = ArrayPool<byte>.Shared.Rent(bytesMax);
@@ -48,14 +49,18 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
             while (next < end) length += runs[next++].Write(request.AsSpan(length));
         }
 
-        var block = encoders.Compress(request.AsSpan(0, length));
+        var plain = request.AsSpan(0, length);
+        var block = isKept ? new ArraySegment<byte>(encoders.CompressToArray(plain)) : encoders.Compress(plain);
         ArrayPool<byte>.Shared.Return(request);
         var facts = new FragmentFacts(length, runs.Sum(run => run.Entries), runs.Sum(run => run.LineBytes),
             runs.Min(run => run.Oldest), runs.Max(run => run.Newest));
-        return new ComposedFragment(facts, block, ListOrigins(runs)) { Rented = block.Array, Elements = [.. elements] };
+        return new ComposedFragment(facts, block, ListOrigins(runs))
+        {
+            Rented = isKept ? null : block.Array, Elements = [.. elements],
+        };
     }
 
-    public static List<EntryOrigin> ListOrigins(List<EntryRun> runs)
+    private static List<EntryOrigin> ListOrigins(List<EntryRun> runs)
     {
         var origins = new List<EntryOrigin>();
         foreach (var run in runs) EntryOrigin.Append(origins, run.Origin, run.First, run.Entries);

@@ -22,5 +22,11 @@ internal static class LokiLimits
     /// <summary>An ingester accepts entries up to an hour behind the newest of their stream.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(30);
 
+    /// <summary><c>reject_old_samples_max_age</c>.</summary>
+    public static readonly TimeSpan AgeMax = TimeSpan.FromDays(7);
+
+    /// <summary>Half of <c>max_chunk_age</c>: how far an entry may be behind the newest of its stream.</summary>
+    public static readonly TimeSpan OutOfOrderWindow = TimeSpan.FromHours(1);
+
     public static long ToNanoseconds(TimeSpan span) => span.Ticks * TimeSpan.NanosecondsPerTick;
 }

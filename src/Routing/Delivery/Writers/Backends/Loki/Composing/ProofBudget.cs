@@ -1,7 +1,9 @@
+using Weir.Routing.Delivery.Writers.Pushes;
+
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>The time that one lane may spend on proof: it may prolong a catch-up by 30 s or double it, whichever is
-/// more. Both limits have a margin, because a cost is known only afterwards.</summary>
+/// <summary>The time that one lane may wait to keep late streams unsharded: it may prolong a catch-up by 30 s or
+/// double it, whichever is more. Both limits have a margin.</summary>
 internal sealed class ProofBudget(TimeProvider time)
 {
     /// <summary>Of the time since the catch-up began.</summary>
@@ -12,15 +14,36 @@ internal sealed class ProofBudget(TimeProvider time)
     private long _beganAt;
     private TimeSpan _spent;
 
-    /// <summary>Negative after a proof that cost more than was left.</summary>
-    public TimeSpan Left => IsRested ? Allowance : (Earned > Allowance ? Earned : Allowance) - _spent;
+    public bool MayWait => Left > TimeSpan.Zero;
+
+    /// <summary>Negative after a wait that took more than was left.</summary>
+    private TimeSpan Left => IsRested ? Allowance : (Earned > Allowance ? Earned : Allowance) - _spent;
 
     private TimeSpan Earned => time.GetElapsedTime(_beganAt) * Share;
 
     /// <summary>The next proof begins a new catch-up, so a quiet day earns no more than the allowance.</summary>
     private bool IsRested => _spent == TimeSpan.Zero || Earned - _spent >= Allowance;
 
-    public void Spend(TimeSpan cost)
+    /// <summary>Gives requests that are sent together their departure, and pays for their wait.</summary>
+    /// <returns>That wait.</returns>
+    public TimeSpan Reserve(IReadOnlyList<PushPart> parts, EndpointKnowledge knowledge)
+    {
+        var wait = TimeSpan.Zero;
+        var cost = TimeSpan.Zero;
+        foreach (var request in parts.Select(part => (ComposedRequest)part.Request))
+        {
+            if (request.Departure is not null) continue;
+            var departure = knowledge.Reserve(request, MayWait);
+            request.Departure = departure;
+            if (departure.Wait > wait) wait = departure.Wait;
+            if (request.Own?.WasRejected == false && departure.ProofWait > cost) cost = departure.ProofWait;
+        }
+
+        Spend(cost);
+        return wait;
+    }
+
+    private void Spend(TimeSpan cost)
     {
         if (IsRested)
         {

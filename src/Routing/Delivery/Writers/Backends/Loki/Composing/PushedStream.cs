@@ -8,6 +8,9 @@ internal sealed class PushedStream(int hash)
 
     public int Bytes { get; set; }
 
+    /// <summary>Counted only where timestamps are read.</summary>
+    public int Lines { get; private set; }
+
     public int Elements { get; set; }
 
     /// <summary>Timestamps are read only from fragments that can contain late or future entries.</summary>
@@ -34,8 +37,9 @@ internal sealed class PushedStream(int hash)
     public bool WasRejected { get; set; }
 
     /// <summary>Includes the next entries of the push.</summary>
-    public void AddTimes(long oldest, long newest)
+    public void AddTimes(long oldest, long newest, int lines)
     {
+        Lines += lines;
         if (oldest < Newest) Disorder = Math.Max(Disorder, (double)Newest - oldest);
         Oldest = Math.Min(Oldest, oldest);
         Newest = Math.Max(Newest, newest);

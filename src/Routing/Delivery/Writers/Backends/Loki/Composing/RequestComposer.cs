@@ -1,16 +1,16 @@
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>How much proof a push can afford.</summary>
-/// <param name="RequestsMax">Late streams that may get their own request, besides those that Loki has rejected.</param>
+/// <summary>What a composition depends on.</summary>
+/// <param name="NeedsProof">Otherwise late and fast streams share the request of the others.</param>
 /// <param name="MayWait">A late stream may be paced to keep it unsharded.</param>
-internal sealed record ProofAllowance(int RequestsMax, bool MayWait)
-{
-    public static readonly ProofAllowance Unlimited = new(int.MaxValue, MayWait: true);
-}
+internal sealed record CompositionRules(
+    EndpointSettings Endpoint, EndpointKnowledge Knowledge, DateTimeOffset Now, bool NeedsProof, bool MayWait);
 
 /// <summary>Turns the fragments of one push into requests whose answers prove something. Loki reports only the error of
 /// the last stream element. So a late or fast stream gets its own request, as one element. The other streams share a
@@ -20,12 +20,17 @@ internal sealed record ProofAllowance(int RequestsMax, bool MayWait)
 internal sealed class RequestComposer
 {
     /// <summary>A stream with fewer bytes in a push is below any rate limit in real use.</summary>
-    private const int LargeBytesMin = 16 * 1024;
+    public const int LargeBytesMin = 16 * 1024;
 
     /// <summary>Clocks, and the lines of one source, differ by less. Nanoseconds.</summary>
     private const long Skew = 60 * UnixNanoseconds.PerSecond;
 
+    /// <summary>Entries this close to the age limit can pass it before they are sent. Nanoseconds.</summary>
+    private const long CutoffMargin = 10 * Skew;
+
     private readonly List<Fragment> _fragments;
+    private readonly CompositionRules _rules;
+    private readonly long _cutoff;
     private readonly EndpointKnowledge _knowledge;
     private readonly FragmentCutter _cutter;
     private readonly List<PushedStream> _streams = [];
@@ -33,24 +38,23 @@ internal sealed class RequestComposer
     private readonly Dictionary<Fragment, List<EntryRun>> _runs = [];
     private StreamElement _lastElement;
 
-    private RequestComposer(List<Fragment> fragments, EndpointKnowledge knowledge, FragmentCutter cutter)
+    private RequestComposer(List<Fragment> fragments, CompositionRules rules, FragmentCutter cutter)
     {
         _fragments = fragments;
-        _knowledge = knowledge;
+        _rules = rules;
+        _knowledge = rules.Knowledge;
+        _cutoff = UnixNanoseconds.Of(rules.Now - _knowledge.AgeMax);
         _cutter = cutter;
     }
 
-    /// <param name="allowance">Null if the endpoint needs no proof of late and fast streams.</param>
     /// <returns>Requests with the same entries. Those with a common stream must be sent in this order.</returns>
     public static List<ComposedRequest> Compose(
-        List<Fragment> fragments, EndpointKnowledge knowledge, ProofAllowance? allowance, SnappyEncoders encoders,
-        DateTimeOffset now)
+        List<Fragment> fragments, CompositionRules rules, SnappyEncoders encoders)
     {
         using var cutter = new FragmentCutter(encoders);
         try
         {
-            var composer = new RequestComposer(fragments, knowledge, cutter);
-            var requests = composer.Compose(allowance, UnixNanoseconds.Of(now));
+            var requests = new RequestComposer(fragments, rules, cutter).Compose();
             requests.RemoveAll(request => request.Fragments.Count == 0);
             if (requests.Sum(request => CountEntries(request.Fragments)) == CountEntries(fragments)) return requests;
         }
@@ -65,19 +69,31 @@ internal sealed class RequestComposer
 
     private static long CountEntries(List<Fragment> fragments) => fragments.Sum(one => (long)one.Facts.Entries);
 
-    private List<ComposedRequest> Compose(ProofAllowance? allowance, long now)
+    private List<ComposedRequest> Compose()
     {
         CountStreams();
         _knowledge.Assess(_streams);
-        if (allowance is null) return [ComposeShared(_streams, own: [], largest: null)];
-
-        ReadTimes(now);
-        var own = ChooseOwn(allowance.RequestsMax);
+        if (_rules.NeedsProof) ReadTimes(UnixNanoseconds.Of(_rules.Now));
+        var own = _rules.NeedsProof ? ChooseOwn() : [];
         var shared = own.Count == 0 ? _streams : [.. _streams.Except(own)];
-        var requests = new List<ComposedRequest>();
-        if (shared.Count > 0) requests.Add(ComposeShared(shared, own, FindMisplacedLargest(shared)));
-        if (own.Count > 0) AddOwnRequests(requests, own, allowance.MayWait);
+        var requests = shared.Count == 0 ? [] : ComposeShared(shared, own);
+        if (own.Count > 0) AddOwnRequests(requests, own);
         return requests;
+    }
+
+    /// <summary>Whether the fragments are more than one request may carry, as in a catch-up.</summary>
+    private bool ExceedBatch(List<Fragment> fragments) => fragments.Count > 1
+        && (fragments.Sum(fragment => (long)fragment.Facts.LineBytes) > _rules.Endpoint.BatchBytes
+            || !RequestSizes.Fit(fragments, _rules.Endpoint));
+
+    private List<ComposedRequest> ComposeShared(List<PushedStream> shared, List<PushedStream> own)
+    {
+        var rest = ExceedBatch(_fragments) ? Select(shared.ToHashSet().Contains) : [];
+        if (!ExceedBatch(rest))
+            return [JoinShared(shared, own, _rules.NeedsProof ? FindMisplacedLargest(shared) : null)];
+
+        List<Fragment>[] halves = [rest[..(rest.Count / 2)], rest[(rest.Count / 2)..]];
+        return [.. halves.SelectMany(half => new RequestComposer(half, _rules, _cutter).Compose())];
     }
 
     private void CountStreams()
@@ -104,9 +120,10 @@ internal sealed class RequestComposer
             var facts = fragment.Facts;
             var elements = _cutter.GetElements(fragment);
             if (elements.Length == 1 && (double)facts.TimestampMax - facts.TimestampMin < lateAfter)
-                GetStream(elements[0].Stream).AddTimes(facts.TimestampMin, facts.TimestampMax);
+                GetStream(elements[0].Stream).AddTimes(facts.TimestampMin, facts.TimestampMax, facts.Entries);
             else
-                foreach (var run in GetRuns(fragment)) GetStream(run.Stream).AddTimes(run.Oldest, run.Newest);
+                foreach (var run in GetRuns(fragment))
+                    GetStream(run.Stream).AddTimes(run.Oldest, run.Newest, run.Entries);
         }
 
         // The push itself can move a stream's window ahead of the clock.
@@ -121,14 +138,11 @@ internal sealed class RequestComposer
         return fragment.Facts.TimestampMax <= now + Skew;
     }
 
-    private List<PushedStream> ChooseOwn(int requestsMax)
+    private List<PushedStream> ChooseOwn()
     {
-        var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && stream.WasRejected));
-        var late = _streams.FindAll(stream => stream.IsLate && !stream.IsFast && !stream.WasRejected);
-        if (late.Count == 0) return own;
-        own.AddRange(_knowledge.ListDue(late).Take(requestsMax));
+        var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && _knowledge.IsDue(stream)));
         // A stream that is left alone has its own request at no cost.
-        if (own.Count == _streams.Count - 1) own.AddRange([.. late.Except(own)]);
+        if (own.Count == _streams.Count - 1) own.AddRange([.. _streams.Except(own).Where(stream => stream.IsLate)]);
         return own;
     }
 
@@ -145,7 +159,7 @@ internal sealed class RequestComposer
     }
 
     /// <param name="largest">A stream to merge into the last element.</param>
-    private ComposedRequest ComposeShared(List<PushedStream> shared, List<PushedStream> own, PushedStream? largest)
+    private ComposedRequest JoinShared(List<PushedStream> shared, List<PushedStream> own, PushedStream? largest)
     {
         HashSet<PushedStream> removed = largest is null ? [.. own] : [.. own, largest];
         // At its stream limit, Loki would refuse a new stream before a known one, and answer 204.
@@ -154,20 +168,18 @@ internal sealed class RequestComposer
         var merged = largest is null ? [] : ListRuns(stream => stream == largest);
         if (merged.Count > 0) fragments.Add(_cutter.Write(merged));
 
-        var unproven = shared.Where(stream => stream.IsLate).ToHashSet();
-        return new ComposedRequest(fragments, shared)
-        {
-            Unproven = unproven.Count == 0 ? [] : FragmentCutter.ListOrigins(ListRuns(unproven.Contains)),
-        };
+        return new ComposedRequest(fragments, shared);
     }
 
     /// <summary>The streams take turns, so that neighbouring requests can be sent at the same time.</summary>
-    private void AddOwnRequests(List<ComposedRequest> requests, List<PushedStream> own, bool mayWait)
+    private void AddOwnRequests(List<ComposedRequest> requests, List<PushedStream> own)
     {
+        var endpoint = _rules.Endpoint;
+        var bytesMax = ExceedBatch(_fragments) ? endpoint.BatchBytes : RequestSizes.GetBytesMax(endpoint);
         var cut = new Dictionary<PushedStream, int>();
         foreach (var stream in own)
         {
-            var pieceBytes = _knowledge.GetPieceBytes(stream, mayWait);
+            var pieceBytes = (int)Math.Min(_knowledge.GetPieceBytes(stream, _rules.MayWait), bytesMax);
             var isReady = stream.Elements == 1 && stream.Bytes <= pieceBytes && !NeedsSorting(stream);
             var whole = _fragments.Find(one => one.Elements is [var only] && only.Stream == stream.Hash);
             if (whole is null || !isReady) cut[stream] = pieceBytes;
@@ -182,7 +194,12 @@ internal sealed class RequestComposer
     }
 
     /// <summary>Hosts or replicas that share a stream would push each other's entries out of Loki's window.</summary>
-    private static bool NeedsSorting(PushedStream stream) => stream.IsLate && stream.Disorder > Skew;
+    private bool NeedsSorting(PushedStream stream) =>
+        stream.IsLate && (stream.Disorder > Skew || GetAgeGroup(stream.Oldest) != GetAgeGroup(stream.Newest));
+
+    /// <summary>Entries before, near and after Loki's age limit get separate requests. Otherwise only a response that
+    /// lists every old entry could show that the others are stored.</summary>
+    private int GetAgeGroup(long timestamp) => timestamp < _cutoff ? 0 : timestamp < _cutoff + CutoffMargin ? 1 : 2;
 
     private List<ComposedRequest> Cut(PushedStream stream, IEnumerable<EntryRun> runs, int pieceBytes)
     {
@@ -192,8 +209,10 @@ internal sealed class RequestComposer
         {
             var first = next;
             var bytes = ordered[next++].Bytes;
-            while (next < ordered.Count && bytes + ordered[next].Bytes <= pieceBytes) bytes += ordered[next++].Bytes;
-            pieces.Add(CreateOwn(stream, _cutter.Write(ordered[first..next]), bytes));
+            var group = GetAgeGroup(ordered[first].Oldest);
+            for (; next < ordered.Count; bytes += ordered[next++].Bytes)
+                if (bytes + ordered[next].Bytes > pieceBytes || GetAgeGroup(ordered[next].Oldest) != group) break;
+            pieces.Add(CreateOwn(stream, _cutter.Write(ordered[first..next], isKept: stream.IsLate), bytes));
         }
 
         return pieces;

@@ -21,6 +21,12 @@ internal sealed class StreamState
 
     public double ProvenAt { get; set; } = Never;
 
+    /// <summary>Late lines that were accepted in shared requests since then. The next proof vouches for them.</summary>
+    public int UnprovenLines { get; set; }
+
+    /// <summary>Hours for which it has got a time shard.</summary>
+    public int ShardedHours { get; set; }
+
     public double RejectedAt { get; set; } = Never;
 
     /// <summary>The newest timestamp that was read from its accepted pushes.</summary>

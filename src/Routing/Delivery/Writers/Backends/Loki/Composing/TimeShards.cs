@@ -1,47 +1,95 @@
-using System.Globalization;
 using System.Text;
 using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 
-/// <summary>Moves entries that are too far behind into one stream for each hour, with the label that Loki's own time
-/// sharding uses. Selectors of the original stream also match these streams.</summary>
-internal static class TimeShards
+/// <summary>Moves entries that are too far behind into a stream for their hour or day, with the label that Loki's own
+/// time sharding uses. Selectors of the original stream also match these streams.</summary>
+/// <remarks>An hour's shard accepts its entries in any order. A day's shard can reject them like the original stream,
+/// but takes far less of the tenant's stream limit.</remarks>
+/// <param name="ownOffset">Seconds by which the shards that only this lane writes begin before their day.</param>
+internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders encoders, int ownOffset)
 {
-    private const string Prefix = "{__time_shard__=\"";
-    private const int ShardSeconds = 3600;
+    public const int Hour = 3600;
 
-    public static bool IsShard(string stream) => stream.StartsWith(Prefix, StringComparison.Ordinal);
+    /// <summary>Late bytes of a stream in one push from which a few nodes together make Loki shard it.</summary>
+    public const int HeavyBytes = 256 * 1024;
+
+    private const int Day = 24 * Hour;
+
+    /// <summary>Hours of a stream that get their own shards at once.</summary>
+    private const int FirstHoursMax = 4;
+
+    private const string Prefix = "{__time_shard__=\"";
+
+    /// <summary>Whether a stream is an hour's shard, after which there is nothing left to try.</summary>
+    public static bool IsFinal(string stream) => stream.StartsWith(Prefix, StringComparison.Ordinal)
+        && stream[Prefix.Length..].Split('_', '"') is [var start, var end, ..]
+        && !(long.TryParse(start, out var from) && long.TryParse(end, out var to) && to - from > Hour);
+
+    /// <summary>Moves entries that Loki has rejected.</summary>
+    public ComposedFragment MoveRejected(Fragment rejected)
+    {
+        using var cutter = new FragmentCutter(encoders);
+        var entries = cutter.ReadEntries([rejected]);
+        foreach (var stream in entries.GroupBy(entry => entry.Stream))
+        {
+            var hours = stream.Select(entry => GetStart(entry, Hour)).Distinct().Count();
+            var isDaily = !IsShard(stream.First()) && knowledge.AddShardedHours(stream.Key, hours) > FirstHoursMax;
+            AddLabel(stream, isDaily ? Day : Hour, offset: 0);
+        }
+
+        return cutter.Write(entries, isKept: true);
+    }
+
+    /// <summary>Moves the old entries of a heavy stream, which were never sent, to shards of this lane alone. In a
+    /// stream that Loki shards, a rejection can be hidden, and never says which entries it concerns.</summary>
+    public ComposedFragment MoveUnsent(Fragment fragment, long before)
+    {
+        using var cutter = new FragmentCutter(encoders);
+        var entries = cutter.ReadEntries([fragment]);
+        AddLabel(entries.Where(entry => entry.Oldest < before && !IsShard(entry)), Day, ownOffset);
+        return cutter.Write(entries, isKept: true);
+    }
+
+    /// <summary>A dead letter has the original labels.</summary>
+    public RejectedEntries RemoveLabel(RejectedEntries letter)
+    {
+        using var cutter = new FragmentCutter(encoders);
+        var runs = cutter.ReadRuns(letter.Entries);
+        foreach (var run in runs) run.Labels = (byte[])[(byte)'{', .. GetOwnLabels(run)];
+        return letter with { Entries = cutter.Write(runs, isKept: true) };
+    }
+
+    private static bool IsShard(EntryRun run) => run.Labels.Span.StartsWith("{__time_shard__=\""u8);
+
+    /// <summary>The text after the opening brace, without the label of a shard.</summary>
+    private static ReadOnlySpan<byte> GetOwnLabels(EntryRun run) =>
+        run.Labels.Span[(run.Labels.Span.IndexOf(IsShard(run) ? (byte)' ' : (byte)'{') + 1)..];
+
+    private static long GetStart(EntryRun entry, int seconds) =>
+        entry.Oldest / UnixNanoseconds.PerSecond / seconds * seconds;
 
     /// <param name="entries">One run for each entry.</param>
-    public static void AddLabel(List<EntryRun> entries)
+    private static void AddLabel(IEnumerable<EntryRun> entries, int seconds, int offset)
     {
         var original = ReadOnlyMemory<byte>.Empty;
         var sharded = ReadOnlyMemory<byte>.Empty;
         var start = 0L;
         foreach (var entry in entries)
         {
-            var hour = entry.Oldest / UnixNanoseconds.PerSecond / ShardSeconds * ShardSeconds;
-            if (hour != start || !entry.Labels.Equals(original))
+            if (GetStart(entry, seconds) != start || !entry.Labels.Equals(original))
             {
-                start = hour;
+                start = GetStart(entry, seconds);
                 original = entry.Labels;
-                var label = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{start}_{start + ShardSeconds}\", ");
-                sharded = (byte[])[.. Encoding.UTF8.GetBytes(label), .. original.Span[1..]];
+                var label = FormattableString.Invariant($"{Prefix}{start - offset}_{start + seconds}\", ");
+                sharded = (byte[])[.. Encoding.UTF8.GetBytes(label), .. GetOwnLabels(entry)];
             }
 
             entry.Labels = sharded;
-        }
-    }
-
-    /// <summary>Restores the original labels, for a dead letter.</summary>
-    public static void RemoveLabel(List<EntryRun> runs)
-    {
-        foreach (var run in runs)
-        {
-            var labels = run.Labels.Span;
-            if (!IsShard(Encoding.UTF8.GetString(labels))) continue;
-            run.Labels = (byte[])[(byte)'{', .. labels[(labels.IndexOf((byte)' ') + 1)..]];
         }
     }
 }

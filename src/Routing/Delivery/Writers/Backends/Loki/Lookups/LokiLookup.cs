@@ -2,8 +2,13 @@ using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+
+/// <summary>The three answers of a lookup, as places of lines.</summary>
+/// <param name="Unknown">Loki cannot show them yet, or cannot be asked.</param>
+internal sealed record LinePresence(int[] Present, int[] Absent, int[] Unknown);
 
 /// <summary>Repeats the queries of a <see cref="Reconciliation"/> that fail, and shows why the lane waits.</summary>
 internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
@@ -44,6 +49,22 @@ internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
         }
 
         return null;
+    }
+
+    /// <summary>Looks up lines whose request Loki has just answered.</summary>
+    public async ValueTask<LinePresence> FindAsync(PushEntries entries, int[] part, CancellationToken cancel)
+    {
+        var missing = IsOn && part.Length > 0 ? await FindMissingAsync(entries.Slice(part), cancel) : null;
+        if (missing is null) return new LinePresence([], [], Unknown: part);
+        var (absent, hidden) = entries.Separate(missing, entry => IsVisible(entry.Timestamp));
+        return new LinePresence([.. part.Except(missing)], absent, hidden);
+    }
+
+    /// <summary>Whether a query shows a line with this timestamp that has just been stored.</summary>
+    public bool IsVisible(long timestamp)
+    {
+        var now = lane.Time.GetUtcNow();
+        return _queries.ShowsAllStored || !LokiVisibility.MayBeHidden(timestamp, sentAt: now, now);
     }
 
     public void TurnOff(in Lookup lookup) => _queries.TurnOff(lookup);

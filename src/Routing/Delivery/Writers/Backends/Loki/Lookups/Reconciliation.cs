@@ -56,6 +56,9 @@ internal sealed class Reconciliation(
 
     public bool IsOn => Access is { IsOn: true } && endpoint.GetRule(tenant) == TenantRule.Send;
 
+    /// <summary>The endpoint is a Weir store, which hides no old entries.</summary>
+    public bool ShowsAllStored { get; private set; }
+
     private EndpointLookup? Access => endpoint.GetLookup(tenant);
 
     /// <summary>Looks up the entries of a push. Waits while too many others are looked up.</summary>
@@ -108,6 +111,7 @@ internal sealed class Reconciliation(
                 }
 
                 if (Fault(answer) is { } fault) return fault;
+                ShowsAllStored = answer.ShowsAllStored;
                 bytes -= answer.Body.Length;
                 _metrics.AnswerBytes.Add((long)answer.Body.Length);
                 if (StoredEntries.Read(answer.Body) is not { } page)

@@ -1,0 +1,48 @@
+using System.Globalization;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Foundation.Metrics;
+
+/// <summary>What the status says about deliveries beyond the states of lanes, by destination. It is not stored.
+/// Thread-safe.</summary>
+internal sealed class DeliveryNotes
+{
+    private const int StreamsMax = 3;
+    private const int StreamLengthMax = 120;
+
+    private static readonly TimeSpan UnverifiedShownFor = TimeSpan.FromHours(1);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Unverified> _unverified = [];
+
+    /// <param name="from">The oldest timestamp, in Unix nanoseconds.</param>
+    public void AddUnverified(string destination, IEnumerable<string> streams, long from, long to, DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            var known = _unverified.GetValueOrDefault(destination);
+            if (known is null || now - known.At > UnverifiedShownFor) known = new Unverified([], from, to, now);
+            var names = known.Streams.Union(streams.Select(stream => FaultText.Cut(stream, StreamLengthMax)));
+            _unverified[destination] =
+                new Unverified([.. names.Take(StreamsMax)], Math.Min(known.From, from), Math.Max(known.To, to), now);
+        }
+    }
+
+    /// <summary>Adds streams and times to a fault about unverified lines.</summary>
+    public Fault Describe(Fault fault)
+    {
+        if (fault.Kind != LossFaults.Unverified && fault.Kind != LossFaults.UnverifiedAmidRejections) return fault;
+        lock (_gate)
+        {
+            if (!_unverified.TryGetValue(fault.Subject, out var lines)) return fault;
+            return fault.With("streams", string.Join(", ", lines.Streams)).With("from", Format(lines.From))
+                .With("to", Format(lines.To));
+        }
+    }
+
+    private static string Format(long timestamp) =>
+        UnixNanoseconds.ToTime(timestamp).ToString("yyyy-MM-dd'T'HH:mm'Z'", CultureInfo.InvariantCulture);
+
+    private sealed record Unverified(string[] Streams, long From, long To, DateTimeOffset At);
+}
