@@ -243,6 +243,7 @@ public sealed class MemorySpool : ISpool
                 }));
             }
 
+            foreach (var letter in transaction.Confirmed) Confirm(letter);
             foreach (var done in transaction.Acknowledged)
             {
                 if (!_fragments.TryGetValue(done.FragmentId, out var stored)) continue;
@@ -250,6 +251,18 @@ public sealed class MemorySpool : ISpool
                 if (stored.Owed.Count == 0) _fragments.Remove(done.FragmentId);
             }
         }
+    }
+
+    private void Confirm(ConfirmedLetter confirmed)
+    {
+        var index = _letters.IndexOf(confirmed.Before);
+        if (index < 0) return;
+        var (id, letter) = confirmed.Before;
+        var rest = confirmed.Rest?.Facts ?? default;
+        _ledger.Add(letter.Account, letter.Lane, LedgerOutcome.Delivered,
+            new FragmentFacts(0, letter.Facts.Entries - rest.Entries, letter.Facts.LineBytes - rest.LineBytes, 0, 0));
+        if (confirmed.Rest is null) _letters.RemoveAt(index);
+        else _letters[index] = new(id, letter with { Facts = rest, Body = confirmed.Rest.Body.ToArray() });
     }
 
     /// <summary>Keeps a copy: the memory is the caller's.</summary>

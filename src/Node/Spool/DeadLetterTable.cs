@@ -86,6 +86,22 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
         return entries;
     }
 
+    public void Confirm(ConfirmedLetter confirmed, SpoolChange change)
+    {
+        var (id, letter) = confirmed.Before;
+        // SQLite gives the id of a removed letter to the next one.
+        using (var same = database.Query("SELECT 1 FROM dead_letters WHERE id = ?1 AND at = ?2 AND body = ?3"))
+            if (!same.Bind(1, id).Bind(2, letter.At.ToUnixTimeMilliseconds()).Bind(3, letter.Body.Span).Step()) return;
+
+        var rest = confirmed.Rest?.Facts ?? default;
+        ledger.Add(letter.Account, letter.Lane.Destination, letter.Lane.Tenant, LedgerOutcome.Delivered,
+            letter.Facts.Entries - rest.Entries, letter.Facts.LineBytes - rest.LineBytes);
+        Remove(id, isResent: true, change);
+        if (confirmed.Rest is null) return;
+        Add(letter with { Facts = rest, Body = confirmed.Rest.Body }, change);
+        database.Execute($"UPDATE dead_letters SET id = {id} WHERE id = {database.InsertedId}");
+    }
+
     /// <summary>Removes the oldest letters of the tenant that has the most, until the rest fits the budget.</summary>
     /// <param name="bytes">Size of all letters before the transaction.</param>
     public void Discard(long bytes, SpoolChange change)

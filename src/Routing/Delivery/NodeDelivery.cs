@@ -37,6 +37,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     private readonly BacklogGate _backpressure;
     private readonly BacklogController _backlogs;
     private readonly ShardLayouts _layouts;
+    private readonly UnconfirmedLetters _unconfirmed;
     private readonly Dictionary<string, Destination> _destinations = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
     private readonly IDisposable[] _gauges;
@@ -56,6 +57,8 @@ public sealed class NodeDelivery : IAsyncDisposable
         _backpressure = new BacklogGate(spool, _context.Committer, _lanes);
         _backlogs = new BacklogController(spool, _context.Committer, _lanes, _backpressure, events, time);
         _layouts = new ShardLayouts(_context.Committer, _lanes);
+        _unconfirmed = new UnconfirmedLetters(spool, _context.Committer, _lanes, _context);
+        WatchDeadLetters(_unconfirmed.Note);
         SideLanes = new SideLanes(spool, _context.Committer, _lanes, time);
         SideLanes.Restore(labels);
         _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, AddStored, events, time)
@@ -146,6 +149,8 @@ public sealed class NodeDelivery : IAsyncDisposable
             .RunAsync(_committer.RunAsync, RestartPolicy.Forever, _stop.Token);
         _watching = Task.WhenAll(
             Supervisor.CreateChild("orphans", "loop").RunAsync(WatchOrphansAsync, RestartPolicy.Forever, _stop.Token),
+            Supervisor.CreateChild("unconfirmed", "loop")
+                .RunAsync(_unconfirmed.RunAsync, RestartPolicy.Forever, _stop.Token),
             Supervisor.CreateChild("limiter", "loop")
                 .RunAsync(_backlogs.EnforceLimitsAsync, RestartPolicy.Forever, _stop.Token));
     }
@@ -195,13 +200,13 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <exception cref="IOException">The disk failed or has no room.</exception>
     public async ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
     {
+        var count = await _unconfirmed.ConfirmAsync(ids, cancel);
         var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
-        var count = 0;
         await _backlogs.RerouteAsync(() => _context.Committer.RunBetweenCommitsAsync(async () =>
         {
             try
             {
-                count = await _spool.ResendDeadLettersAsync(ids, _stop.Token);
+                count += await _spool.ResendDeadLettersAsync(ids, _stop.Token);
             }
             finally
             {

@@ -116,6 +116,8 @@ internal static class DeadLettersCommand
         };
         var all = new Option<bool>("--all") { Description = "Select all dead letters." };
         var command = new Command(name, help) { ids, all };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask on a terminal if duplicates are possible." };
+        if (name == Resend) command.Add(yes);
         command.Validators.Add(parsed =>
         {
             if (parsed.GetValue(all) == parsed.GetValue(ids) is { Length: > 0 })
@@ -127,7 +129,12 @@ internal static class DeadLettersCommand
             var letters = await AllAsync(client, parsed.GetValue(node), token);
             if (!isAll) letters = letters.FindAll(letter => chosen.Contains(letter.Id));
             if (!isAll) await ThrowIfAmbiguousAsync(client, letters, token);
-            if (name == Resend) WarnOfDuplicates(client, letters);
+            if (name == Resend)
+            {
+                var isAsked = !parsed.GetValue(yes) && !Console.IsInputRedirected && !Console.IsErrorRedirected;
+                await WarnOfDuplicatesAsync(letters, isAsked ? Console.In : null, client.Errors, token);
+            }
+
             var count = await SteerAsync(letters, wanted => act(client, wanted, token));
             client.Output.WriteLine(JsonText.Write(answerOf(count)));
             return count > 0 || isAll
@@ -136,13 +143,20 @@ internal static class DeadLettersCommand
         return command;
     }
 
-    private static void WarnOfDuplicates(AdminClient client, List<DeadLetterAnswer> letters)
+    /// <param name="person">Null if nobody is asked.</param>
+    /// <exception cref="AdminRefusalException">The person has declined.</exception>
+    internal static async Task WarnOfDuplicatesAsync(
+        List<DeadLetterAnswer> letters, TextReader? person, TextWriter errors, CancellationToken cancel)
     {
         var entries = letters.Where(letter => letter.Reason is DropReason.Unconfirmed or DropReason.PartlyStored)
             .Sum(letter => (long)letter.Entries);
         if (entries == 0) return;
-        client.Errors.WriteLine(
+        await errors.WriteLineAsync(
             $"weir: the endpoint may already have {Readable.Count(entries)} of these entries, so expect duplicates");
+        if (person is null) return;
+        await errors.WriteLineAsync("With read access to Loki, Weir removes the stored lines within four hours.");
+        if (!await Confirmation.AskAsync("Resend them now?", person, errors, cancel))
+            throw new AdminRefusalException("nothing was resent");
     }
 
     private static async Task<int> SteerAsync(

@@ -71,8 +71,13 @@ internal sealed class OfferForwarder : LaneRunner
         _route.Addresses.NoteWorking(address);
         if (said.Waits || said.Heartbeat) _lane.Release();
         if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
-        if (said.Demands) _mayBePaused = false;
-        if (said.Demands) _isHeld = said.ReportsProgress;
+        if (said.Demands)
+        {
+            _mayBePaused = false;
+            _isHeld = said.ReportsProgress;
+            _route.HasOlderWriter = !said.ReportsProgress;
+        }
+
         if (said.Demands || said.KnowsSideLanes) _writerKnowsSideLanes = said.KnowsSideLanes;
         if (said.KnowsSideLanes) ReleaseSideTurn();
         if (said.Trouble is not { } trouble) return;

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
@@ -42,6 +43,9 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 
     /// <summary>Null: every start begins the wait for a lease again.</summary>
     public ILeaseWaits? LeaseWaits { get; init; }
+
+    /// <summary>The last writer that demanded an offer runs 0.6.0 or earlier, and would refuse a lookup.</summary>
+    public bool HasOlderWriter { get; set; }
 
     internal override string Placeholder => LaneKey.Writers;
 
@@ -106,6 +110,33 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         Find(lane.Key) is { } endpoint
             ? new OfferForwarder(lane, GetOfferedKey(lane.Key, endpoint), this, context, random)
             : new UnassignedLane(lane, LinkTrouble, context);
+
+    internal override async ValueTask<int[]?> FindPresentAsync(
+        LaneKey lane, Fragment lines, TimeProvider time, CancellationToken cancel)
+    {
+        var endpoint = Find(lane);
+        var address = Addresses.Choose(null);
+        if (endpoint is null || address is null || HasOlderWriter) return null;
+        if (lines.Body.Length > OfferLimits.ChunkBytesMax) return []; // one line that fits into no message
+
+        var lookup = new LineLookup
+        {
+            Destination = endpoint.Destination, Endpoint = endpoint.Name, Tenant = lane.Tenant,
+            Body = ByteString.CopyFrom(lines.Body.Span), Contents = lines.Facts.ToContents(),
+        };
+        using var call = new TimedCall<HostMessage, WriterMessage>(
+            Calls.Offer(address), OfferLimits.TurnMax, time, cancel);
+        try
+        {
+            await call.SendAsync(new HostMessage { Lookup = lookup });
+            var answer = await call.ReceiveAsync();
+            return answer.IsLookedUp ? [.. answer.Present] : null;
+        }
+        catch (CallException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>A writer takes one offer at a time from each lane of a host. Several modules can match one
     /// destination, so each gets a range of partitions.</summary>

@@ -41,6 +41,12 @@ internal sealed class OfferCall(
         try
         {
             var said = await timed.ReceiveAsync();
+            if (said.Lookup is not null)
+            {
+                await timed.SendAsync(await HostLookups.AnswerAsync(said.Lookup, caller, intake, cancel));
+                return;
+            }
+
             while (!readmit.IsCancellationRequested
                 && await new OfferCall(timed, caller, intake, cancel).RunAsync(said.Proposal)
                 && await ReceiveNextAsync(timed) is { } next) said = next;

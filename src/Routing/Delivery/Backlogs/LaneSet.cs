@@ -3,6 +3,7 @@ using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Delivery.Writers.SetAside;
 using Weir.Routing.Foundation.Actors;
@@ -316,6 +317,15 @@ internal sealed class LaneSet(
         context.LaneEvents.EntriesDropped(
             key.Destination, host ?? key.Endpoint, key.Tenant, DropReason.BacklogFull, entries, lineBytes);
         return true;
+    }
+
+    /// <inheritdoc cref="Reconciliation.FindPresentAsync"/>
+    public ValueTask<int[]?> FindPresentAsync(LaneKey lane, Fragment lines, CancellationToken cancel)
+    {
+        if (fleet?.Forwards(lane) == true) return fleet.FindPresentAsync(lane, lines, context.Time, cancel);
+        EndpointSettings? endpoint;
+        lock (_gate) endpoint = _destinations.GetValueOrDefault(lane.Destination).Settings?.EndpointOf(lane.Endpoint);
+        return endpoint is null ? default : Reconciliation.FindPresentAsync(lane, endpoint, lines, context, cancel);
     }
 
     /// <summary>Stops counting a dead letter as rejected, because it is being resent.</summary>

@@ -30,10 +30,14 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             _all += entries;
             _lately[_bucket % Buckets] += entries;
             var answer = LaneErrors.Describe(status, detail.AsSpan().Trim().IsEmpty ? reason : detail);
-            var isPartial = reason == DropReason.PartlyStored
-                && FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite;
+            var wire = FragmentKinds.Of(lane.Destination);
+            var isPartial = reason == DropReason.PartlyStored && wire == FragmentKind.RemoteWrite;
             var fate = isPartial ? PartlyStored : "become dead letters";
-            _last = Rejections.Classify(lane.Tenant, reason, detail).Create().With("is_partial", isPartial)
+            var kind = Rejections.Classify(lane.Tenant, reason, detail);
+            // Its usual remedy, a resend to time shards, would duplicate the stored lines.
+            var isLookedUp = reason == DropReason.Unconfirmed && wire == FragmentKind.LokiPush;
+            if (isLookedUp && kind == RejectionFaults.TooFarBehind) kind = RejectionFaults.Unconfirmed;
+            _last = kind.Create().With("is_partial", isPartial)
                 .With(LaneErrors.Answer, $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer})");
         }
     }

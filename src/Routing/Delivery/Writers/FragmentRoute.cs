@@ -23,6 +23,11 @@ public abstract record FragmentRoute
 
     internal virtual bool Forwards(LaneKey lane) => lane.Endpoint == Placeholder;
 
+    /// <summary>Has the fleet look up lines of a lane that it <see cref="Forwards"/>.</summary>
+    /// <returns>The places of those that the endpoint has; null if nobody can tell.</returns>
+    internal virtual ValueTask<int[]?> FindPresentAsync(
+        LaneKey lane, Fragment lines, TimeProvider time, CancellationToken cancel) => default;
+
     /// <summary>Makes what empties a lane that it <see cref="Forwards"/>.</summary>
     internal abstract LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random);
 }

@@ -83,11 +83,21 @@ internal static class RejectionFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind Unconfirmed = new("rejected.unconfirmed", FaultLevel.Error)
+    {
+        Meaning = "Loki rejected lines that it may have stored all the same, as after a kill during their push.",
+        Cause = Rejected,
+        Remedy = "Loki may have these lines: with read access, Weir looks them up for four hours and counts the stored "
+            + "ones as delivered; if `weir deadletters` still lists some then, `weir deadletters resend --all`",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind TooOld = new("rejected.too_old", FaultLevel.Error)
     {
         Meaning = "The timestamps are older than the endpoint accepts.",
         Cause = Rejected,
-        Remedy = "check whether the host's clock is behind, or raise Loki's reject_old_samples_max_age",
+        Remedy = "if you need these lines, raise Loki's reject_old_samples_max_age, " + Resend + "; otherwise "
+            + "`weir deadletters discard --all`; if they are not really old, check the host's clock",
         Runbook = Section,
     };
 

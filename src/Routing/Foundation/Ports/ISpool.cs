@@ -121,6 +121,10 @@ public sealed record DeadLetter(
 /// <summary>A dead letter as the spool lists it.</summary>
 public sealed record StoredDeadLetter(long Id, DeadLetter Letter);
 
+/// <summary>A dead letter of which the endpoint turned out to have entries. Those count as delivered.</summary>
+/// <param name="Rest">The entries that the letter keeps; null if there are none.</param>
+internal sealed record ConfirmedLetter(StoredDeadLetter Before, Fragment? Rest);
+
 /// <summary>One atomic, durable step: all of it or nothing. Its memory is the caller's again when the commit
 /// returns.</summary>
 public sealed record SpoolTransaction
@@ -132,6 +136,9 @@ public sealed record SpoolTransaction
     public IReadOnlyList<SourceKey> Forgotten { get; init; } = [];
     public IReadOnlyList<Acknowledgement> Acknowledged { get; init; } = [];
     public IReadOnlyList<DeadLetter> DeadLetters { get; init; } = [];
+
+    /// <summary>A letter that has changed or gone since it was read is skipped.</summary>
+    internal IReadOnlyList<ConfirmedLetter> Confirmed { get; init; } = [];
 
     /// <summary>For the ledger, in the hour of this commit.</summary>
     public IReadOnlyList<LedgerNote> Notes { get; init; } = [];

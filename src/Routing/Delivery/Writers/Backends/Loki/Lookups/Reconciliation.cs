@@ -61,6 +61,26 @@ internal sealed class Reconciliation(
 
     private EndpointLookup? Access => endpoint.GetLookup(tenant);
 
+    /// <summary>Looks up lines once, outside any push.</summary>
+    /// <returns>The places of those that were found; null if the endpoint does not tell.</returns>
+    public static async ValueTask<int[]?> FindPresentAsync(
+        LaneKey lane, EndpointSettings endpoint, Fragment lines, WriterContext context, CancellationToken cancel)
+    {
+        var tenant = endpoint.ResolveTenant(lane.Tenant);
+        var queries = new Reconciliation(lane, endpoint, tenant, context.LookupEvents, context.Encoders);
+        if (!queries.IsOn) return null;
+
+        var all = Enumerable.Range(0, lines.Facts.Entries);
+        var lookup = await queries.FindAsync(PushBody.Join([lines], isInDoubt: false), cancel);
+        return lookup.Outcome switch
+        {
+            LookupOutcome.Found => [.. all],
+            LookupOutcome.Partly => [.. all.Except(lookup.Rest!.Places!)],
+            LookupOutcome.Missing => [],
+            _ => null,
+        };
+    }
+
     /// <summary>Looks up the entries of a push. Waits while too many others are looked up.</summary>
     public async ValueTask<Lookup> FindAsync(PushBody push, CancellationToken cancel)
     {

@@ -1,0 +1,57 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Looks up lines for a host, which has no credentials for the endpoint. The host learns only whether lines
+/// that it has itself are stored, and only for tenants that it may send for.</summary>
+internal static class HostLookups
+{
+    /// <summary>The host gives up after one turn, and would take silence for a dead connection.</summary>
+    private static readonly TimeSpan TimeMax = OfferLimits.TurnMax - OfferLimits.LeaseMargin;
+
+    public static async Task<WriterMessage> AnswerAsync(
+        LineLookup lookup, Caller host, Intake intake, CancellationToken cancel)
+    {
+        var answer = new WriterMessage { Incarnation = intake.Context.Incarnation, IsLookedUp = false };
+        var endpoint = intake.FindEndpoint(lookup.Destination, lookup.Endpoint);
+        var refusal = intake.FindRefusal(host, new Proposal { Tenant = lookup.Tenant }, endpoint);
+        var lines = ReadLines(lookup);
+        if (endpoint is null || refusal is not null || lines is null) return answer;
+
+        using var late = new CancellationTokenSource(TimeMax, intake.Context.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+        var lane = new LaneKey(lookup.Destination, endpoint.Name, lookup.Tenant, 0);
+        // The tenant's metrics go again if it has no slot here.
+        intake.Context.Events.Lanes.Add(lane.Destination, lane.Tenant);
+        try
+        {
+            var present = await Reconciliation.FindPresentAsync(lane, endpoint, lines, intake.Context, either.Token);
+            answer.IsLookedUp = present is not null;
+            answer.Present.Add(present ?? []);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            // The host asks again later.
+        }
+        finally
+        {
+            intake.Context.Events.Lanes.Remove([(lane.Destination, lane.Tenant)]);
+        }
+
+        return answer;
+    }
+
+    /// <returns>Null if the lookup is malformed.</returns>
+    private static Fragment? ReadLines(LineLookup lookup)
+    {
+        var facts = lookup.Contents?.ToFacts() ?? default;
+        var isPossible = facts.Entries > 0 && facts.Entries <= facts.UncompressedLength
+            && facts.UncompressedLength <= ILookup.BytesMax && lookup.Tenant.Length <= OfferLimits.NameLengthMax;
+        var lines = new Fragment(new(lookup.Destination, lookup.Tenant, 0), [], facts, lookup.Body.Memory);
+        return isPossible && FragmentCheck.FindFault(lines) is null ? lines : null;
+    }
+}
