@@ -26,6 +26,9 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
             + $"SELECT tenant FROM dead_letters GROUP BY tenant ORDER BY sum(length(body) + {RowBytes}) DESC LIMIT 1"
             + ") ORDER BY id LIMIT 1");
 
+    // A tenant at its series limit adds letters with every scrape, for days.
+    private readonly SqliteStatement _oldestAtSeriesLimit =
+        database.Prepare("SELECT id FROM dead_letters WHERE detail LIKE '%series limit%' ORDER BY id LIMIT 1");
     private readonly SqliteStatement _find = database.Prepare(
         "SELECT length(body), account, destination, tenant, entries, line_bytes FROM dead_letters WHERE id = ?1");
 
@@ -102,14 +105,21 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
         database.Execute($"UPDATE dead_letters SET id = {id} WHERE id = {database.InsertedId}");
     }
 
-    /// <summary>Removes the oldest letters of the tenant that has the most, until the rest fits the budget.</summary>
+    /// <summary>Removes the oldest letters until the rest fits the budget: first those that an endpoint has rejected at
+    /// its series limit, and then those of the tenant that has the most.</summary>
     /// <param name="bytes">Size of all letters before the transaction.</param>
     public void Discard(long bytes, SpoolChange change)
     {
-        while (bytes + change.LetterBytes > bytesMax && _oldest.Step())
+        Discard(_oldestAtSeriesLimit, bytes, change);
+        Discard(_oldest, bytes, change);
+    }
+
+    private void Discard(SqliteStatement oldest, long bytes, SpoolChange change)
+    {
+        while (bytes + change.LetterBytes > bytesMax && oldest.Step())
         {
-            var id = _oldest.Long(0);
-            _oldest.Reset();
+            var id = oldest.Long(0);
+            oldest.Reset();
             change.DiscardedEntries += Remove(id, isResent: false, change);
             change.DiscardedLetters++;
         }

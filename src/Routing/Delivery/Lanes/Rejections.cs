@@ -19,6 +19,7 @@ internal static partial class Rejections
         ("out of bounds", RejectionFaults.LateSamples),
         ("too old sample", RejectionFaults.LateSamples),
         ("sample-timestamp-too-old", RejectionFaults.LateSamples),
+        ("mimir-too-far-in-past", RejectionFaults.LateSamples),
         ("out of order sample", RejectionFaults.LateSamples),
         ("sample-out-of-order", RejectionFaults.LateSamples),
     ];

@@ -40,7 +40,8 @@ internal static class RejectionFaults
     {
         Meaning = "The tenant has reached the endpoint's limit of active series.",
         Cause = Rejected,
-        Remedy = "raise the tenant's series limit at the endpoint, or drop series with write_relabel_config",
+        Remedy = "the endpoint rejects new series at the tenant's series limit: `weir series` shows where they come "
+            + "from; drop series with write_relabel_config, or raise the limit",
         Runbook = Section,
     };
 
@@ -105,7 +106,8 @@ internal static class RejectionFaults
     {
         Meaning = "The samples are older than the endpoint accepts, or than the newest sample of their series.",
         Cause = Rejected,
-        Remedy = "raise out_of_order_time_window at the endpoint (in prometheus.yml, under storage.tsdb), " + Resend
+        Remedy = "raise out_of_order_time_window at the endpoint (in prometheus.yml, under storage.tsdb; in "
+            + "Mimir also past_grace_period), " + Resend
             + "; if two senders write the same series, give them different labels",
         Runbook = Section,
     };

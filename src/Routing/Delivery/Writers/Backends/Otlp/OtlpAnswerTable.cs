@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Mimir;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Otlp;
@@ -16,7 +17,8 @@ internal static class OtlpAnswerTable
 
     public static Decision Decide(in PushAnswer answer)
     {
-        return AnswerTable.DecideCommon(answer) ?? answer.Status switch
+        var mimir = MimirErrors.Decide(answer, new(Verdict.Refused, DropReason.PartlyStored), retryOnRateLimit: true);
+        return mimir ?? AnswerTable.DecideCommon(answer) ?? answer.Status switch
         {
             PartialSuccess => new Decision(Verdict.Refused, DropReason.PartlyStored),
             AnswerTable.IngestionBlocked => new Decision(Verdict.Refused, DropReason.IngestionBlocked),

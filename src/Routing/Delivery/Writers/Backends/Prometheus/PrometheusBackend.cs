@@ -67,7 +67,7 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
         if (settled.Status < 400 || _hasLoggedExemplars) return;
         _hasLoggedExemplars = true;
         lane.Writer.Events.Log.Write(LogSeverity.Warn, lane.Lane.Destination,
-            "the endpoint stores all samples but rejects some exemplars, which are not kept",
+            "the endpoint stores all samples but rejects some exemplars or metadata, which are not kept",
             new("endpoint", lane.Lane.Endpoint), new("tenant", lane.Tenant),
             new("detail", LaneErrors.Describe(settled.Status, settled.Detail)));
     }

@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Mimir;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
@@ -21,7 +22,8 @@ internal static class RemoteWriteAnswers
     /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
     public static Decision Decide(in PushAnswer answer, bool retryOnRateLimit)
     {
-        return AnswerTable.DecideCommon(answer) ?? answer.Status switch
+        var mimir = MimirErrors.Decide(answer, new(Verdict.Tainted, DropReason.IngesterError), retryOnRateLimit);
+        return mimir ?? AnswerTable.DecideCommon(answer) ?? answer.Status switch
         {
             >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
             >= 200 and < 300 when answer.Written is { } written =>

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Mimir;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
@@ -14,7 +15,7 @@ internal static partial class SampleRefusal
     private const string OutsideWindow = "too old sample";
     private const string Future = "timestamp is too far in the future";
 
-    private static readonly string[] AgeWords = ["out of bounds", "too old", "too-old"];
+    private static readonly string[] AgeWords = ["out of bounds", "too old", "too-old", "mimir-too-far-in-past"];
     private static readonly string[] OrderWords = ["out of order", "out-of-order"];
 
     /// <summary>Before the time that the endpoint still writes to. It says so also of samples that it has.</summary>
@@ -37,6 +38,7 @@ internal static partial class SampleRefusal
     /// <summary>Whether the answer comes from an endpoint that keeps the valid samples of a push. Prometheus rolls a
     /// push of version 1.0 back, and names no series.</summary>
     public static bool IsRestKept(in Settlement answer) => answer.Status == Conflict
+        || MimirErrors.GetEffect(answer.Status, answer.Detail) != MimirEffect.Unknown
         || answer.Detail.Contains("series limit", StringComparison.Ordinal) || Series().IsMatch(answer.Detail);
 
     /// <summary>Thanos lists every kind of item that it rejects. If it lists only exemplars, it has all samples.

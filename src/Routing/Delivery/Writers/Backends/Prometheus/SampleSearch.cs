@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Mimir;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Searching;
@@ -22,6 +23,7 @@ internal sealed class SampleSearch : EntrySearch
     private readonly RepeatCheck _repeats;
     private readonly AgeLimitSearch _ageLimit;
     private readonly RollbackSearch _rollback;
+    private readonly GracePeriodSearch _grace;
     private int _orderSplits;
     private bool _wasInDoubt; // only a spot check says that the earlier attempt was not stored
     private bool _isAgeRuledOut; // the endpoint calls samples too old, but accepts the oldest
@@ -37,6 +39,7 @@ internal sealed class SampleSearch : EntrySearch
         _splits = new SampleSplits(entries, memory);
         _repeats = new RepeatCheck(entries, _requests, isRetaken);
         _ageLimit = new AgeLimitSearch(entries, _requests, _splits, memory);
+        _grace = new GracePeriodSearch(entries, _requests);
         _rollback = new RollbackSearch(this, entries, _requests, _splits, memory);
     }
 
@@ -111,11 +114,23 @@ internal sealed class SampleSearch : EntrySearch
     protected override (int[] Named, int[] Others) SeparateNamed(int[] part, in Settlement answer)
     {
         var named = SampleRefusal.FindSeries(answer.Detail);
-        return Entries.Separate(part, entry => named.Contains(entry.Stream));
+        var breaksLimit = MimirErrors.FindLabelLimit(answer.Detail);
+        return Entries.Separate(
+            part, entry => named.Contains(entry.Stream) || breaksLimit?.Invoke(entry.Stream) == true);
     }
 
     protected override async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
+        var outside = await _grace.RunAsync(part, settled, cancel);
+        if (outside is not null)
+        {
+            Entries.Refuse(outside.Invalid, Judge(outside.Answer, settled.IsInDoubt));
+            await SendAsync([outside.Dropped], settled.IsInDoubt, cancel);
+            // The answer names only the first error, so the others need one of their own.
+            await SendAsync([outside.Others], isInDoubt: true, cancel);
+            return;
+        }
+
         if (SampleRefusal.IsRestKept(settled) && (part.Length > 1 || settled.IsInDoubt))
         {
             // Bisecting costs twice the part. A repeat after a lost answer is no persistent rejection, so it is free.

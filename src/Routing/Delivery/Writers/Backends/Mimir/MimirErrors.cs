@@ -1,0 +1,106 @@
+using System.Text.RegularExpressions;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Mimir;
+
+/// <summary>What Mimir has done with the request that it answers with an error id.</summary>
+internal enum MimirEffect : byte
+{
+    /// <summary>The answer has no listed id, or is no 4xx.</summary>
+    Unknown,
+
+    /// <summary>It has rejected new series and kept the known ones. Waiting does not help, even after a 429.</summary>
+    SeriesLimit,
+
+    /// <summary>It has rejected everything, and waiting helps.</summary>
+    RateLimit,
+
+    TooLarge,
+
+    /// <summary>It has rejected a series or some of its samples, and kept the other series.</summary>
+    InvalidSeries,
+
+    /// <summary>The same for a timestamp outside its grace periods, which also drops the valid samples beside it.
+    /// </summary>
+    InvalidTime,
+
+    /// <summary>It has kept all samples, because it reports metadata only if no series has an error.</summary>
+    InvalidMetadata,
+}
+
+/// <summary>Reads the <c>err-mimir-*</c> ids of Mimir and Grafana Cloud, on remote write and on OTLP.</summary>
+/// <seealso href="docs/grafana-cloud.md"/>
+internal static partial class MimirErrors
+{
+    public static MimirEffect GetEffect(int status, string text) => (status / 100 == 4 ? FindId(text) : "") switch
+    {
+        "max-active-series" or "max-series-per-user" or "max-series-per-metric" => MimirEffect.SeriesLimit,
+        "tenant-max-ingestion-rate" or "tenant-max-request-rate" or "distributor-max-ingestion-rate"
+            or "distributor-max-inflight-push-requests" or "distributor-max-inflight-push-requests-bytes"
+            or "ingester-max-ingestion-rate" or "ingester-max-inflight-push-requests"
+            or "ingester-max-inflight-push-requests-bytes" => MimirEffect.RateLimit,
+        "distributor-max-write-message-size" or "distributor-max-otlp-request-size"
+            or "distributor-max-write-request-data-item-size" => MimirEffect.TooLarge,
+        "too-far-in-past" or "too-far-in-future" => MimirEffect.InvalidTime,
+        "missing-metric-name" or "metric-name-invalid" or "max-label-names-per-series"
+            or "max-label-names-per-info-series" or "label-invalid" or "label-value-invalid" or "label-name-too-long"
+            or "label-value-too-long" or "duplicate-label-names" or "labels-not-sorted" or "sample-timestamp-too-old"
+            or "sample-out-of-order" or "sample-duplicate-timestamp" => MimirEffect.InvalidSeries,
+        "metadata-missing-metric-name" or "metric-name-too-long" or "help-too-long"
+            or "unit-too-long" => MimirEffect.InvalidMetadata,
+        var id when id.Contains("native-histogram", StringComparison.Ordinal)
+            || id.StartsWith("exemplar-", StringComparison.Ordinal) => MimirEffect.InvalidSeries,
+        _ => MimirEffect.Unknown,
+    };
+
+    /// <param name="partial">The wire's decision about a request of which a part is stored.</param>
+    /// <returns>Null if the status has to decide.</returns>
+    public static Decision? Decide(in PushAnswer answer, Decision partial, bool retryOnRateLimit) =>
+        GetEffect(answer.Status, answer.Detail) switch
+        {
+            MimirEffect.Unknown => null,
+            MimirEffect.RateLimit =>
+                new Decision(retryOnRateLimit ? Verdict.Throttled : Verdict.Refused, DropReason.RateLimited),
+            MimirEffect.TooLarge => new Decision(Verdict.TooLarge, DropReason.IngesterError),
+            MimirEffect.InvalidMetadata => new Decision(Verdict.Accepted),
+            _ => partial,
+        };
+
+    /// <summary>The last id of a text, because Mimir quotes labels before it in validation errors. In those of its
+    /// ingesters, a series follows, and is skipped.</summary>
+    public static string FindId(string text)
+    {
+        var end = text.IndexOf("). The ", StringComparison.Ordinal);
+        var ids = Id().Matches(end < 0 ? text : text[..(end + 1)]);
+        return ids.Count == 0 ? "" : ids[^1].Groups[1].Value;
+    }
+
+    /// <summary>Tells the series that break the limit of labels which a text states. The text names only the first, and
+    /// cuts it after 200 characters.</summary>
+    /// <returns>Null for any other text.</returns>
+    public static Func<string, bool>? FindLabelLimit(string text)
+    {
+        var id = FindId(text);
+        if (!id.StartsWith("max-label-names-per-", StringComparison.Ordinal)) return null;
+        if (!int.TryParse(AnswerText.Between(text, "limit: ", ")"), out var limit)) return null;
+
+        // Info metrics have a limit of their own. The name counts as a label.
+        var isInfo = id == "max-label-names-per-info-series";
+        return series => LabelValue().Count(series) + 1 > limit
+            && series.Split('{')[0].EndsWith("_info", StringComparison.Ordinal) == isInfo;
+    }
+
+    /// <summary>The timestamp in milliseconds that a text of <see cref="MimirEffect.InvalidTime"/> names.</summary>
+    public static long? FindTimestamp(string text) =>
+        long.TryParse(AnswerText.Between(text, "timestamp: ", " "), out var timestamp) ? timestamp : null;
+
+    [GeneratedRegex(@"\(err-mimir-([a-z-]+)\)")]
+    private static partial Regex Id();
+
+    [GeneratedRegex("""
+        ="(?:[^"\\]|\\.)*"
+        """)]
+    private static partial Regex LabelValue();
+}

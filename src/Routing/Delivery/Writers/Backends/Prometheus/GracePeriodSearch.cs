@@ -1,0 +1,74 @@
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Mimir;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Searching;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
+
+/// <summary>Finds the samples outside Mimir's grace periods for the past and the future.</summary>
+/// <remarks>Mimir drops a whole series element at its first such sample, and keeps the other elements. An element is a
+/// series within one fragment. So the first sample of each element has had its chance, and is safe to send again.
+/// </remarks>
+internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requests)
+{
+    /// <summary>After so many searches of a push, any sample is a probe. An accepted probe puts the valid samples
+    /// before it out of order, but one series with dense samples would otherwise take a search for each.</summary>
+    private const int SafeSearchesMax = 32;
+
+    /// <summary>An element with a shorter span has no sample that an ingester accepts beside one that is too far in the
+    /// past. Milliseconds.</summary>
+    private const long GraceMin = 60_000;
+
+    private int _searches;
+
+    /// <returns>Null if no sample is outside a grace period.</returns>
+    public async ValueTask<Result?> RunAsync(int[] part, Settlement answer, CancellationToken cancel)
+    {
+        if (MimirErrors.GetEffect(answer.Status, answer.Detail) == MimirEffect.Unknown) return null;
+        int[][] elements =
+            [.. part.GroupBy(place => (entries[place].Fragment, entries[place].Stream), (_, one) => one.ToArray())];
+
+        // An ingester's error hides that of the distributor.
+        var mayHide = SampleRefusal.IsTooOld(answer) && !IsInvalidTime(answer)
+            && Array.Exists(elements, element => TimeOf(element[^1]) - TimeOf(element[0]) > GraceMin);
+        if (mayHide) answer = await requests.SendAsync([part.MinBy(TimeOf)], isInDoubt: false, cancel);
+        var named = IsInvalidTime(answer) ? MimirErrors.FindTimestamp(answer.Detail) : null;
+        if (named is null) return null;
+
+        var isPast = SampleRefusal.IsTooOld(answer);
+        var probes = ++_searches > SafeSearchesMax ? part : Array.ConvertAll(elements, element => element[0]);
+        var limit = isPast ? await FindLimitAsync(probes, named.Value, cancel) : named.Value;
+        bool IsInvalid(int place) => isPast ? TimeOf(place) <= limit : TimeOf(place) >= limit;
+
+        var invalid = Array.FindAll(part, IsInvalid);
+        var dropped = EntrySearch.Join(elements.Where(element => Array.Exists(element, IsInvalid)));
+        return invalid.Length == 0 ? null
+            : new Result(answer, invalid, [.. dropped.Except(invalid)], [.. part.Except(dropped)]);
+    }
+
+    private static bool IsInvalidTime(in Settlement answer) =>
+        MimirErrors.GetEffect(answer.Status, answer.Detail) == MimirEffect.InvalidTime;
+
+    /// <returns>The newest timestamp that is known to be too far in the past.</returns>
+    private async ValueTask<long> FindLimitAsync(int[] probes, long named, CancellationToken cancel)
+    {
+        int[] byTime = [.. probes.Where(place => TimeOf(place) > named).DistinctBy(TimeOf).OrderBy(TimeOf)];
+        var low = 0;
+        var high = byTime.Length;
+        // The newest goes first, because most pushes of a long backlog are too old as a whole.
+        for (var at = high - 1; low < high; at = (low + high) / 2)
+        {
+            var answer = await requests.SendAsync([byTime[at]], isInDoubt: false, cancel);
+            if (IsInvalidTime(answer) && SampleRefusal.IsTooOld(answer)) low = at + 1;
+            else high = at;
+        }
+
+        return low == 0 ? named : TimeOf(byTime[low - 1]);
+    }
+
+    private long TimeOf(int place) => entries[place].Timestamp;
+
+    /// <param name="Dropped">Samples that were only dropped with an invalid one.</param>
+    /// <param name="Others">Samples of the other elements, which Mimir has kept unless they have another error.</param>
+    public sealed record Result(Settlement Answer, int[] Invalid, int[] Dropped, int[] Others);
+}
