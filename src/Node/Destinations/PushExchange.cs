@@ -80,13 +80,14 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
     }
 
     /// <summary>The answer's beginning. The status is what counts: an answer that breaks off is an answer.</summary>
-    public static async Task<byte[]> ReadBytesAsync(HttpResponseMessage response, CancellationToken cancel)
+    public static async Task<byte[]> ReadBytesAsync(
+        HttpResponseMessage response, CancellationToken cancel, int bytesMax = AnswerBytesMax)
     {
         var bytes = new ArrayBufferWriter<byte>();
         try
         {
             await using var stream = await response.Content.ReadAsStreamAsync(cancel);
-            while (bytes.WrittenCount < AnswerBytesMax)
+            while (bytes.WrittenCount < bytesMax)
             {
                 var read = await stream.ReadAsync(bytes.GetMemory(), cancel);
                 if (read == 0) break;

@@ -53,7 +53,8 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
     private static async Task<PushAnswer> ReadAsync(HttpResponseMessage response, CancellationToken cancel)
     {
         var status = (int)response.StatusCode;
-        var bytes = await PushExchange.ReadBytesAsync(response, cancel);
+        var bytes = await PushExchange.ReadBytesAsync(
+            response, cancel, status == 400 ? PushAnswer.LongDetailMax : PushExchange.AnswerBytesMax);
         var retryAfter = PushExchange.RetryAfter(response);
         var isSuccess = response.IsSuccessStatusCode && status != Blocked;
         if (bytes.Length > 0 && response.Content.Headers.ContentEncoding.FirstOrDefault() is { } encoding
@@ -69,7 +70,13 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
             return OtlpAnswer.FindRejected(bytes) ?? new(PushOutcome.Answered, status, default, "");
         // Loki answers a Status under another type. It begins with its code or its text, as no text for people does.
         if (!isSuccess && (isMessage || bytes is [0x08 or 0x12, ..]) && RpcStatus.TryRead(bytes, out var refusal))
-            return new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, LokiServer.Cut(refusal.Message));
+        {
+            return new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, LokiServer.Cut(refusal.Message))
+            {
+                LongDetail = refusal.Message.Length > PushAnswer.DetailMax ? refusal.Message : null,
+            };
+        }
+
         return new(PushOutcome.Answered, status, retryAfter, PushExchange.TextOf(bytes));
     }
 }

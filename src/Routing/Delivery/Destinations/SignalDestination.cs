@@ -54,6 +54,7 @@ internal sealed class SignalDestination(
         Name = name,
         Host = host,
         Client = open(endpoint),
+        Path = Uri.TryCreate(endpoint.Url, UriKind.Absolute, out var url) ? url.AbsolutePath : "",
         Timeout = endpoint.Timeout,
         BackoffMin = endpoint.Retry.InitialInterval,
         BackoffMax = endpoint.Retry.MaxInterval,

@@ -37,6 +37,8 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             // Its usual remedy, a resend to time shards, would duplicate the stored lines.
             var isLookedUp = reason == DropReason.Unconfirmed && wire == FragmentKind.LokiPush;
             if (isLookedUp && kind == RejectionFaults.TooFarBehind) kind = RejectionFaults.Unconfirmed;
+            if (wire == FragmentKind.OtlpLogs && kind == RejectionFaults.TooFarBehind)
+                kind = RejectionFaults.RecordsTooFarBehind;
             _last = kind.Create().With("is_partial", isPartial)
                 .With(LaneErrors.Answer, $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer})");
         }

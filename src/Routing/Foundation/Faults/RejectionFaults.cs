@@ -84,6 +84,15 @@ internal static class RejectionFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind RecordsTooFarBehind = new("rejected.records_too_far_behind", FaultLevel.Error)
+    {
+        Meaning = "OTLP log records are much older than the newest entry of their stream in Loki.",
+        Cause = Rejected,
+        Remedy = "set time_sharding_enabled: true under shard_streams in Loki's limits_config, " + Resend + "; if "
+            + "several replicas send this stream, give each its own service.instance.id",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind Unconfirmed = new("rejected.unconfirmed", FaultLevel.Error)
     {
         Meaning = "Loki rejected lines that it may have stored all the same, as after a kill during their push.",

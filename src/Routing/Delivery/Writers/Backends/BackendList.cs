@@ -19,6 +19,7 @@ internal static class BackendList
     [
         new(FragmentKind.LokiPush, "", (lane, port) => new LokiBackend(lane, port)),
         new(FragmentKind.RemoteWrite, "", (lane, port) => new PrometheusBackend(lane, port)),
+        new(FragmentKind.OtlpLogs, "/otlp/v1/logs", (lane, port) => new LokiOtlpBackend(lane, port)),
         new(FragmentKind.OtlpLogs, "", (lane, port) => new OtlpBackend(lane, port)),
         new(FragmentKind.OtlpMetrics, "", (lane, port) => new OtlpBackend(lane, port)),
         new(FragmentKind.OtlpTraces, "", (lane, port) => new OtlpBackend(lane, port)),

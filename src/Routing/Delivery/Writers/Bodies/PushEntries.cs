@@ -48,7 +48,15 @@ internal sealed class PushEntries
 
     public int[] All => [.. Enumerable.Range(0, _entries.Count)];
 
-    public PushEntry this[int place] => _entries[place];
+    /// <summary>The fragments, decompressed and joined.</summary>
+    public ReadOnlyMemory<byte> Request => _request;
+
+    /// <summary>A backend can set what its wire does not tell, such as the stream of a record.</summary>
+    public PushEntry this[int place]
+    {
+        get => _entries[place];
+        set => _entries[place] = value;
+    }
 
     /// <returns>Null when a fragment is malformed.</returns>
     public static PushEntries? Read(FragmentKind kind, IReadOnlyList<Fragment> fragments, SnappyEncoders encoders)

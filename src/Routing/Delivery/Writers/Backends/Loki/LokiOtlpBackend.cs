@@ -1,0 +1,125 @@
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Writers.Answers;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
+using Weir.Routing.Delivery.Writers.Backends.Otlp;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Pushes;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki;
+
+/// <summary>Loki's OTLP endpoint. As on its push API, Loki stores the valid records of a request and reports only the
+/// error of one stream, so a late stream gets its own requests. Fresh records are not decoded.</summary>
+internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBackend
+{
+    private readonly OtlpBackend _otlp = new(lane, port);
+    private readonly EndpointKnowledge _knowledge = lane.Shared.GetOrAdd(() => new EndpointKnowledge(lane.Time));
+    private readonly ProofBudget _budget = new(lane.Time);
+
+    private long Now => UnixNanoseconds.Of(lane.Time.GetUtcNow());
+
+    public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt) =>
+        [.. RequestSizes.Split(fragments, lane.Endpoint).SelectMany(Compose)];
+
+    public bool IsStale(PushRequest request) => lane.Time.GetUtcNow() > ((ComposedRequest)request).LateAt;
+
+    public TimeSpan Reserve(IReadOnlyList<PushPart> parts) => _budget.Reserve(parts, _knowledge);
+
+    public PushAnswer Review(PushBody body, PushAnswer answer) => RefusalText.Condense(answer);
+
+    public Decision Decide(in PushAnswer answer) => _otlp.Decide(answer);
+
+    public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
+    {
+        var request = (ComposedRequest)part.Request;
+        var mayHideError = request.Departure?.MayHideError == true;
+        _knowledge.NoteAnswered(request, isAccepted: settled.Verdict == Verdict.Accepted);
+        if (settled.Verdict == Verdict.Accepted && mayHideError)
+            return new Conclusion { Unverified = ComposedFragment.ListOrigins(request.Fragments[0]) };
+
+        var entries = settled.Verdict == Verdict.Refused && settled.Status == 400 ? Decode(request.Fragments) : null;
+        var rejected = entries is null ? null : FindRejected(request, entries, settled.Detail);
+        if (entries is null || rejected is null) return await _otlp.ConcludeAsync(part, settled, cancel);
+
+        // Loki rejects a repeat of a stored record as too far behind, too.
+        var mayBeRepeat = part.Doubt != Doubt.None && request.Own is not null;
+        entries.Refuse(rejected, mayBeRepeat ? settled.AsUnconfirmed() : settled);
+        var unverified = entries.ListOrigins(mayHideError ? entries.NotRefused(entries.All) : []);
+        return Conclusion.From(entries) with { Unverified = unverified };
+    }
+
+    public TimeSpan EndPush(PushResult result)
+    {
+        if (result.Unverified.Count > 0)
+            UnverifiedReport.Add(lane, result.Unverified, Decode, _knowledge.HasRejections);
+        return TimeSpan.Zero;
+    }
+
+    /// <returns>Null unless the text shows that all other records are stored.</returns>
+    private int[]? FindRejected(ComposedRequest request, PushEntries entries, string text)
+    {
+        var behind = RefusalText.FindBehind(text, entries, entries.All, isOneElement: request.Own is not null);
+        if (behind is not null)
+        {
+            _knowledge.NoteTooFarBehind(LateLines.Hash(entries[behind.Stream[0]].Stream), behind.OldestAccepted);
+            return behind.IsExact && request.Own is not null ? behind.Rejected : null;
+        }
+
+        var named = RefusalText.Find(text, entries, entries.All);
+        return named.IsWhole ? named.Refused : null;
+    }
+
+    private List<ComposedRequest> Compose(List<Fragment> fragments)
+    {
+        var lateAfter = _knowledge.LateAfter;
+        var lateBefore = Now - LokiLimits.ToNanoseconds(lateAfter);
+        var lateAt = lane.Time.GetUtcNow() + lateAfter / 2;
+        var isLate = fragments.Exists(one => one.Facts.TimestampMin > 0 && one.Facts.TimestampMin < lateBefore);
+        var entries = isLate ? Decode(fragments) : null;
+        if (entries is null) return [new ComposedRequest(fragments, []) { LateAt = lateAt }];
+
+        var late = entries.ByStream(entries.All)
+            .Where(stream => Array.Exists(stream, place => entries[place].Timestamp < lateBefore)).ToList();
+        var requests = late.SelectMany(stream => ComposeOwn(entries, stream)).ToList();
+        int[] fresh = [.. entries.All.Except(late.SelectMany(stream => stream))];
+        if (fresh.Length > 0) requests.Insert(0, new ComposedRequest([entries.Cut(fresh)], []) { LateAt = lateAt });
+        return requests;
+    }
+
+    /// <summary>Cuts a late stream into requests that Loki does not shard, oldest first.</summary>
+    private List<ComposedRequest> ComposeOwn(PushEntries entries, int[] places)
+    {
+        var stream = new PushedStream(LateLines.Hash(entries[places[0]].Stream));
+        foreach (var place in places) stream.AddTimes(entries[place].Timestamp, entries[place].Timestamp, lines: 1);
+        var whole = entries.Cut(places);
+        stream.Bytes = whole.Facts.UncompressedLength;
+        _knowledge.Assess([stream]);
+
+        var bytesMax = _knowledge.GetPieceBytes(stream, _budget.MayWait);
+        var spanMax = LokiLimits.ToNanoseconds(LokiLimits.LateAfter);
+        var cutoff = Now - LokiLimits.ToNanoseconds(LokiLimits.AgeMax);
+        var pieces = new List<ComposedRequest>();
+        Add([.. places.OrderBy(place => entries[place].Timestamp)], whole);
+        return pieces;
+
+        void Add(int[] byTime, Fragment piece)
+        {
+            // A request keeps the order of its records, so they must not push each other out of Loki's window.
+            var facts = piece.Facts;
+            var isTooLong = facts.TimestampMax - facts.TimestampMin > spanMax
+                && (stream.Disorder > spanMax || (facts.TimestampMin < cutoff && facts.TimestampMax >= cutoff));
+            if (byTime.Length > 1 && (isTooLong || facts.UncompressedLength > bytesMax))
+            {
+                foreach (var half in byTime.Chunk((byTime.Length + 1) / 2)) Add(half, entries.Cut([.. half.Order()]));
+            }
+            else pieces.Add(new([piece], [stream]) { Own = stream, OwnBytes = facts.UncompressedLength });
+        }
+    }
+
+    private PushEntries? Decode(IReadOnlyList<Fragment> fragments)
+    {
+        var entries = lane.Decode(fragments);
+        return entries is not null && OtlpStreams.TryDescribe(entries, Now) ? entries : null;
+    }
+}

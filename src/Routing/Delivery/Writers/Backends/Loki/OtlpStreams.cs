@@ -1,0 +1,62 @@
+using System.Buffers;
+using System.Text;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Delivery.Writers.Bodies;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki;
+
+/// <summary>Reads OTLP log records as Loki does with its default settings.</summary>
+internal static class OtlpStreams
+{
+    private const int ResourceField = 1;
+    private const int AttributesField = 1;
+    private const int TimeField = 1;
+    private const int BodyField = 5;
+    private const int ObservedTimeField = 11;
+
+    /// <summary><c>default_resource_attributes_as_index_labels</c>, in the order of their labels.</summary>
+    private static readonly string[] IndexAttributes =
+    [
+        "cloud.availability_zone", "cloud.region", "container.name", "deployment.environment",
+        "deployment.environment.name", "k8s.cluster.name", "k8s.container.name", "k8s.cronjob.name",
+        "k8s.daemonset.name", "k8s.deployment.name", "k8s.job.name", "k8s.namespace.name", "k8s.pod.name",
+        "k8s.replicaset.name", "k8s.statefulset.name", "service.instance.id", "service.name", "service.namespace",
+    ];
+
+    /// <summary>Gives each record its stream, its timestamp and the length of its line.</summary>
+    /// <param name="now">The timestamp of a record that has none.</param>
+    /// <returns>False if the request is malformed.</returns>
+    public static bool TryDescribe(PushEntries entries, long now)
+    {
+        if (!ExportRequest.TryInspect(OtlpSignal.Logs, entries.Request.Span, out _, out _)) return false;
+        var place = 0;
+        foreach (var resource in new OtlpMessage(entries.Request).Messages(ExportRequest.ResourcesField))
+        {
+            var stream = GetStream(new OtlpAttributes(resource.Message(ResourceField) ?? new(), AttributesField));
+            var scopes = resource.Messages(ExportRequest.ScopesField);
+            foreach (var record in scopes.SelectMany(scope => scope.Messages(ExportRequest.ItemsField)))
+            {
+                var time = (long)record.Number(record.Number(TimeField) != 0 ? TimeField : ObservedTimeField);
+                var lineBytes = record.Message(BodyField)?.Bytes(OtlpValue.TextField).Length ?? 0;
+                entries[place] = entries[place] with
+                {
+                    Stream = stream, Timestamp = time > 0 ? time : now, LineBytes = lineBytes,
+                };
+                place++;
+            }
+        }
+
+        return true;
+    }
+
+    private static string GetStream(OtlpAttributes attributes)
+    {
+        var labels = IndexAttributes
+            .Select(name => new Label(name.Replace('.', '_'), FormattableString.Invariant($"{attributes.Get(name)}")))
+            .Where(label => label.Value.Length > 0).DefaultIfEmpty(new Label("service_name", "unknown_service"));
+        var text = new ArrayBufferWriter<byte>();
+        LabelText.Write([.. labels], text);
+        return Encoding.UTF8.GetString(text.WrittenSpan);
+    }
+}

@@ -1,0 +1,89 @@
+using Weir.Protocol.Otlp;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Foundation.Ports;
+using Weir.Support.Otlp;
+
+namespace Weir.Routing.Tests.Delivery.Writers.Backends;
+
+public sealed class LokiOtlpTests : IPushClient
+{
+    private const string Id = "otelcol.exporter.otlphttp.default.logs";
+
+    private readonly DeliveryFixture _fixture = new();
+    private readonly List<ReceivedEntry> _held = [];
+    private int _requests;
+    private string? _fault;
+
+    private LokiRules Loki => field ??= new LokiRules(_fixture.Time) { LineBytesMax = 100 };
+
+    private int Rejected => _fixture.Spool.DeadLetters.Sum(stored => stored.Letter.Facts.Entries);
+
+    [Theory]
+    [InlineData("/otlp/v1/logs", 2, 3)]
+    [InlineData("/v1/logs", 0, 1)]
+    [Provokes("rejected.records_too_far_behind")]
+    public void Late_streams_get_their_own_requests_only_at_Lokis_path(string path, int rejected, int requests)
+    {
+        Loki.Take([new("", "{service_name=\"shop\"}", Ago(0), "of another replica")], 0, _ => { });
+
+        Send(path, Records("shop", "x", 90, 80, 10), Records("cart", "x", 90), Records("web", "x", 0));
+
+        Assert.Equal((3, rejected, requests), (_held.Count, Rejected, _requests));
+        Assert.Equal(rejected > 0 ? "rejected.records_too_far_behind" : null, _fault);
+    }
+
+    [Fact]
+    public void Resources_of_one_stream_are_sent_oldest_first()
+    {
+        Send("/otlp/v1/logs", Records("shop", "a", 200, 100, 0), Records("shop", "b", 201, 101, 1));
+
+        Assert.Equal((6, 0), (_held.Count, Rejected));
+    }
+
+    [Fact]
+    public void An_oversized_record_is_the_only_dead_letter_of_a_fresh_request()
+    {
+        Send("/otlp/v1/logs", Records("shop", new('x', 101), 0), Records("shop", "x", 0), Records("web", "x", 0));
+
+        Assert.Equal((2, 1, 1), (_held.Count, Rejected, _requests));
+    }
+
+    ValueTask<PushAnswer> IPushClient.PushAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel, Func<bool>? mayLeave)
+    {
+        _requests++;
+        var request = LogsRequest.Parser.ParseFrom(OtlpEndpoint.Decode([.. body.SelectMany(piece => piece.ToArray())]));
+        var entries =
+            from resource in request.ResourceLogs
+            from record in resource.ScopeLogs[0].LogRecords
+            let stream = $"{{service_name=\"{resource.Resource.Attributes[0].Value.StringValue}\"}}"
+            select new ReceivedEntry("", stream, (long)record.TimeUnixNano, record.Body.StringValue);
+        return new(Loki.Take([.. entries], 0, _held.Add));
+    }
+
+    void IDisposable.Dispose() => _held.Clear();
+
+    private long Ago(int minutes) => UnixNanoseconds.Of(_fixture.Time.GetUtcNow().AddMinutes(-minutes));
+
+    private ResourceLogs Records(string service, string line, params int[] ages)
+    {
+        var name = new KeyValue { Key = "service.name", Value = new() { StringValue = service } };
+        var records = ages.Select(
+            age => new LogRecord { TimeUnixNano = (ulong)Ago(age), Body = new() { StringValue = line } });
+        return new ResourceLogs
+        {
+            Resource = new() { Attributes = { name } }, ScopeLogs = { new ScopeLogs { LogRecords = { records } } },
+        };
+    }
+
+    private void Send(string path, params ResourceLogs[] resources) =>
+        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(this) with { Path = path }), async () =>
+        {
+            using var inlet = _fixture.Delivery.TelemetryReceiverOf(Id).Open();
+            var request = new LogsRequest { ResourceLogs = { resources } };
+            await inlet.SendAsync(CollectingTelemetry.Batch(OtlpSignal.Logs, request), default);
+            await _fixture.DeliveredAsync();
+            _fault = _fixture.Delivery.Lanes[0].Fault?.Code;
+        }, Id);
+}
