@@ -15,7 +15,7 @@ internal static class SpoolReport
         foreach (var fault in Fault.Merge(stranded).Prepend(events.SpoolFault ?? events.HeldSources.ReserveFault))
             if (fault is not null) state.Faults.Add(FaultMessages.Write(fault));
         var losses = spool.ListLosses().Select(events.DeliveryNotes.Describe)
-            .Concat(events.LateClocks.Review(UnixNanoseconds.Of(now)));
+            .Concat(events.DeliveryNotes.ListPaces(now)).Concat(events.LateClocks.Review(UnixNanoseconds.Of(now)));
         state.Losses.Add(losses.Select(loss => FaultMessages.Write(loss)));
     }
 }

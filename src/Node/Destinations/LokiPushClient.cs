@@ -45,7 +45,6 @@ public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions 
         {
             LongDetail = text.Length > PushAnswer.DetailMax ? text : null,
             Written = written,
-            CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader),
         };
     }
 

@@ -49,6 +49,7 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         {
             using var response = await _server.SendAsync(request, either.Token);
             var answer = await read(response, either.Token);
+            answer = answer with { CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader) };
             return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
                 ? answer with { Address = address } : answer;
         }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Sources.Push;
 using Weir.Protocol.Otlp;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
@@ -107,6 +108,7 @@ internal sealed class GrpcRoutes(
         SenderObserver.Observe(context, ToHttpStatus(status), intake.Progress);
         var response = context.Response;
         response.ContentType = ContentType;
+        response.Headers[PushAnswer.AllStreamsHeader] = "1";
         response.Headers["grpc-accept-encoding"] = $"identity,{BodyEncoding.Supported.Replace(" ", "")}";
         if (status.Code == RpcCode.Ok) await response.Body.WriteAsync(Accepted, context.RequestAborted);
         // Trailers need a body, or at least a head that has left.

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Otlp;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
@@ -91,6 +92,7 @@ internal sealed class HttpRoutes(
         }
 
         context.Response.ContentType = type;
+        context.Response.Headers[PushAnswer.AllStreamsHeader] = "1";
         if (type == Json) await context.Response.WriteAsync("{\"partialSuccess\":{}}", context.RequestAborted);
     }
 

@@ -111,11 +111,13 @@ internal sealed class LaneOffer(
     public Proposal CreateProposal(LaneKey offeredAs, long linkBytesMax)
     {
         var (destination, endpoint, tenant, partition) = offeredAs;
+        var (_, backlogBytes, age) = lane.Backlog();
         var proposal = new Proposal
         {
             Protocol = OfferLimits.Protocol, Destination = destination, Endpoint = endpoint, Tenant = tenant,
             Partition = partition, IsInDoubt = State == OfferState.InDoubt, IsLeased = LeaseLeft > TimeSpan.Zero,
             LeasedTo = _lease?.Writer ?? 0, KeepsProgress = lane.KeepsProgress,
+            BacklogBytes = backlogBytes, BacklogSeconds = (uint)age.TotalSeconds,
         };
         var (bytes, linkBytes) = (0L, 0L);
         foreach (var fragment in fragments.Take(OfferLimits.FragmentsMax))

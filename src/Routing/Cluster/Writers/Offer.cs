@@ -79,6 +79,10 @@ internal sealed class Offer
 
     public OfferProgress Progress { get; }
 
+    /// <summary>Of its lane when it was proposed. Hosts of 0.6.0 report none.</summary>
+    public SourceBacklog Backlog =>
+        new(Host.Id, Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds));
+
     public WitnessRequest Witness { get; } = new();
 
     /// <summary>Streams that its host should set aside.</summary>

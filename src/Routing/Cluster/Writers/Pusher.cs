@@ -285,6 +285,11 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         lock (_slot.Gate) return (_taken.Count, 0, TimeSpan.Zero);
     }
 
+    public IReadOnlyList<SourceBacklog> ListBacklogs()
+    {
+        lock (_slot.Gate) return [.. _taken.Values.Distinct().Select(offer => offer.Backlog)];
+    }
+
     public PushTurn Enter(int lineBytes)
     {
         lock (_slot.Gate)

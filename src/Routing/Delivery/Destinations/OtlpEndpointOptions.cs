@@ -69,8 +69,8 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     public OtlpRetryOptions Retry { get; init; } = new();
 }
 
-/// <summary><c>retry_on_failure</c> sets the backoff between retries. Accepted data is always kept until it is
-/// delivered, so the other arguments have no effect.</summary>
+/// <summary><c>retry_on_failure</c> sets the backoff between retries, and the pace of traces afterwards. Accepted data
+/// is always kept until it is delivered, so the other arguments have no effect.</summary>
 public sealed record OtlpRetryOptions : IValidated
 {
     /// <summary>Accepted for compatibility: failed requests are always retried.</summary>
@@ -96,6 +96,12 @@ public sealed record OtlpRetryOptions : IValidated
     [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MaxInterval { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Traces per second at which the backlog of an outage is sent, by all writers together, or twice the
+    /// input if that is more. Tempo silently discards traces that arrive much faster. 0: no limit.</summary>
+    [Argument("backlog_traces_per_second")]
+    [Range(Min = "0")]
+    public int BacklogTracesPerSecond { get; init; } = 500;
 
     /// <summary>Accepted for compatibility: retries have no time limit.</summary>
     [Argument("max_elapsed_time")]

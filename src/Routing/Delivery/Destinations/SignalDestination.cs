@@ -58,6 +58,7 @@ internal sealed class SignalDestination(
         Timeout = endpoint.Timeout,
         BackoffMin = endpoint.Retry.InitialInterval,
         BackoffMax = endpoint.Retry.MaxInterval,
+        BacklogTracesPerSecond = endpoint.Retry.BacklogTracesPerSecond,
         // Several sources may send small requests: they join.
         BatchWait = TimeSpan.FromMilliseconds(200),
     };

@@ -68,6 +68,9 @@ public sealed record EndpointSettings
     /// <summary>Whether lines that Loki rejects as too far behind are sent again in a stream for their hour.</summary>
     internal bool TimeSharding { get; init; }
 
+    /// <summary>The least pace of a backlog of traces after an outage, for the whole fleet; 0: no pace.</summary>
+    internal int BacklogTracesPerSecond { get; init; }
+
     internal BacklogLimit Backlog { get; init; }
 
     /// <summary>Null: all tenants are sent with the endpoint's own credentials.</summary>

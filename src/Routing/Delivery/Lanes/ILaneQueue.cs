@@ -2,6 +2,11 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
+/// <summary>The backlog of one node's lane.</summary>
+/// <param name="Node">Tells the hosts of a fleet apart.</param>
+/// <param name="Bytes">Compressed.</param>
+internal sealed record SourceBacklog(string Node, long Bytes, TimeSpan Age);
+
 /// <summary>The queue of one endpoint and tenant, as its writer sees it. It is filled from the spool of this node or
 /// from a shard of the cluster.</summary>
 /// <remarks>It has one writer. Each fragment that is taken is acknowledged or given back exactly once.</remarks>
@@ -73,4 +78,11 @@ internal interface ILaneQueue
     void Release();
 
     (long Fragments, long Bytes, TimeSpan OldestAge) Backlog();
+
+    /// <summary>The backlogs that the taken fragments come from.</summary>
+    IReadOnlyList<SourceBacklog> ListBacklogs()
+    {
+        var (_, bytes, age) = Backlog();
+        return [new SourceBacklog("", bytes, age)];
+    }
 }

@@ -45,7 +45,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     /// <summary>Limits set by an operator. They override the configuration.</summary>
     public TenantLimits? Decided { get; set; }
 
-    public SharedState Shared { get; } = new();
+    public SharedState Shared { get; } = new(countServing);
 
     public bool IsOpen => true;
 

@@ -56,6 +56,15 @@ internal static class LossFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind TracesPaced = new("delivery.traces_paced", FaultLevel.Note)
+    {
+        Meaning = "The backlog of an outage is sent slowly, because Tempo silently discards a flood of traces.",
+        Cause = "the backlog of an outage is sent at {rate:trace} a second, and new traces wait behind it",
+        Remedy = "if the endpoint can take more, raise backlog_traces_per_second in the exporter's retry_on_failure "
+            + "block, or set it to 0 for no limit; then `weir reload`",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind FileRemoved = new("loss.file_removed", FaultLevel.Warning)
     {
         Meaning = "A file disappeared before Weir had read all of it. The number of lost lines is unknown.",

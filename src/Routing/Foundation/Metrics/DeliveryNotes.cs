@@ -13,8 +13,12 @@ internal sealed class DeliveryNotes
 
     private static readonly TimeSpan UnverifiedShownFor = TimeSpan.FromHours(1);
 
+    /// <summary>After the last wait, so that the note does not flicker between two pushes.</summary>
+    private static readonly TimeSpan PaceShownFor = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Unverified> _unverified = [];
+    private readonly Dictionary<string, Pace> _paces = [];
 
     /// <param name="from">The oldest timestamp, in Unix nanoseconds.</param>
     public void AddUnverified(string destination, IEnumerable<string> streams, long from, long to, DateTimeOffset now)
@@ -41,8 +45,24 @@ internal sealed class DeliveryNotes
         }
     }
 
+    public void AddPace(string destination, long tracesPerSecond, DateTimeOffset until)
+    {
+        lock (_gate) _paces[destination] = new Pace(tracesPerSecond, until + PaceShownFor);
+    }
+
+    public List<Fault> ListPaces(DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            return [.. _paces.Where(pace => pace.Value.Until > now)
+                .Select(pace => LossFaults.TracesPaced.Create(pace.Key).With("rate", pace.Value.TracesPerSecond))];
+        }
+    }
+
     private static string Format(long timestamp) =>
         UnixNanoseconds.ToTime(timestamp).ToString("yyyy-MM-dd'T'HH:mm'Z'", CultureInfo.InvariantCulture);
+
+    private sealed record Pace(long TracesPerSecond, DateTimeOffset Until);
 
     private sealed record Unverified(string[] Streams, long From, long To, DateTimeOffset At);
 }

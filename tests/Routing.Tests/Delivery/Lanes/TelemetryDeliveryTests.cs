@@ -1,10 +1,11 @@
 using System.Globalization;
+using Google.Protobuf;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Support.Otlp;
 
-namespace Weir.Routing.Tests.Lanes;
+namespace Weir.Routing.Tests.Delivery.Lanes;
 
 /// <summary>Requests of OpenTelemetry on the way that lines take: fragments, spool, lanes, dead letters.</summary>
 public sealed class TelemetryDeliveryTests
@@ -119,6 +120,71 @@ public sealed class TelemetryDeliveryTests
 
         Assert.Equal(names, endpoint.Spans);
         Assert.True(endpoint.Stored.Count >= 3);
+    }
+
+    [Fact]
+    public void A_500_that_an_empty_request_gets_too_is_an_outage()
+    {
+        var endpoint = new OtlpEndpoint(OtlpSignal.Traces, 500, 500, 500, 500);
+
+        _fixture.Run(Settings(endpoint), async () =>
+        {
+            await SendAsync("a");
+            await _fixture.DeliveredAsync();
+        }, Id);
+
+        Assert.Equal(["a"], endpoint.Spans);
+        Assert.Empty(_fixture.Spool.DeadLetters);
+    }
+
+    [Theory]
+    [InlineData(60, 500, false, 35, 40)]
+    [InlineData(2, 500, false, 35, 40)]
+    [InlineData(60, 2000, false, 6, 10)]
+    [InlineData(60, 1, false, 250, 400)] // twice the input of ten minutes
+    [InlineData(60, 0, false, 0, 2)]
+    [InlineData(60, 500, true, 0, 2)]
+    [InlineData(0, 500, false, 0, 2)]
+    [Provokes("delivery.traces_paced")]
+    public void Only_the_backlog_of_an_outage_is_paced(int outage, int pace, bool isWeir, int least, int most)
+    {
+        var backAt = _fixture.Time.GetUtcNow().AddSeconds(outage);
+        var arrivals = new List<DateTimeOffset>();
+        var endpoint = new OtlpEndpoint(OtlpSignal.Traces)
+        {
+            Gateway = (_, forward) =>
+            {
+                if (_fixture.Time.GetUtcNow() < backAt) return ScriptedPushClient.Status(503);
+                arrivals.Add(_fixture.Time.GetUtcNow());
+                return forward() with { CoversAllStreams = isWeir };
+            },
+        };
+        var settings = DeliveryFixture.Endpoint(endpoint) with { BacklogTracesPerSecond = pace, BatchBytes = 30_000 };
+
+        _fixture.Run(DeliveryFixture.Settings(settings), async () =>
+        {
+            await SendTracesAsync(20_000);
+            Assert.InRange((arrivals[^1] - arrivals[0]).TotalSeconds, least, most);
+            var notes = _fixture.Events.DeliveryNotes.ListPaces(arrivals[^1]);
+            Assert.Equal(least > 0, notes.Exists(note => note.Code == "delivery.traces_paced"));
+
+            await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time);
+            arrivals.Clear();
+            await SendTracesAsync(5000);
+            Assert.InRange((arrivals[^1] - arrivals[0]).TotalSeconds, 0, 1.5);
+        }, Id);
+
+        Assert.Equal(25_000, endpoint.Spans.Count);
+    }
+
+    private async Task SendTracesAsync(int count)
+    {
+        var request = Request([.. Enumerable.Repeat("get", count)]);
+        foreach (var (index, span) in request.ResourceSpans[0].ScopeSpans[0].Spans.Index())
+            span.TraceId = ByteString.CopyFromUtf8($"{index:D16}");
+        using var inlet = _fixture.Delivery.TelemetryReceiverOf(Id).Open();
+        await inlet.SendAsync(CollectingTelemetry.Batch(OtlpSignal.Traces, request), default);
+        await _fixture.DeliveredAsync();
     }
 
     private static DestinationSettings Settings(OtlpEndpoint endpoint) =>

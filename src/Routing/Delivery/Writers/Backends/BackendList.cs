@@ -2,6 +2,7 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Writers.Backends.Loki;
 using Weir.Routing.Delivery.Writers.Backends.Otlp;
 using Weir.Routing.Delivery.Writers.Backends.Prometheus;
+using Weir.Routing.Delivery.Writers.Backends.Tempo;
 using Weir.Routing.Delivery.Writers.Pushes;
 using Weir.Routing.Delivery.Writers.Sending;
 
@@ -22,7 +23,7 @@ internal static class BackendList
         new(FragmentKind.OtlpLogs, "/otlp/v1/logs", (lane, port) => new LokiOtlpBackend(lane, port)),
         new(FragmentKind.OtlpLogs, "", (lane, port) => new OtlpBackend(lane, port)),
         new(FragmentKind.OtlpMetrics, "", (lane, port) => new OtlpBackend(lane, port)),
-        new(FragmentKind.OtlpTraces, "", (lane, port) => new OtlpBackend(lane, port)),
+        new(FragmentKind.OtlpTraces, "", (lane, port) => new TraceBackend(lane, port)),
     ];
 
     public static IBackend Create(BackendContext lane, IPushPort port)

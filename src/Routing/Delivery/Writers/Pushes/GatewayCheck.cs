@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>Tells a 400 about the data from one that a gateway gives to every request, as nginx does for plain HTTP on
-/// a TLS port. If an empty push gets the same answer, no entry is to blame. No I/O.</summary>
+/// <summary>Tells a 400 or 500 about the data from one that a gateway gives to every request, as nginx does for
+/// plain HTTP on a TLS port. If an empty push gets the same answer, no entry is to blame. No I/O.</summary>
 internal sealed partial class GatewayCheck
 {
     /// <summary>A search repeats the same rejection many times.</summary>
@@ -18,7 +18,8 @@ internal sealed partial class GatewayCheck
     public bool IsNeeded(Decision decision, in PushAnswer answer, TimeSpan now)
     {
         var blamesData = decision.Verdict is Verdict.Invalid or Verdict.Tainted or Verdict.Refused;
-        if (!blamesData || decision == TenantIds.Invalid || answer.Status != 400) return false;
+        if (!blamesData || decision == TenantIds.Invalid) return false;
+        if (answer.Status != 400) return answer.Status >= 500 && decision.Verdict == Verdict.Refused;
 
         // Without a text, a server that also rejects empty pushes could not be told from a gateway.
         if (string.IsNullOrWhiteSpace(answer.Detail) || AnswerText.IsAboutData(answer.Detail)) return false;
@@ -30,6 +31,7 @@ internal sealed partial class GatewayCheck
     public Decision Review(Decision decision, in PushAnswer answer, in PushAnswer empty, TimeSpan now)
     {
         if (AnswerTable.IsDown(empty)) return new Decision(Verdict.Failed);
+        if (answer.Status >= 500) return empty.Status >= 500 ? new Decision(Verdict.Failed) : decision;
 
         var text = RemoveIds(answer.Detail);
         if (empty.Status == 400 && RemoveIds(empty.Detail) == text) return new Decision(Verdict.Misconfigured);
