@@ -138,7 +138,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     public bool RetryOnHttp429 { get; init; } = true;
 
     /// <summary>Whether lines that Loki rejects as too far behind are sent again with a <c>__time_shard__</c> label.
-    /// This adds a stream for each hour of such lines.</summary>
+    /// This adds a stream for each hour or day of such lines.</summary>
     [Argument("time_sharding")]
     public bool TimeSharding { get; init; }
 
