@@ -34,6 +34,9 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
     /// <summary>Older samples are refused, also those that it has.</summary>
     public long Oldest { get; set; } = long.MinValue;
 
+    /// <summary>Mimir's distributor drops all samples of a series if one of them is older.</summary>
+    public long GraceStart { get; init; } = long.MinValue;
+
     /// <summary>Newer samples are refused, as by Prometheus 3.</summary>
     public long Newest { get; init; } = long.MaxValue;
 
@@ -159,7 +162,10 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
             if (status == 400 && samples.Count == 0) status = 204; // there is nothing to reject
             if (status is not (0 or 204)) return new(PushOutcome.Answered, status, TimeSpan.Zero, "scripted");
             var reachable = samples.Where(sample => !IsFailing(sample.Series)).ToList();
-            var refusal = Store(reachable);
+            var ancient = reachable.FindAll(sample => sample.Timestamp < GraceStart);
+            var refusal = Store(reachable.FindAll(sample => !ancient.Exists(old => old.Series == sample.Series)));
+            if (ancient.Count > 0)
+                refusal ??= $"timestamp: {ancient[0].Timestamp} series: 'up' (err-mimir-too-far-in-past)";
             if (reachable.Count < samples.Count && !(IsMimir && refusal is not null))
                 return new(PushOutcome.Answered, 500, TimeSpan.Zero, "write failed");
             return status == 0 ? new(PushOutcome.Unknown, 0, TimeSpan.Zero, "the connection broke")

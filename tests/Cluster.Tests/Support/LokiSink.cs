@@ -59,6 +59,9 @@ public sealed class LokiSink : IAsyncDisposable
     /// <summary>Set: it stores and answers by Loki's limits, whatever its mood.</summary>
     public LokiRules? Rules { get; set; }
 
+    /// <summary>Stands before the sink, and passes a request on or answers it.</summary>
+    public Func<HttpContext, RequestDelegate, Task> Gateway { get; set; } = (context, next) => next(context);
+
     /// <summary>How long an answer takes once the push is stored.</summary>
     public Func<TimeSpan> AnswersAfter { get; set; } = () => TimeSpan.Zero;
 
@@ -107,6 +110,7 @@ public sealed class LokiSink : IAsyncDisposable
             kestrel.Listen(IPAddress.Loopback, _port);
         });
         _application = builder.Build();
+        _application.Use((HttpContext context, RequestDelegate next) => Gateway(context, next));
         _application.Run(context =>
             context.Request.Path == SinkQuery.Path ? AnswerAsync(context) : TakeAsync(context));
         await _application.StartAsync();

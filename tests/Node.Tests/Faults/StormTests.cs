@@ -124,8 +124,6 @@ public sealed partial class StormTests : FaultTrial
           external_labels = { site = "a" }
           endpoint {
             url = "http://127.0.0.1:1/loki/api/v1/push"
-            // A discard can interrupt a push, and the scripted endpoint answers no query about it.
-            reconcile { enabled = false }
           }
         }
         """;

@@ -56,6 +56,23 @@ public sealed class LedgerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Confirmed_entries_of_a_dead_letter_count_as_delivered_once_and_the_rest_keeps_its_id()
+    {
+        var fragment = Fragment(1);
+        await _rig.Spool.CommitAsync(new SpoolTransaction { Fragments = [fragment] }, default);
+        var letter = SpoolRig.Letter(1) with { Facts = new(100, 5, 50, 1, 2), Account = fragment.Account };
+        await _rig.Spool.CommitAsync(new SpoolTransaction { DeadLetters = [letter, letter] }, default);
+        var before = await _rig.Spool.ListDeadLettersAsync(0, 10, default);
+        var part = new ConfirmedLetter(before[0], new Fragment(default, [], new(40, 2, 20, 1, 2), new byte[7]));
+
+        await _rig.Spool.CommitAsync(new SpoolTransaction { Confirmed = [part, part, new(before[1], null)] }, default);
+
+        var rest = Assert.Single(await _rig.Spool.ListDeadLettersAsync(0, 10, default));
+        Assert.Equal((before[0].Id, 7, 1), (rest.Id, rest.Letter.Body.Length, _rig.Spool.Usage.DeadLetters));
+        Assert.Equal(["dead letter 2 20", "delivered 8 80", "waiting 11 2000"], await ReadAsync());
+    }
+
+    [Fact]
     public async Task A_dead_letter_counts_for_its_source_until_it_is_sent_again_or_discarded()
     {
         var fragment = Fragment(1);

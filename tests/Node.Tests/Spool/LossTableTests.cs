@@ -55,6 +55,20 @@ public sealed class LossTableTests : IAsyncLifetime
         Assert.Equal("loss.dead_letters_evicted", Assert.Single(spool.ListLosses()).Code);
     }
 
+    [Fact]
+    public async Task Dead_letters_of_a_series_limit_evict_no_others()
+    {
+        _rig.Options = _rig.Options with { DeadLetterBytesMax = 45_000 };
+        ISpool spool = await _rig.ReopenAsync();
+        var letters = Enumerable.Range(0, 9).Select(
+            i => SpoolRig.Letter(i, length: 10_000) with { Detail = i == 0 ? "too old" : "the active series limit" });
+
+        await spool.CommitAsync(new SpoolTransaction { DeadLetters = [.. letters] }, default);
+
+        var kept = await spool.ListDeadLettersAsync(0, 10, default);
+        Assert.Equal([10, 17, 18], kept.Select(stored => stored.Letter.Facts.Entries));
+    }
+
     private ValueTask MissAsync(string source, string reason)
     {
         var (ledger, notes) = (new LedgerNotes(), new List<LedgerNote>());

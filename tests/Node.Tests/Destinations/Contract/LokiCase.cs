@@ -32,9 +32,9 @@ internal sealed record CaseLine(string Id)
 /// <param name="Name">Also its tenant, unless <see cref="Tenant"/> is set.</param>
 internal sealed record LokiCase(string Name, int Status, Verdict Verdict, params CaseLine[] Lines)
 {
-    public const int RequestBytesMax = 32 * 1024;
-    public const int CompressedBytesMax = 32 * 1024;
-    public const int DecompressedBytesMax = 64 * 1024;
+    public const int RequestBytesMax = RealLoki.RequestBytesMax;
+    public const int CompressedBytesMax = RealLoki.CompressedBytesMax;
+    public const int DecompressedBytesMax = RealLoki.DecompressedBytesMax;
 
     private static readonly SnappyEncoders Encoders = new();
 

@@ -7,10 +7,14 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Destinations.Contract;
 
-/// <summary>The Loki that WEIR_LOKI names, 3.6 or later, on loopback. It has the limits of
-/// <see cref="LokiCase.CreateRules"/>, and starts at the first push.</summary>
+/// <summary>The Loki that WEIR_LOKI names, 3.6 or later, on loopback. It has the low limits of the contract's cases,
+/// and starts at the first push.</summary>
 public sealed class RealLoki : IDisposable
 {
+    public const int RequestBytesMax = 32 * 1024;
+    public const int CompressedBytesMax = 32 * 1024;
+    public const int DecompressedBytesMax = 64 * 1024;
+
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
 
     private const string Overrides = """
@@ -38,6 +42,9 @@ public sealed class RealLoki : IDisposable
     /// <summary>With 3, its only ingester is too few for a push.</summary>
     public int ReplicationFactor { get; init; } = 1;
 
+    /// <summary>Flags override its configuration file.</summary>
+    public string[] Flags { get; init; } = [];
+
     public async Task<PushAnswer> PushAsync(byte[] body, string tenant, string path = "loki/api/v1/push")
     {
         if (_process is null) await StartAsync();
@@ -58,7 +65,7 @@ public sealed class RealLoki : IDisposable
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         using var request = new HttpRequestMessage(HttpMethod.Get, "loki/api/v1/query_range?query="
             + Uri.EscapeDataString($"{{app=~\".+\"}} |= `{part}`")
-            + $"&start={now - 10 * 24 * 3600}&end={now + 24 * 3600}");
+            + $"&start={now - 10 * 24 * 3600}&end={now + 24 * 3600}&limit=5000");
         request.Headers.Add("X-Scope-OrgID", tenant);
         using var response = await _http.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
@@ -89,7 +96,7 @@ public sealed class RealLoki : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "loki.yaml"), CreateConfiguration());
         _process = Process.Start(new ProcessStartInfo(
             Path.GetFullPath(Environment.GetEnvironmentVariable("WEIR_LOKI")!, Repository.Root),
-            ["-config.file=loki.yaml"])
+            ["-config.file=loki.yaml", .. Flags])
         {
             WorkingDirectory = _folder.FullName, RedirectStandardError = true, Environment = { ["TZ"] = "UTC" },
         })!;
@@ -131,7 +138,7 @@ public sealed class RealLoki : IDisposable
           http_listen_port: {{_http.BaseAddress!.Port}}
           grpc_listen_address: 127.0.0.1
           grpc_listen_port: {{LoopbackPort.Pick()}}
-          grpc_server_max_recv_msg_size: {{LokiCase.RequestBytesMax}}
+          grpc_server_max_recv_msg_size: {{RequestBytesMax}}
           log_level: warn
         memberlist: {bind_addr: [127.0.0.1], bind_port: {{LoopbackPort.Pick()}}}
         common:
@@ -150,8 +157,8 @@ public sealed class RealLoki : IDisposable
               schema: v13
               index: {prefix: index_, period: 24h}
         distributor:
-          max_recv_msg_size: {{LokiCase.CompressedBytesMax}}
-          max_decompressed_size: {{LokiCase.DecompressedBytesMax}}
+          max_recv_msg_size: {{CompressedBytesMax}}
+          max_decompressed_size: {{DecompressedBytesMax}}
         ingester:
           lifecycler: {min_ready_duration: 0s}
           wal: {enabled: false}

@@ -312,9 +312,10 @@ public sealed class ExporterArgumentTests : IDisposable
         return Assert.Single(server.Seen);
     }
 
-    private static async Task RunAsync(string body, Func<OtlpExporterComponent<OtlpHttpOptions>, Task> use)
+    internal static async Task RunAsync(
+        string body, Func<OtlpExporterComponent<OtlpHttpOptions>, Task> use, RecordingHost? host = null)
     {
-        var host = new RecordingHost("otelcol.exporter.otlphttp.t");
+        host ??= new RecordingHost("otelcol.exporter.otlphttp.t");
         await using var delivery =
             new NodeDelivery(new MemorySpool(), new LabelSets(), host.Events, host.Time, new Random(1));
         await delivery.StartAsync(default);

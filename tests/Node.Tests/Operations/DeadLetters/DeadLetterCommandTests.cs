@@ -15,6 +15,22 @@ namespace Weir.Node.Tests.Operations.DeadLetters;
 
 public sealed class DeadLetterCommandTests : OperatorTrial
 {
+    [Theory]
+    [InlineData(DropReason.Unconfirmed, "n", true)]
+    [InlineData(DropReason.Unconfirmed, "y", false)]
+    [InlineData(DropReason.Unconfirmed, null, false)]
+    [InlineData(DropReason.IngesterError, "n", false)]
+    public async Task Only_a_resend_that_can_duplicate_asks_a_person(string reason, string? typed, bool isDeclined)
+    {
+        var letter = DeadLetterAnswer.Of("node", new StoredDeadLetter(1, Letter())) with { Reason = reason, Entries = 1 };
+        using var person = typed is null ? null : new StringReader(typed);
+
+        var refusal = await Record.ExceptionAsync(
+            () => DeadLettersCommand.WarnOfDuplicatesAsync([letter], person, TextWriter.Null, default));
+
+        Assert.Equal(isDeclined, refusal is not null);
+    }
+
     [Fact]
     public async Task Dead_letters_beyond_a_page_are_listed_and_sent_again()
     {

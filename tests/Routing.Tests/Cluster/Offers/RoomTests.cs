@@ -15,11 +15,14 @@ public sealed class RoomTests
     [InlineData(true, 1 << 28, 1 + (Lines - 1) / 8)]
     [InlineData(false, 1 << 28, Lines)] // a crash would double more
     [InlineData(true, 0, Lines)]
+    [InlineData(false, 1 << 28, 2, true)] // late lines have their progress stored
+    [InlineData(false, 0, Lines, true)]
     public void A_backlog_takes_fewer_offers_where_there_is_memory_and_the_endpoint_can_be_asked(
-        bool canBeAsked, int budget, int offers)
+        bool canBeAsked, int budget, int offers, bool isLate = false)
     {
         var fleet = Fleet(hosts: 1, canBeAsked);
         fleet.BudgetBytes = budget;
+        fleet.HasFreshLines = !isLate;
 
         fleet.Play(async () =>
         {
@@ -100,7 +103,7 @@ public sealed class RoomTests
 
     private OfferFleet Fleet(int hosts, bool canBeAsked)
     {
-        var fleet = new OfferFleet(seed: 1, hosts, writers: 1) { GatherMs = 100 };
+        var fleet = new OfferFleet(seed: 1, hosts, writers: 1) { GatherMs = 100, HasFreshLines = true };
         fleet.Network.Transcript = [];
         foreach (var host in fleet.Hosts) host.LineBytesMin = OfferLimits.LineBytesMax * 9 / 10;
         fleet.Connect = _ =>

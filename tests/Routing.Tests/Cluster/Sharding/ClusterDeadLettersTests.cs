@@ -8,7 +8,7 @@ namespace Weir.Routing.Tests.Cluster.Sharding;
 
 public sealed class ClusterDeadLettersTests
 {
-    private readonly ShardFixture _fixture = new();
+    private readonly ShardFixture _fixture = new(now: DateTimeOffset.FromUnixTimeSeconds(1_700_000_000));
     private readonly ShardEndpoint _first;
     private readonly ShardEndpoint _second;
     private bool _isStrict = true;

@@ -141,7 +141,7 @@ public sealed class TelemetryDeliveryTests
     [InlineData(60, 500, false, 35, 40)]
     [InlineData(2, 500, false, 35, 40)]
     [InlineData(60, 2000, false, 6, 10)]
-    [InlineData(60, 1, false, 250, 400)] // twice the input of ten minutes
+    [InlineData(60, 1, false, 150, 300)] // twice the input of ten minutes
     [InlineData(60, 0, false, 0, 2)]
     [InlineData(60, 500, true, 0, 2)]
     [InlineData(0, 500, false, 0, 2)]

@@ -7,16 +7,8 @@ namespace Weir.Routing.Tests.Delivery.Writers;
 
 /// <summary>What the ledger calls delivered is in a Loki that reports only the error of a push's last element.
 /// </summary>
-public sealed class ProofTests
+public sealed class ProofTests : LokiTrial
 {
-    private readonly DeliveryFixture _fixture = new();
-    private StockLoki _loki;
-
-    public ProofTests() => _loki = new StockLoki(_fixture.Time);
-
-    private LedgerBalance Ledger => LedgerView.Sum(LedgerView.Of(
-        _fixture.Spool.ReadLedgerAsync(default, default).AsTask().Result.Rows, LedgerGrouping.Source, ""));
-
     [Theory]
     [InlineData(true, false, 8)]
     [InlineData(false, false, 8)]
@@ -24,19 +16,19 @@ public sealed class ProofTests
     [InlineData(false, true, 12)]
     public void Lines_that_are_too_far_behind_become_dead_letters_or_time_shards(bool canRead, bool shards, int stored)
     {
-        _loki.Advance("web");
+        Loki.Advance("web");
 
-        Run(_loki.CreateSettings(canRead) with { TimeSharding = shards },
+        Run(Loki.CreateSettings(canRead) with { TimeSharding = shards },
             () => SendAsync(["web", "cron"], [250, 170, 110, 70, 40, 0]));
 
         AssertExact(stored, deadLetters: 12 - stored);
-        Assert.Equal(stored - 8, _loki.Held.Count(entry => entry.Stream.StartsWith("{__time_shard__=")));
+        Assert.Equal(stored - 8, Loki.Held.Count(entry => entry.Stream.StartsWith("{__time_shard__=")));
     }
 
     [Fact]
     public void Replicas_with_equal_labels_do_not_push_each_other_out_of_the_window()
     {
-        Run(_loki.CreateSettings(canRead: false), () => SendAsync(["web"], [170, 90, 0, 171, 91, 1]));
+        Run(Loki.CreateSettings(canRead: false), () => SendAsync(["web"], [170, 90, 0, 171, 91, 1]));
 
         AssertExact(stored: 6);
     }
@@ -44,14 +36,14 @@ public sealed class ProofTests
     [Fact]
     public void A_push_that_was_fresh_before_an_outage_is_proven_after_it()
     {
-        _loki.Gateway = _ => new PushAnswer(PushOutcome.NotSent, 0, default, "refused");
+        Loki.Gateway = _ => new PushAnswer(PushOutcome.NotSent, 0, default, "refused");
 
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             await SendAsync(["web", "cron"], [0]);
             await WaitAsync(2 * 3600);
-            _loki.Advance("web");
-            _loki.Gateway = _ => null;
+            Loki.Advance("web");
+            Loki.Gateway = _ => null;
         });
 
         AssertExact(stored: 1, deadLetters: 1);
@@ -62,29 +54,29 @@ public sealed class ProofTests
     [InlineData(false, 2)]
     public void Lines_that_may_be_stored_never_go_to_a_time_shard(bool canRead, int unconfirmed)
     {
-        _loki.Gateway = push =>
+        Loki.Gateway = push =>
         {
-            if (push.Entries.Count == 0 || _loki.Held.Count > 0) return null;
-            _loki.Rules.Take(push.Entries, 0, _loki.Held.Add);
+            if (push.Entries.Count == 0 || Loki.Held.Count > 0) return null;
+            Loki.Rules.Take(push.Entries, 0, Loki.Held.Add);
             return ScriptedPushClient.Status(504);
         };
 
-        Run(_loki.CreateSettings(canRead) with { TimeSharding = true }, () => SendAsync(["web"], [240, 120, 0]));
+        Run(Loki.CreateSettings(canRead) with { TimeSharding = true }, () => SendAsync(["web"], [240, 120, 0]));
 
-        Assert.Equal(3, _loki.Held.Count);
-        var letter = Assert.Single(_fixture.Spool.DeadLetters).Letter;
+        Assert.Equal(3, Loki.Held.Count);
+        var letter = Assert.Single(Fixture.Spool.DeadLetters).Letter;
         Assert.Equal((DropReason.Unconfirmed, unconfirmed), (letter.Reason, letter.Facts.Entries));
     }
 
     [Fact]
     public void A_time_shard_that_Loki_refuses_is_a_dead_letter_with_the_original_labels()
     {
-        _loki = new StockLoki(_fixture.Time, new LokiRules(_fixture.Time) { StreamsMax = 1 });
-        _loki.Advance("web");
+        Loki = new StockLoki(Fixture.Time, new LokiRules(Fixture.Time) { StreamsMax = 1 });
+        Loki.Advance("web");
 
-        Run(_loki.CreateSettings(canRead: false) with { TimeSharding = true }, () => SendAsync(["web"], [120, 0]));
+        Run(Loki.CreateSettings(canRead: false) with { TimeSharding = true }, () => SendAsync(["web"], [120, 0]));
 
-        var letter = Assert.Single(_fixture.Spool.DeadLetters).Letter;
+        var letter = Assert.Single(Fixture.Spool.DeadLetters).Letter;
         Assert.Equal("{app=\"web\"}", Assert.Single(ScriptedPushClient.Decode(letter.Body.Span, "")).Stream);
         AssertExact(stored: 1, deadLetters: 1);
     }
@@ -97,10 +89,10 @@ public sealed class ProofTests
     [InlineData(false, true, 200_000, 10)]
     public void A_fast_stream_beside_a_quiet_one_arrives_whole(bool canRead, bool shards, int rate, int batches)
     {
-        _loki = new StockLoki(_fixture.Time,
-            new LokiRules(_fixture.Time) { Limit = null, ShardsStreams = shards, StreamLimit = (rate, 5 * rate) });
+        Loki = new StockLoki(Fixture.Time,
+            new LokiRules(Fixture.Time) { Limit = null, ShardsStreams = shards, StreamLimit = (rate, 5 * rate) });
 
-        Run(_loki.CreateSettings(canRead), async () =>
+        Run(Loki.CreateSettings(canRead), async () =>
         {
             await SendAsync(["api", "cron"], [0]);
             for (var i = 0; i < batches; i++)
@@ -111,16 +103,16 @@ public sealed class ProofTests
             }
         });
 
-        Assert.Equal(2 + 41 * batches, _loki.Distinct);
+        Assert.Equal(2 + 41 * batches, Loki.Distinct);
         if (canRead) AssertExact(stored: 2 + 41 * batches);
     }
 
     [Fact]
     public void A_large_late_stream_stays_below_the_rate_at_which_Loki_would_shard_it()
     {
-        _loki.Advance("web");
+        Loki.Advance("web");
 
-        Run(_loki.CreateSettings(canRead: false),
+        Run(Loki.CreateSettings(canRead: false),
             () => SendAsync(["web"], Enumerable.Range(0, 600).Select(i => 170 - i / 6.0), bytes: 10_000));
 
         // New shards would have accepted some of them.
@@ -130,31 +122,31 @@ public sealed class ProofTests
     [Fact]
     public void Every_late_stream_is_proven_with_few_requests_and_at_most_32_at_a_time()
     {
-        _loki.Latency = TimeSpan.FromMilliseconds(150);
-        foreach (var app in Apps(50)) _loki.Advance(app);
+        Loki.Latency = TimeSpan.FromMilliseconds(150);
+        foreach (var app in Apps(50)) Loki.Advance(app);
         var parallel = 0;
-        _loki.Gateway = _ =>
+        Loki.Gateway = _ =>
         {
-            parallel = Math.Max(parallel, _loki.Unanswered.Count + 1);
+            parallel = Math.Max(parallel, Loki.Unanswered.Count + 1);
             return null;
         };
 
-        Run(_loki.CreateSettings(canRead: false) with { BatchBytes = 50_000 },
+        Run(Loki.CreateSettings(canRead: false) with { BatchBytes = 50_000 },
             () => SendAsync(Apps(500), Enumerable.Range(0, 20).Select(i => 170.0 - 5 * i), bytes: 100));
 
         AssertExact(stored: 9000, deadLetters: 1000);
-        Assert.InRange(_loki.Client.Pushes.Count, 500, 1500);
+        Assert.InRange(Loki.Client.Pushes.Count, 500, 1500);
         Assert.Equal(32, parallel);
     }
 
     [Fact]
     public void Files_of_one_stream_are_sorted_together_although_they_exceed_a_batch()
     {
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             for (var file = 0; file < 3; file++)
             {
-                await SendAsync(["web"], Enumerable.Range(0, 300).Select(i => 150 - i / 2.0), bytes: 5000);
+                await SendAsync(["web"], Enumerable.Range(0, 300).Select(i => 150 - i / 2.0), bytes: 2000);
                 await WaitAsync(0.1);
             }
         });
@@ -168,32 +160,32 @@ public sealed class ProofTests
     public void Only_the_lines_before_the_age_limit_are_dead_letters(int hours)
     {
         var window = (TimeSpan.FromHours(hours), TimeSpan.FromMinutes(10));
-        _loki = new StockLoki(_fixture.Time, new LokiRules(_fixture.Time) { Window = window });
+        Loki = new StockLoki(Fixture.Time, new LokiRules(Fixture.Time) { Window = window });
 
-        Run(_loki.CreateSettings(canRead: true),
+        Run(Loki.CreateSettings(canRead: true),
             () => SendAsync(["web"], Enumerable.Range(0, 2000).Select(i => hours * 60 + (1000 - i) / 300.0)));
 
-        Assert.InRange(_loki.Held.Count, 980, 1000);
-        AssertExact(_loki.Held.Count, deadLetters: 2000 - _loki.Held.Count);
+        Assert.InRange(Loki.Held.Count, 980, 1000);
+        AssertExact(Loki.Held.Count, deadLetters: 2000 - Loki.Held.Count);
     }
 
     [Fact]
     public void A_failed_proof_puts_the_lines_since_the_last_one_in_doubt()
     {
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             for (var i = 0; i < 40; i++)
             {
-                if (i == 20) _loki.Advance("app0");
+                if (i == 20) Loki.Advance("app0");
                 await SendAsync(Apps(3), [120]);
                 await WaitAsync(5);
             }
         });
 
-        var lost = Ledger.Delivered.Lines - _loki.Held.Count;
-        Assert.InRange(_fixture.Metrics.Sum("weir_unverified_entries_total"), Math.Max(lost, 1), 12);
+        var lost = Ledger.Delivered.Lines - Loki.Held.Count;
+        Assert.InRange(Fixture.Metrics.Sum("weir_unverified_entries_total"), Math.Max(lost, 1), 12);
         var fault = Losses.CreateFault(DeliveryFixture.Id, Losses.NoProofAmidRejections, lost);
-        Assert.Equal("{app=\"app0\"}", _fixture.Events.DeliveryNotes.Describe(fault)["streams"]);
+        Assert.Equal("{app=\"app0\"}", Fixture.Events.DeliveryNotes.Describe(fault)["streams"]);
     }
 
     [Theory]
@@ -204,7 +196,7 @@ public sealed class ProofTests
     public void Fresh_streams_share_a_request_and_a_wrong_time_zone_is_proven_once_a_minute(
         int age, bool proves, int extraMin, int extraMax)
     {
-        Run(_loki.CreateSettings(canRead: false) with { ProvesPushes = proves }, async () =>
+        Run(Loki.CreateSettings(canRead: false) with { ProvesPushes = proves }, async () =>
         {
             for (var i = 0; i < 100; i++)
             {
@@ -213,16 +205,16 @@ public sealed class ProofTests
             }
         });
 
-        Assert.InRange(_loki.Client.Pushes.Count - 100, extraMin, extraMax);
+        Assert.InRange(Loki.Client.Pushes.Count - 100, extraMin, extraMax);
         AssertExact(stored: 1000);
     }
 
     [Fact]
     public void Rejections_of_one_stream_put_no_doubt_on_a_few_streams_with_a_wrong_time_zone()
     {
-        _loki.Advance("web");
+        Loki.Advance("web");
 
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             await SendAsync(["web"], [120]);
             for (var i = 0; i < 50; i++)
@@ -240,18 +232,18 @@ public sealed class ProofTests
     [InlineData(false)]
     public void A_discard_between_the_requests_of_a_push_counts_only_the_others(bool byStream)
     {
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             await SendAsync(Apps(400), [100, 90]);
-            while (_loki.Held.Count < 100) await WaitAsync(0.01);
-            var lane = LanePauses.IdOf(_fixture.Delivery.Lanes[0].Lane);
+            while (Loki.Held.Count < 100) await WaitAsync(0.01);
+            var lane = LanePauses.IdOf(Fixture.Delivery.Lanes[0].Lane);
             var all = new StreamFilter("{app=~\".+\"}");
-            if (byStream) await _fixture.Delivery.DiscardStreamsAsync(lane, all, false, TimeSpan.FromSeconds(5));
-            else await _fixture.Delivery.DiscardAsync(lane, isForced: true, default);
+            if (byStream) await Fixture.Delivery.DiscardStreamsAsync(lane, all, false, TimeSpan.FromSeconds(5));
+            else await Fixture.Delivery.DiscardAsync(lane, isForced: true, default);
         });
 
-        Assert.InRange(_loki.Held.Count, 100, 300);
-        AssertExact(_loki.Held.Count);
+        Assert.InRange(Loki.Held.Count, 100, 300);
+        AssertExact(Loki.Held.Count);
     }
 
     [Theory]
@@ -260,9 +252,9 @@ public sealed class ProofTests
     [InlineData("good", "bad", "bad2", "bad3")]
     public void Late_streams_that_keep_failing_are_set_aside_together(params string[] apps)
     {
-        _loki.Rules.IsFatal = entry => entry.Line.StartsWith("bad");
+        Loki.Rules.IsFatal = entry => entry.Line.StartsWith("bad");
 
-        Run(_loki.CreateSettings(canRead: true), async () =>
+        Run(Loki.CreateSettings(canRead: true), async () =>
         {
             for (var i = 0; i < 10; i++)
             {
@@ -270,25 +262,25 @@ public sealed class ProofTests
                 await WaitAsync(30);
             }
 
-            Assert.Equal(10, _loki.Held.Count);
-            _loki.Rules.IsFatal = _ => false;
+            Assert.Equal(10, Loki.Held.Count);
+            Loki.Rules.IsFatal = _ => false;
         });
 
-        Assert.Equal((10 * apps.Length, 10 * apps.Length), (_loki.Held.Count, _loki.Distinct));
+        Assert.Equal((10 * apps.Length, 10 * apps.Length), (Loki.Held.Count, Loki.Distinct));
     }
 
     [Fact]
     [Provokes("endpoint.gateway_rejects")]
     public void A_400_for_every_request_keeps_the_backlog()
     {
-        _loki.Gateway = _ => ScriptedPushClient.Status(400, $"<html>No certificate, id a{_loki.Client.Pushes.Count}");
+        Loki.Gateway = _ => ScriptedPushClient.Status(400, $"<html>No certificate, id a{Loki.Client.Pushes.Count}");
 
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             await SendAsync(["web"], [1, 0]);
             await WaitAsync(60);
-            Assert.Equal("endpoint.gateway_rejects", Assert.Single(_fixture.Delivery.Lanes).Fault?.Code);
-            _loki.Gateway = _ => null;
+            Assert.Equal("endpoint.gateway_rejects", Assert.Single(Fixture.Delivery.Lanes).Fault?.Code);
+            Loki.Gateway = _ => null;
         });
 
         AssertExact(stored: 2);
@@ -297,10 +289,10 @@ public sealed class ProofTests
     [Fact]
     public void A_firewall_that_rejects_one_line_does_not_block_the_lane()
     {
-        _loki.Gateway = push => push.Entries.Any(entry => entry.Line.StartsWith("sql"))
+        Loki.Gateway = push => push.Entries.Any(entry => entry.Line.StartsWith("sql"))
             ? ScriptedPushClient.Status(400, "<html>Blocked") : null;
 
-        Run(_loki.CreateSettings(canRead: false), async () =>
+        Run(Loki.CreateSettings(canRead: false), async () =>
         {
             await SendAsync(["sql"], [0]);
             await WaitAsync(5);
@@ -314,47 +306,22 @@ public sealed class ProofTests
     public void Requests_shrink_after_timeouts_and_grow_again_even_at_a_slow_server()
     {
         var timeout = new PushAnswer(PushOutcome.Unknown, 0, default, "") { Failure = EndpointFaults.Timeout };
-        _loki.Latency = TimeSpan.FromSeconds(6);
-        _loki.Gateway = push => push.Entries.Count > 10 ? timeout : null;
+        Loki.Latency = TimeSpan.FromSeconds(6);
+        Loki.Gateway = push => push.Entries.Count > 10 ? timeout : null;
 
-        Run(_loki.CreateSettings(canRead: true), async () =>
+        Run(Loki.CreateSettings(canRead: true), async () =>
         {
             await SendAsync(["web"], new double[100], bytes: 5000);
-            await _fixture.DeliveredAsync();
-            _loki.Gateway = _ => null;
+            await Fixture.DeliveredAsync();
+            Loki.Gateway = _ => null;
             for (var i = 0; i < 12; i++)
             {
                 await SendAsync(["web"], new double[100], bytes: 5000);
-                await _fixture.DeliveredAsync();
+                await Fixture.DeliveredAsync();
             }
         });
 
         AssertExact(stored: 1300);
-        Assert.Equal(100, _loki.Client.Pushes[^1].Entries.Count);
-    }
-
-    private static string[] Apps(int count) => [.. Enumerable.Range(0, count).Select(i => $"app{i}")];
-
-    private void AssertExact(int stored, int deadLetters = 0)
-    {
-        Assert.Equal((stored, stored), (_loki.Held.Count, _loki.Distinct));
-        Assert.Equal((stored, deadLetters, 0), (Ledger.Delivered.Lines, Ledger.DeadLetters.Lines, Ledger.Unverified));
-    }
-
-    private void Run(EndpointSettings endpoint, Func<Task> story) =>
-        _fixture.Run(DeliveryFixture.Settings(endpoint), async () =>
-        {
-            await story();
-            await _fixture.DeliveredAsync();
-        });
-
-    private Task WaitAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), _fixture.Time);
-
-    private async Task SendAsync(string[] apps, IEnumerable<double> ages, int bytes = 0)
-    {
-        using var inlet = _fixture.Delivery.ReceiverOf(DeliveryFixture.Id).Open();
-        var batch = _loki.CreateBatch(_fixture.Labels, apps, ages, bytes);
-        batch.Checkpoint = _fixture.Delivery.Positions.Begin(new(new("loki.source.file.all", "log"), 0, ""));
-        await inlet.SendAsync(batch, default);
+        Assert.Equal(100, Loki.Client.Pushes[^1].Entries.Count);
     }
 }

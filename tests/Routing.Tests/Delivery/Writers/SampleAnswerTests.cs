@@ -269,6 +269,34 @@ public sealed class SampleAnswerTests
         Assert.Equal(sent, Sent);
     }
 
+    [Theory]
+    [InlineData(2500, 3)]
+    [InlineData(3500, 2)]
+    public void Valid_samples_that_Mimir_drops_with_one_too_far_in_the_past_are_sent_again(long oldest, int valid)
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true, GraceStart = 2500, Oldest = oldest };
+
+        Deliver(endpoint, Scrapes(100, 1000, 2000, 3000, 4000, 5000));
+
+        AssertFates(endpoint, 100 * valid, $"ingester_error {500 - 100 * valid}");
+        Assert.InRange(endpoint.Pushes.Count, 2, 15);
+    }
+
+    [Fact]
+    public void Known_series_stay_current_under_a_429_for_the_series_limit()
+    {
+        var limit = ScriptedPushClient.Status(429, "exceeded the active series limit (err-mimir-max-active-series)");
+        var endpoint = new SampleEndpoint
+        {
+            IsMimir = true, SeriesMax = 20,
+            Gateway = forward => forward().Status == 400 ? limit : ScriptedPushClient.Accepted,
+        };
+
+        Deliver(endpoint, Scrapes(20, 1000), Scrapes(22, 2000), Scrapes(22, 3000));
+
+        AssertFates(endpoint, 60, "ingester_error 4");
+    }
+
     private int Sent => (int)_fixture.Metrics.Sum("prometheus_remote_storage_samples_total");
 
     private string Letters => string.Join(", ", _fixture.Spool.DeadLetters.GroupBy(one => one.Letter.Reason)

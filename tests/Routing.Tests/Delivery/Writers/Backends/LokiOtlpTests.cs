@@ -1,6 +1,5 @@
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Time;
-using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support.Otlp;
 
