@@ -24,23 +24,24 @@ internal sealed class ExposedPage
     private readonly List<(byte[] Text, double Start, double PerSecond)> _series = [];
     private string _comment = "";
 
-    public ExposedPage()
+    /// <param name="mark">Is appended to a label value of each series.</param>
+    public ExposedPage(string mark)
     {
         Begin("node_cpu_seconds_total", "counter", "Seconds the CPUs spent in each mode.");
         for (var i = 0; i < 320; i++)
-            Add($"node_cpu_seconds_total{{cpu=\"{i / 8}\",mode=\"{Modes[i % 8]}\"}}", 1234.56 * i, 0.13);
+            Add($"node_cpu_seconds_total{{cpu=\"{i / 8}{mark}\",mode=\"{Modes[i % 8]}\"}}", 1234.56 * i, 0.13);
         foreach (var direction in Directions)
             foreach (var counted in Counted)
             {
                 var name = $"node_network_{direction}_{counted}_total";
                 Begin(name, "counter", $"Network device statistic {direction}_{counted}.");
-                for (var i = 0; i < 24; i++) Add($"{name}{{device=\"eth{i}\"}}", 123_456_789.0 * i, 12_345);
+                for (var i = 0; i < 24; i++) Add($"{name}{{device=\"eth{i}{mark}\"}}", 123_456_789.0 * i, 12_345);
             }
 
         Begin("http_request_duration_seconds", "histogram", "Time until a request was answered.");
         for (var i = 0; i < 30; i++)
         {
-            var labels = $"handler=\"/api/v1/resource{i}\",method=\"GET\",code=\"200\"";
+            var labels = $"handler=\"/api/v1/resource{i}{mark}\",method=\"GET\",code=\"200\"";
             foreach (var bound in Bounds)
                 Add($"http_request_duration_seconds_bucket{{{labels},le=\"{bound}\"}}", 1000 * i, 17);
             Add($"http_request_duration_seconds_sum{{{labels}}}", 98.7654321 * i, 1.2345678);

@@ -3,7 +3,7 @@ using Weir.Bench.Samples;
 using Weir.Bench.Throughput;
 using Weir.Routing.Delivery.Cardinality;
 
-// samples WEIR [--seconds N] [--alone] [--beside WEIR] [--guard]
+// samples WEIR [--seconds N] [--alone] [--beside WEIR] [--vmagent BINARY] [--distinct] [--no-rules] [--guard]
 // Has a Weir process and, beside it, Prometheus as an agent scrape the same targets and write to a sink that counts;
 // prints what that cost each. With --alone there is no Prometheus. --guard compares Weir with and without series_guard.
 const int Targets = 100;
@@ -30,23 +30,27 @@ string? Option(string name) => Array.IndexOf(args, name) is >= 0 and var at ? ar
 
 async Task MeasureAsync()
 {
-    await using var targets = new ScrapeTargets(Targets);
+    await using var targets = new ScrapeTargets(Targets) { AreDistinct = args.Contains("--distinct") };
     await using var sink = new SampleSink();
     await targets.StartAsync();
     await sink.StartAsync();
-    var job = new ScrapeJob(targets.Addresses);
+    var job = new ScrapeJob(targets.Addresses, HasRules: !args.Contains("--no-rules"));
     var (address, delivered) = sink.Open("weir");
     var (otherAddress, otherDelivered) = sink.Open("other");
     var (peerAddress, peerDelivered) = sink.Open("prometheus");
+    var (vmagentAddress, vmagentDelivered) = sink.Open("vmagent");
+    using var vmagent = Option("--vmagent") is { } path ? StartVmagent(path, job.ForVmagent(), vmagentAddress) : null;
     using var prometheus = args.Contains("--alone") ? null : StartPrometheus(job.ForPrometheus(peerAddress));
     using var weir = new WeirRun(Path.GetFullPath(binary), folder, "weir", job.ForWeir(address));
     using var other = Option("--beside") is { } beside
         ? new WeirRun(Path.GetFullPath(beside), folder, "other", job.ForWeir(otherAddress)) : null;
     List<Measurement> measured = [new("Weir", weir, delivered)];
     if (other is not null) measured.Add(new(Option("--beside")!, other, otherDelivered));
+    if (vmagent is not null) measured.Add(new("vmagent", vmagent, vmagentDelivered));
     if (prometheus is not null) measured.Add(new("Prometheus agent", prometheus, peerDelivered));
     await WatchAsync(measured);
-    foreach (var process in new[] { prometheus, weir, other }.OfType<MeasuredProcess>()) await process.StopAsync();
+    foreach (var process in new[] { prometheus, vmagent, weir, other }.OfType<MeasuredProcess>())
+        await process.StopAsync();
     Print(measured);
     if (prometheus is null) return;
     var (ours, peer) = (measured[0], measured[^1]);
@@ -64,7 +68,7 @@ async Task MeasureGuardAsync()
     await using var sink = new SampleSink();
     await targets.StartAsync();
     await sink.StartAsync();
-    var job = new ScrapeJob(targets.Addresses);
+    var job = new ScrapeJob(targets.Addresses, HasRules: true);
     var (address, delivered) = sink.Open("on");
     var (otherAddress, otherDelivered) = sink.Open("off");
     var guard = "series_guard { max_series = 200000 }";
@@ -90,6 +94,18 @@ MeasuredProcess StartPrometheus(string configuration)
     [
         "--enable-feature=agent", $"--config.file={file}", $"--storage.agent.path={Path.Combine(folder, "prometheus")}",
         "--web.listen-address=127.0.0.1:0", "--log.level=warn",
+    ]);
+}
+
+MeasuredProcess StartVmagent(string path, string configuration, Uri sink)
+{
+    var file = Path.Combine(folder, "vmagent.yml");
+    File.WriteAllText(file, configuration);
+    return new MeasuredProcess(path,
+    [
+        $"-promscrape.config={file}", $"-remoteWrite.url={sink}", "-remoteWrite.forcePromProto",
+        $"-remoteWrite.tmpDataPath={Path.Combine(folder, "vmagent")}", "-httpListenAddr=127.0.0.1:0",
+        "-loggerLevel=WARN",
     ]);
 }
 

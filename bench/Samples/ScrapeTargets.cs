@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Net;
 
 namespace Weir.Bench.Samples;
@@ -6,7 +7,7 @@ namespace Weir.Bench.Samples;
 /// <summary>Targets of a scrape, each on a port of its own.</summary>
 internal sealed class ScrapeTargets : IAsyncDisposable
 {
-    private readonly ExposedPage _page = new();
+    private readonly ConcurrentDictionary<string, ExposedPage> _pages = new();
     private readonly WebApplication _application;
 
     public ScrapeTargets(int count)
@@ -20,6 +21,9 @@ internal sealed class ScrapeTargets : IAsyncDisposable
         _application.Run(AnswerAsync);
     }
 
+    /// <summary>Whether each target has label values of its own.</summary>
+    public bool AreDistinct { get; init; }
+
     /// <summary>Host and port of each.</summary>
     public IReadOnlyList<string> Addresses => [.. _application.Urls.Select(url => new Uri(url).Authority)];
 
@@ -30,7 +34,9 @@ internal sealed class ScrapeTargets : IAsyncDisposable
     private async Task AnswerAsync(HttpContext context)
     {
         var page = new ArrayBufferWriter<byte>(128 * 1024);
-        _page.Write(page, context.Connection.LocalPort % 1000, Environment.TickCount64 / 1000);
+        var port = context.Connection.LocalPort;
+        _pages.GetOrAdd(AreDistinct ? $"-{port}" : "", mark => new ExposedPage(mark))
+            .Write(page, port % 1000, Environment.TickCount64 / 1000);
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
         context.Response.ContentLength = page.WrittenCount;
         await context.Response.Body.WriteAsync(page.WrittenMemory);
