@@ -78,7 +78,7 @@ internal sealed class LaneProblems : IProblemKind
         var remedy = RemedyText.Create(fault.RemedyTemplate + LaneFaults.Alternatives, fault);
         return problem.WithRemedy(remedy with { ReloadsWriters = lane.IsWriterError }) with
         {
-            Title = $"delivery to {NameEndpoint(lane)}",
+            Title = $"delayed delivery to {NameEndpoint(lane)}",
             Cause = problem.Cause + FaultText.Render(LaneFaults.Consequences, fault),
             Nodes = [.. parts.Select(part => facts.Names.Of(part.Node))],
             Impact = DescribeImpact(lane, parts.Sum(part => part.BacklogBytes), oldest),

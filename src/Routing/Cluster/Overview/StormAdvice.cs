@@ -34,7 +34,8 @@ internal static class StormAdvice
         if (!parts.Any(part => part.Storms?.Count > 0))
         {
             var service = parts.MaxBy(part => part.BacklogBytes)!.LargestService;
-            return service is "" ? problem : problem with { Cause = $"{problem.Cause}; {service} logs the most" };
+            if (service is "") return problem;
+            return problem with { Cause = $"{problem.Cause} (the busiest service here is {service})" };
         }
 
         var (lane, storm) = List(facts.Lanes.Where(one => one.Id == parts[0].Id)).First();

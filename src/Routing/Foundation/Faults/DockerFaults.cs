@@ -3,15 +3,15 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of a Docker or Podman engine, and of the logs of its containers.</summary>
 internal static class DockerFaults
 {
-    private const string NoEngine = "Weir cannot reach Docker, so it collects nothing from its containers";
+    private const string NoEngine = "Weir cannot reach Docker, so it reads no container logs for now";
 
     public static readonly FaultKind SocketMissing = new("docker.socket_missing", FaultLevel.Error)
     {
         Meaning = "The engine's socket does not exist. It is a note if the built-in configuration found the socket and "
             + "has never reached the engine.",
         Cause = "{subject} does not exist",
-        Remedy = "start Docker, mount the socket into Weir's container, or remove the Docker components from the "
-            + "configuration",
+        Remedy = "start Docker, correct the socket's path, or mount the socket if Weir runs in a container; Weir then "
+            + "catches up with the logs that Docker still has; without Docker, remove the Docker components",
         Summary = NoEngine,
     };
 

@@ -10,7 +10,8 @@ internal static class FileFaults
         Meaning = "Weir's user cannot open a file. The configuration names it, it was read before, or its glob matches "
             + "no readable file.",
         Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]permission denied",
-        Remedy = "let the user that runs weir read the file and enter its directories",
+        Remedy = "let the user that runs weir read the file, and give it execute permission on the folders above; "
+            + "Weir then catches up by itself, unless the file was rotated away",
         Summary = Unread,
     };
 

@@ -3,13 +3,14 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of sources that listen on a port: syslog, GELF, HTTP pushes and OTLP.</summary>
 internal static class ListenerFaults
 {
-    private const string NotListening = "Weir cannot listen on {count:port}, so it receives nothing there";
+    private const string NotListening = "Weir cannot listen on {count:port}, so what is sent there can be lost";
 
     public static readonly FaultKind AddressInUse = new("listener.address_in_use", FaultLevel.Error)
     {
         Meaning = "Another socket is bound to the address. Weir retries every 5 seconds.",
         Cause = "cannot listen on {subject}: address already in use",
-        Remedy = "another process uses this port: stop it, or give the component another port",
+        Remedy = "another process uses this port: stop it, or give the component another port; `ss -tulpn` names "
+            + "the process; Weir takes the port as soon as it is free",
         Summary = NotListening,
     };
 

@@ -42,7 +42,8 @@ internal static class SpoolFaults
     {
         Meaning = "The file system of the spool has no free space.",
         Cause = "its disk is full, {free:bytes} are free: sources are blocked",
-        Remedy = "free space on the disk; delivery continues and also frees space",
+        Remedy = "free space on the disk; Weir then reads on where it stopped, but UDP syslog, scrapes and logs that "
+            + "are rotated away in the meantime are lost",
         Runbook = TakesNothing,
     };
 
