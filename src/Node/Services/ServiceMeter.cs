@@ -21,7 +21,7 @@ internal sealed class ServiceMeter(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, Volume> _volumes = [];
-    private readonly Dictionary<(string Destination, string Tenant, LabelSet Labels), KnownStream> _streams = [];
+    private readonly Dictionary<(string Destination, string Tenant, ulong Hash), KnownStream> _streams = [];
     private readonly long _startedAt = time.GetTimestamp();
     private readonly long _startClock = UnixNanoseconds.Of(time.GetUtcNow());
     private TimeSpan? _evictedAt;
@@ -117,7 +117,7 @@ internal sealed class ServiceMeter(TimeProvider time)
 
     private KnownStream GetOrAdd(string destination, string tenant, LabelSet labels)
     {
-        if (_streams.TryGetValue((destination, tenant, labels), out var known)) return known;
+        if (_streams.TryGetValue((destination, tenant, labels.Hash), out var known)) return known;
         if (_streams.Count >= CachedStreamsMax) _streams.Clear();
         var key = new Key(destination, tenant, ServiceName.OfErrors(labels));
         if (!_volumes.TryGetValue(key, out var volume))
@@ -129,7 +129,7 @@ internal sealed class ServiceMeter(TimeProvider time)
         if (labels.TryGet("container", out var container)) AddContainer(volume, container);
         var level = LineLevels.OfStream(labels);
         volume.HasLevels |= level is not null;
-        return _streams[(destination, tenant, labels)] = new KnownStream(volume, level);
+        return _streams[(destination, tenant, labels.Hash)] = new KnownStream(volume, level);
     }
 
     private void AddContainer(Volume volume, string container)

@@ -19,7 +19,7 @@ public sealed class LabelSet : IEquatable<LabelSet>
 
     private readonly Label[] _labels;
     private byte[]? _stream;
-    private byte[]? _series;
+    private int _seriesBytes;
 
     internal LabelSet(Label[] sorted, ulong hash)
     {
@@ -43,7 +43,19 @@ public sealed class LabelSet : IEquatable<LabelSet>
     public ReadOnlyMemory<byte> StreamMemory => _stream ??= RenderStream();
 
     /// <summary>The series as remote write names it: all labels as fields of a <c>TimeSeries</c>.</summary>
-    public ReadOnlySpan<byte> Series => _series ??= LabelFields.Write(_labels);
+    /// <remarks>Allocates each time: a kept copy would be a third of a scraped series' memory.</remarks>
+    public ReadOnlySpan<byte> Series
+    {
+        get
+        {
+            var fields = new byte[SeriesBytes];
+            LabelFields.Write(_labels, fields);
+            return fields;
+        }
+    }
+
+    /// <summary>The length of <see cref="Series"/>.</summary>
+    internal int SeriesBytes => _seriesBytes > 0 ? _seriesBytes : _seriesBytes = LabelFields.Measure(_labels);
 
     public bool TryGet(string name, out string value)
     {

@@ -5,17 +5,23 @@ namespace Weir.Protocol.Batches;
 
 /// <summary>The table of label sets of a process: the same labels give the same object.</summary>
 /// <remarks>
-/// Safe from any thread. Bounded: past <see cref="SetsMax"/> the table is emptied; sets in use stay valid and compare
-/// by content, so a hostile label costs memory for a moment and never for good.
+/// Safe from any thread. The table keeps no set alive, so the labels of a finished pod or series take no memory.
+/// Past <see cref="SetsMax"/> it is emptied; sets in use stay valid and compare by content.
 /// </remarks>
 public sealed class LabelSets
 {
-    /// <summary>Sets kept at the most: Loki allows a tenant 5,000 streams by default. If no string is shared, that many
-    /// sets of ten labels are about 30 MB, usually a tenth.</summary>
+    /// <summary>Sets known at the most: Loki allows a tenant 5,000 streams by default.</summary>
     public const int SetsMax = 32_768;
 
-    private readonly ConcurrentDictionary<LabelSet, LabelSet> _sets = new();
+    private const int PrunedFrom = 1024;
+    private const int SharedTexts = 2048;
+    private const int SharedLengthMax = 64;
+
+    private readonly ConcurrentDictionary<ulong, WeakReference<LabelSet>> _sets = new(); // by their hashes
+    private readonly string?[] _texts = new string?[SharedTexts];
+    private readonly Lock _adding = new();
     private int _count;
+    private int _pruneAt = PrunedFrom;
 
     public LabelSets() => Empty = Intern([]);
 
@@ -26,23 +32,16 @@ public sealed class LabelSets
     public LabelSet Of(ReadOnlySpan<Label> labels)
     {
         var sorted = labels.ToArray();
-        // A stable sort, so that "the last one wins" holds for equal names.
-        var order = new int[sorted.Length];
-        for (var i = 0; i < order.Length; i++) order[i] = i;
-        Array.Sort(order, (a, b) =>
+        SortByName(sorted);
+        var count = 0;
+        for (var i = 0; i < sorted.Length; i++)
         {
-            var byName = string.CompareOrdinal(sorted[a].Name, sorted[b].Name);
-            return byName != 0 ? byName : a.CompareTo(b);
-        });
-        var distinct = new List<Label>(sorted.Length);
-        foreach (var index in order)
-        {
-            if (distinct.Count > 0 && distinct[^1].Name == sorted[index].Name) distinct[^1] = sorted[index];
-            else distinct.Add(sorted[index]);
+            var isReplaced = i + 1 < sorted.Length && sorted[i + 1].Name == sorted[i].Name;
+            if (!isReplaced && sorted[i].Value.Length > 0) sorted[count++] = sorted[i];
         }
 
-        distinct.RemoveAll(label => label.Value.Length == 0);
-        return Intern([.. distinct]);
+        Array.Resize(ref sorted, count);
+        return Intern(sorted);
     }
 
     public LabelSet Of(IEnumerable<KeyValuePair<string, string>> labels) =>
@@ -63,17 +62,65 @@ public sealed class LabelSets
 
     public LabelSet Without(LabelSet set, string name) => With(set, name, "");
 
-    private LabelSet Intern(Label[] sorted)
+    /// <summary>Stable, so that "the last one wins" holds for equal names.</summary>
+    private static void SortByName(Label[] labels)
     {
-        var candidate = new LabelSet(sorted, HashOf(sorted));
-        if (_sets.TryGetValue(candidate, out var known)) return known;
-        if (Interlocked.Increment(ref _count) > SetsMax)
+        const int InsertedMax = 32; // insertion allocates nothing, but takes quadratic time
+        if (labels.Length > InsertedMax)
         {
-            _sets.Clear();
-            Interlocked.Exchange(ref _count, 1);
+            labels.OrderBy(label => label.Name, StringComparer.Ordinal).ToArray().CopyTo(labels, 0);
+            return;
         }
 
-        return _sets.GetOrAdd(candidate, candidate);
+        for (var i = 1; i < labels.Length; i++)
+        {
+            for (var at = i; at > 0 && string.CompareOrdinal(labels[at - 1].Name, labels[at].Name) > 0; at--)
+                (labels[at - 1], labels[at]) = (labels[at], labels[at - 1]);
+        }
+    }
+
+    private LabelSet Intern(Label[] sorted)
+    {
+        var hash = HashOf(sorted);
+        if (Find(sorted, hash) is { } known) return known;
+        lock (_adding) return Find(sorted, hash) ?? Add(sorted, hash);
+    }
+
+    private LabelSet? Find(Label[] sorted, ulong hash) =>
+        _sets.TryGetValue(hash, out var weak) && weak.TryGetTarget(out var known) && known.Labels.SequenceEqual(sorted)
+            ? known : null;
+
+    private LabelSet Add(Label[] sorted, ulong hash)
+    {
+        foreach (ref var label in sorted.AsSpan()) label = new Label(Share(label.Name), Share(label.Value));
+        var added = new LabelSet(sorted, hash);
+        if (_sets.TryGetValue(hash, out var weak))
+        {
+            weak.SetTarget(added);
+            return added;
+        }
+
+        if (_count >= _pruneAt) Prune();
+        _sets[hash] = new WeakReference<LabelSet>(added);
+        _count++;
+        return added;
+    }
+
+    private void Prune()
+    {
+        if (_count >= SetsMax) _sets.Clear();
+        foreach (var (hash, weak) in _sets)
+            if (!weak.TryGetTarget(out _)) _sets.TryRemove(hash, out _);
+        _count = _sets.Count;
+        _pruneAt = Math.Clamp(2 * _count, PrunedFrom, SetsMax);
+    }
+
+    /// <summary>Targets of one kind expose the same names and values, which need one copy.</summary>
+    private string Share(string text)
+    {
+        if (text.Length > SharedLengthMax) return text;
+        ref var shared = ref _texts[text.GetHashCode(StringComparison.Ordinal) & (SharedTexts - 1)];
+        return shared == text ? shared : shared = text;
     }
 
     /// <summary>FNV-1a over UTF-16 units with a separator that no label holds, then a final mix; stable for

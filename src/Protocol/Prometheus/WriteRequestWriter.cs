@@ -44,6 +44,14 @@ public static class WriteRequestWriter
         return written + labels.Length;
     }
 
+    /// <summary>Writes what precedes a series' samples, and encodes its labels in place.</summary>
+    /// <returns>Bytes written.</returns>
+    internal static int WriteSeriesHeader(Span<byte> destination, LabelSet labels, int samplesBytes)
+    {
+        var written = FieldWriter.WriteTag(destination, SeriesField, labels.SeriesBytes + samplesBytes);
+        return written + LabelFields.Write(labels.Labels, destination[written..]);
+    }
+
     /// <summary>Writes one sample as a field of its series.</summary>
     /// <param name="destination">At least <see cref="SampleBytes"/>.</param>
     /// <param name="timestamp">Milliseconds since the Unix epoch.</param>

@@ -50,11 +50,11 @@ internal static class SampleEncoder
                 continue;
             }
 
-            var labels = samples.Series[next].Series;
-            var room = PartBytesMax - used - HeaderBytesMax - labels.Length;
+            var labels = samples.Series[next];
+            var room = PartBytesMax - used - HeaderBytesMax - labels.SeriesBytes;
             var (end, run, bytes) = Measure(samples, withExemplars, next, countMax - count, count == 0, room);
             if (run == 0) break;
-            Reserve(ref buffer, used, HeaderBytesMax + labels.Length + bytes);
+            Reserve(ref buffer, used, HeaderBytesMax + labels.SeriesBytes + bytes);
             used += WriteRequestWriter.WriteSeriesHeader(buffer.AsSpan(used), labels, bytes);
             for (; next < end; next++)
             {

@@ -1,0 +1,61 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Weir.Protocol.Batches;
+
+namespace Weir.Protocol.Tests.Batches;
+
+public sealed class LabelSetsTests
+{
+    private readonly LabelSets _sets = new();
+
+    [Fact]
+    public void Only_sets_in_use_outlive_a_collection()
+    {
+        var used = _sets.With(_sets.Empty, "pod", "running");
+        var finished = CreateUnused(5000);
+
+        GC.Collect();
+        CreateUnused(10_000);
+
+        Assert.DoesNotContain(finished, set => set.IsAlive);
+        Assert.Same(used, _sets.With(_sets.Empty, "pod", "running"));
+    }
+
+    [Fact]
+    public void Random_labels_are_sorted_and_encoded_as_by_the_libraries()
+    {
+        var random = new Random(1);
+        for (var round = 0; round < 500; round++)
+        {
+            var labels = Enumerable.Range(0, random.Next(50)).Select(_ => new Label(
+                $"n{random.Next(30)}", new string('v', random.Next(130)) + (random.Next(4) == 0 ? "é" : ""))).ToArray();
+            var expected = labels.GroupBy(label => label.Name, (_, same) => same.Last())
+                .Where(label => label.Value.Length > 0).OrderBy(label => label.Name, StringComparer.Ordinal).ToList();
+
+            var set = _sets.Of(labels);
+
+            Assert.Equal(expected, set.Labels.ToArray());
+            Assert.Equal(expected, Decode(set.Series.ToArray()));
+        }
+    }
+
+    private static IEnumerable<Label> Decode(byte[] series)
+    {
+        using var fields = new CodedInputStream(series);
+        while (!fields.IsAtEnd)
+        {
+            using var pair = ReadField(fields, 1).CreateCodedInput();
+            yield return new Label(ReadField(pair, 1).ToStringUtf8(), ReadField(pair, 2).ToStringUtf8());
+        }
+    }
+
+    private static ByteString ReadField(CodedInputStream fields, int number)
+    {
+        Assert.Equal(WireFormat.MakeTag(number, WireFormat.WireType.LengthDelimited), fields.ReadTag());
+        return fields.ReadBytes();
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private List<WeakReference> CreateUnused(int count) =>
+        [.. Enumerable.Range(0, count).Select(pod => new WeakReference(_sets.With(_sets.Empty, "pod", $"{pod}")))];
+}
