@@ -12,8 +12,12 @@ public sealed class LabelSetTable<TValue>
     private Known[] _known = [];
     private int[] _buckets = []; // the place after that of the first set with the bucket; 0: none
     private int _expected;
+    private int _ended;
 
     public int Count { get; private set; }
+
+    /// <summary>Whether so many series have ended that the user should clear the table.</summary>
+    internal bool IsMostlyEnded => _ended > Count / 2;
 
     public bool TryGet(LabelSet labels, out TValue? value)
     {
@@ -42,8 +46,11 @@ public sealed class LabelSetTable<TValue>
     public void Clear()
     {
         (_known, _buckets) = ([], []);
-        Count = _expected = 0;
+        Count = _expected = _ended = 0;
     }
+
+    /// <summary>Counts a staleness marker.</summary>
+    internal void NoteEnded() => _ended++;
 
     private int Find(LabelSet labels)
     {

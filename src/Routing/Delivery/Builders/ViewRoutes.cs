@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Series;
@@ -40,6 +41,7 @@ internal sealed class ViewRoutes(
             _tenantsVersion = version;
         }
 
+        if (_routes.IsMostlyEnded) Forget();
         var (unwanted, histograms, refused, old) = (0, 0, 0, 0);
         // A writer drops whole fragments, by their newest sample: what is old already must not get into one.
         var keptFrom = _ageMax > TimeSpan.Zero
@@ -66,6 +68,7 @@ internal sealed class ViewRoutes(
             (_series[i], _targets[i]) = (route.Series, route.Target);
             if (route.Target == Dropped) unwanted++;
             if (route.IsTenantRefused) refused++;
+            if (SampleNumber.IsStale(sample.Value)) _routes.NoteEnded();
         }
 
         _filter?.Apply(batch, _series, _targets);

@@ -37,6 +37,13 @@ public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax
         return _lastResult;
     }
 
+    /// <summary>Counts a staleness marker. Once most series have ended, all answers are forgotten.</summary>
+    internal void NoteEnded()
+    {
+        _known.NoteEnded();
+        if (_known.IsMostlyEnded) _known.Clear();
+    }
+
     private LabelSet? Find(LabelSet labels)
     {
         if (_known.TryGet(labels, out var result))

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Relabeling;
@@ -106,7 +107,9 @@ internal sealed class SampleRelabelInlet(Func<RelabelSetting> setting, IComponen
         var samples = batch.Samples;
         for (var i = 0; i < samples.Length; i++)
         {
-            if (cache.Apply(samples[i].Labels) is not { Count: > 0 } labels) continue;
+            var labels = cache.Apply(samples[i].Labels);
+            if (SampleNumber.IsStale(samples[i].Value)) cache.NoteEnded();
+            if (labels is not { Count: > 0 }) continue;
             samples[i].Labels = labels;
             live[kept++] = i;
         }

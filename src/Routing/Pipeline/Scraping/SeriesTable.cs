@@ -78,6 +78,12 @@ internal sealed class SeriesTable
         }
     }
 
+    /// <summary>Gives back the room that doubling has left unused.</summary>
+    public void Trim()
+    {
+        if (_bytes.Length > _used + _used / 4) Array.Resize(ref _bytes, _used + _used / 16);
+    }
+
     private int FindByHash(ReadOnlySpan<byte> text)
     {
         var hash = TableHash.Of(text, _seed);

@@ -54,10 +54,6 @@ internal sealed class ChurnLoad
     /// <summary>The lines that an endpoint has not received under their tenant.</summary>
     public IEnumerable<string> Missing => _pending.Keys.Select(key => key.Line);
 
-    /// <summary>With ever-new names, Weir's own metrics would fill the table of label sets within 20 minutes. Its
-    /// 10 MB would first pass for a leak, and then hide one when it is emptied.</summary>
-    private string Exporter => NamePeriod == int.MaxValue ? "unix.jobs" : "self.weir";
-
     public string DescribeHost(int revision) => $$"""
         discovery.docker "jobs" { host = "{{_engine.Host}}" }
         loki.source.docker "jobs" {
@@ -94,7 +90,7 @@ internal sealed class ChurnLoad
           textfile { directory = "{{_folder}}" }
         }
         prometheus.scrape "weir" {
-          targets         = prometheus.exporter.{{Exporter}}.targets
+          targets         = array.concat(prometheus.exporter.self.weir.targets, prometheus.exporter.unix.jobs.targets)
           scrape_interval = "2s"
           scrape_timeout  = "2s"
           forward_to      = [prometheus.remote_write.default.receiver]

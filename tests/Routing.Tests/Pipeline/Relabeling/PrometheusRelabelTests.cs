@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
 using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Routing.Tests.Relabeling;
@@ -50,6 +51,26 @@ public sealed class PrometheusRelabelTests
 
         Assert.Contains("prometheus_relabel_cache_misses{component_id=\"prometheus.relabel.test\"} 3",
             _host.Metrics.Render());
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 100)]
+    public async Task Only_series_that_have_ended_leave_the_cache(bool haveEnded, int size)
+    {
+        var component = new PrometheusRelabelComponent(_host);
+        await component.ApplyAsync(Options(), default);
+        using var inlet = component.Open();
+        var batch = new SampleBatch();
+        for (var i = 0; i < 100; i++)
+        {
+            batch.Add(Series($"job_{i}"), 1000, 1);
+            batch.Add(Series($"job_{i}"), 2000, haveEnded ? SampleNumber.Stale : SampleNumber.NotANumber);
+        }
+
+        await inlet.SendAsync(batch, default);
+
+        Assert.Contains($"cache_size{{component_id=\"prometheus.relabel.test\"}} {size}\n", _host.Metrics.Render());
     }
 
     private static RuleOptions Copy(string from, string to) => new() { SourceLabels = [from], TargetLabel = to };
