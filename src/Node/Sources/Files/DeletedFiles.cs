@@ -21,8 +21,11 @@ internal sealed class DeletedFiles(
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan CountInterval = TimeSpan.FromMinutes(1);
 
     private long? _checkedAt;
+    private long? _countedAt;
+    private int _left; // positions, after the last check
     private int _forgotten; // paths, by the last check
 
     public Action ReturnMemory { get; init; } = MemoryRelease.CompactHeap;
@@ -32,7 +35,8 @@ internal sealed class DeletedFiles(
     /// <summary>Runs in the background, because a former target may be on a mount that hangs.</summary>
     public Task Check { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Starts a check at the first call, and then once an hour.</summary>
+    /// <summary>Starts a check at the first call, and then once an hour, or sooner if the positions have grown by a
+    /// tenth of their limit.</summary>
     /// <param name="tailed">The paths that have a tail, including former targets.</param>
     public void Sweep(
         ICollection<(string Path, int Slot)> tailed, IEnumerable<GlobPattern> globs, CancellationToken cancel)
@@ -41,13 +45,18 @@ internal sealed class DeletedFiles(
         if (!Check.IsCompleted) return;
         // Only now is the check's own list garbage. A busy node has no calm period that would return it.
         if (_forgotten >= PathsAtOnce) ReturnMemory();
+        _left -= _forgotten;
         _forgotten = 0;
-        if (_checkedAt is { } at && time.GetElapsedTime(at) < CheckInterval) return;
-        _checkedAt = time.GetTimestamp();
+        if (_countedAt is { } counted && time.GetElapsedTime(counted) < CountInterval) return;
+        _countedAt = time.GetTimestamp();
+        var (all, missingMax) = (positions.List(component), Limit.MissingMax);
+        var hasGrown = all.Count - _left > missingMax / 10;
+        if (!hasGrown && _checkedAt is { } at && time.GetElapsedTime(at) < CheckInterval) return;
+        _checkedAt = _countedAt;
+        _left = all.Count;
         var before = Check;
         Check = Task.CompletedTask;
         before.GetAwaiter().GetResult();
-        var (all, missingMax) = (positions.List(component), Limit.MissingMax);
         if (all.Count <= missingMax) return;
         var (open, roots) = (tailed.ToHashSet(), globs.SelectMany(glob => glob.FixedFolders).ToHashSet());
         Check = Task.Run(() => ForgetAsync(ChooseExcess(all, open, roots, missingMax), cancel), cancel);

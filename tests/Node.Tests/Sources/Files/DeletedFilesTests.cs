@@ -51,6 +51,21 @@ public sealed class DeletedFilesTests
         Assert.Equal(expected.Split(' '), await SweepAsync(Create(missingMax)));
     }
 
+    [Theory]
+    [InlineData(10, 110)]
+    [InlineData(11, 100)]
+    public async Task Only_fast_growth_is_pruned_within_the_hour(int added, int kept)
+    {
+        var deleted = Create(missingMax: 100);
+        Put([.. Enumerable.Range(0, 150).Select(number => $"/logs/{number}")]);
+        await SweepAsync(deleted);
+        Put([.. Enumerable.Range(150, added).Select(number => $"/logs/{number}")]);
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(kept, (await SweepAsync(deleted)).Count);
+    }
+
     [Fact]
     public async Task As_many_may_be_missing_as_were_ever_followed_at_once()
     {

@@ -10,7 +10,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class TargetPaths(ISourcePositions positions, string component, FileOwners owners)
 {
     private HashSet<string> _paths = new(StringComparer.Ordinal);
-    private volatile KeysByFile? _index;
+    private volatile InodeIndex? _index;
 
     /// <summary>The paths come from the component's own globs, so a deleted file stops being a target.</summary>
     public bool AreMatched { get; set; }
@@ -41,11 +41,11 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
         var releases = owners.Releases;
         if (_index is not { } index || index.Releases != releases)
         {
-            _index = index = new KeysByFile(releases, positions.List(component).ToLookup(
-                position => FilePlace.ReadInode(position.Context), position => position.Source));
+            var all = positions.List(component);
+            _index = index = new InodeIndex(releases, all, [.. all.Select(one => FilePlace.ReadInode(one.Context))]);
         }
 
-        return index.Keys[file.Inode].Select(positions.Find).OfType<SourcePosition>();
+        return index.FindKeys(file.Inode).Select(positions.Find).OfType<SourcePosition>();
     }
 
     private static IEnumerable<(string Path, ReadPart Read)> PartsOf(FileFacts file, IEnumerable<SourcePosition> known)
@@ -57,5 +57,14 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
         }
     }
 
-    private sealed record KeysByFile(long Releases, ILookup<ulong, SourceKey> Keys);
+    /// <summary>A flat array, because a node with short-lived pods builds it all the time. Scanning 20,000 inodes
+    /// takes microseconds.</summary>
+    private sealed record InodeIndex(long Releases, IReadOnlyList<SourcePosition> Positions, ulong[] Inodes)
+    {
+        public IEnumerable<SourceKey> FindKeys(ulong inode)
+        {
+            for (var at = Array.IndexOf(Inodes, inode); at >= 0; at = Array.IndexOf(Inodes, inode, at + 1))
+                yield return Positions[at].Source;
+        }
+    }
 }
