@@ -94,7 +94,7 @@ internal sealed class WriterFleet : IFleet
         _access = new TokenAccess(_keys, _tokens, _door, _history, _sync.Ready, Refusals, time);
         _revisions = new WriterRevisions(
             member.Folder, _decisions, _sync, _known, _cluster, _side.Calls, events.Log, time);
-        _check = new CheckRoutes(_known, _hosts, time);
+        _check = new CheckRoutes(_known, _hosts, _side.Calls.ProbeAsync, time);
         _peerWatch = new PeerWatch(_known, _side.Calls.ProbeAsync, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);

@@ -16,13 +16,16 @@ internal sealed class CheckRoutes : IAdminRoutes
     private readonly FleetCheck _check;
     private Participation? _cluster;
 
-    public CheckRoutes(KnownWriters known, HostInventory hosts, TimeProvider time)
+    public CheckRoutes(KnownWriters known, HostInventory hosts, WriterProbe probe, TimeProvider time)
     {
         _known = known;
         _hosts = hosts;
         _check = new FleetCheck(
             ListNodes, (node, request, cancel) => _cluster!.Requests.AskAsync(node, request, cancel), time,
-            Random.Shared);
+            Random.Shared)
+        {
+            ProbeSelfAsync = cancel => probe(known.Self.Address, cancel),
+        };
     }
 
     public void Map(IEndpointRouteBuilder routes)

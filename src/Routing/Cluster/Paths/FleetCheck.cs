@@ -12,7 +12,7 @@ internal sealed class FleetCheck(
     Func<List<CheckedNode>> listNodes, Func<string, Request, CancellationToken, ValueTask<NodeAnswer>> ask,
     TimeProvider time, Random random)
 {
-    /// <summary>150 hosts a second. Each costs every writer a TLS handshake.</summary>
+    /// <summary>Up to 150 hosts a second. Each costs every writer a TLS handshake.</summary>
     private const int NodesPerTick = 15;
 
     private const int HostPathsMax = 128;
@@ -29,6 +29,11 @@ internal sealed class FleetCheck(
     private volatile CheckReport _report = new(null, IsRunning: false, 0, 0);
 
     public CheckReport Report => _report;
+
+    /// <summary>A handshake with this writer itself. It queues behind those of the hosts, so waiting for it slows the
+    /// check down on a busy writer, where working paths would otherwise time out.</summary>
+    public Func<CancellationToken, Task<PathResult>> ProbeSelfAsync { get; init; } =
+        _ => Task.FromResult(new PathResult());
 
     /// <summary>Joins the check in progress, or starts one <see cref="GapMin"/> after the last at the earliest.
     /// </summary>
@@ -68,11 +73,15 @@ internal sealed class FleetCheck(
         var check = (ulong)random.NextInt64();
         lock (_gate) _report = _report with { Nodes = nodes.Count };
 
+        // Behind NAT, a writer may be unable to reach its own address.
+        var own = nodes.Count > NodesPerTick ? await ProbeSelfAsync(cancel) : null;
         List<Task<CheckedNode>> tests = [];
         foreach (var chunk in nodes.Chunk(NodesPerTick))
         {
             tests.AddRange(chunk.Select(TestAsync));
-            await Task.Delay(Tick, time, cancel);
+            var tick = Task.Delay(Tick, time, cancel);
+            if (own?.State == PathState.Working) await ProbeSelfAsync(cancel);
+            await tick;
         }
 
         List<CheckedNode> tested = [];
