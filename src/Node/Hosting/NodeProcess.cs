@@ -51,8 +51,7 @@ internal sealed class NodeProcess(
     /// <returns>The exit code: 0 after a stop by signal, 1 when the node could not start.</returns>
     public static async Task<int> RunAsync(NodeSettings settings, ProcessLog log, CancellationToken cancel)
     {
-        // Each phase of the start runs other code. Without a release after each, they would add up to the peak.
-        ProgramPages.Release();
+        MemoryRelease.EndPhase();
         var reader = new ConfigurationReader(
             settings.Stability, settings.Format, new HostInspection(), isRunning: true);
         using var stop = new StopSignals(cancel);
@@ -120,9 +119,9 @@ internal sealed class NodeProcess(
         if (member is { IsWriter: true }) WriterBuild.HandOver(); // a native build does not come back from here
         settings = settings with { IsHost = member is { IsWriter: false } };
 
-        ProgramPages.Release();
+        MemoryRelease.EndPhase();
         await using var actors = new NodeActors(log, _time);
-        ProgramPages.Release();
+        MemoryRelease.EndPhase();
         var events = new NodeEvents(log, _metrics) { Supervision = actors };
         // The listener ends after the node, because it may be a destination (the store).
         using var store = settings.ServesStore || settings.CopyAge is not null
@@ -186,10 +185,10 @@ internal sealed class NodeProcess(
             FindRoutes = destination => node.Fleet.Route?.GetRoutes(destination) ?? [],
         };
         var plans = CheckingFeature.ServePlans(planner, settings, state, node.Cluster, stop);
-        ProgramPages.Release();
+        MemoryRelease.EndPhase();
         await server.StartAsync([.. CreateRoutes(node, configuration, state, store), plans], node.Links.Front, stop);
         await node.Delivery.StartAsync(stop);
-        ProgramPages.Release();
+        MemoryRelease.EndPhase();
         var errors = await configuration.LoadAsync(early, stop);
         if (managed is not null) errors = await managed.FallBackAsync(configuration, errors, stop);
         if (errors.Count > 0) return ReadConfiguration.Refuse(errors);

@@ -50,6 +50,13 @@ internal class MemoryRelease(TimeProvider time)
         }
     }
 
+    /// <summary>Each phase of the start runs other code and leaves garbage, which would add up to the peak.</summary>
+    public static void EndPhase()
+    {
+        ProgramPages.Release();
+        GC.Collect(0, GCCollectionMode.Forced, blocking: true, compacting: true);
+    }
+
     /// <summary>Takes the buffers that no thread keeps for itself.</summary>
     public static void EmptyPool()
     {

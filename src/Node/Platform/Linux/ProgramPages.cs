@@ -22,6 +22,8 @@ internal static class ProgramPages
         string[] mapping = [""];
         foreach (var line in maps)
         {
+            // Splitting the other figures of each mapping would leave megabytes of garbage.
+            if (line is [>= 'A' and <= 'Z', ..] && !line.StartsWith("Anonymous:", StringComparison.Ordinal)) continue;
             var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             if (fields[0].Contains('-', StringComparison.Ordinal))
             {
