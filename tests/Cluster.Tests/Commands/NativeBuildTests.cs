@@ -13,8 +13,9 @@ namespace Weir.Cluster.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
-    /// <summary>3 MiB above release 0.4.0, which is all that private memory at rest may grow.</summary>
-    private const long TableBytesMax = 28_400_000;
+    /// <summary>Release 0.7.0 has 29.4 MB. That is about 1 MB more than 0.6.0, for the messages and JSON types of
+    /// services, path checks and stored progress. A further rise needs its reason here.</summary>
+    private const long TableBytesMax = 29_600_000;
 
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
 
