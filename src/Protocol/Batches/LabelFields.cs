@@ -1,8 +1,15 @@
-using System.Buffers;
 using System.Text;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Batches;
+
+/// <summary>Labels, and the fields that were written for them.</summary>
+internal readonly ref struct WrittenLabels(ReadOnlySpan<Label> labels, ReadOnlySpan<byte> fields)
+{
+    public ReadOnlySpan<Label> Labels { get; } = labels;
+
+    public ReadOnlySpan<byte> Fields { get; } = fields;
+}
 
 /// <summary>The labels of a series as remote write sends them: fields of a <c>TimeSeries</c>.</summary>
 internal static class LabelFields
@@ -11,63 +18,59 @@ internal static class LabelFields
     public const int NameField = 1;
     public const int ValueField = 2;
 
-    /// <summary>Of a label whose three fields each have a length of one byte.</summary>
-    private const int ShortTextMax = 123, ShortFramingBytes = 6;
-
-    private const int LengthDelimited = 2;
+    /// <summary>The largest length that takes one byte.</summary>
+    private const int ShortLengthMax = 127;
 
     public static int Measure(ReadOnlySpan<Label> labels)
     {
         var bytes = 0;
-        foreach (var (name, value) in labels) bytes += FieldWriter.Bytes(PairBytes(name, value));
+        foreach (var (name, value) in labels)
+            bytes += FieldWriter.Bytes(PairBytes(Encoding.UTF8.GetByteCount(name), Encoding.UTF8.GetByteCount(value)));
         return bytes;
     }
 
     /// <summary>Writes labels as fields of a series, in the order given.</summary>
     /// <param name="fields">At least <see cref="Measure"/>.</param>
+    /// <param name="previous">Neighbouring series mostly differ in one label, and the others are copied.</param>
     /// <returns>Bytes written.</returns>
-    public static int Write(ReadOnlySpan<Label> labels, Span<byte> fields)
+    public static int Write(ReadOnlySpan<Label> labels, Span<byte> fields, WrittenLabels previous = default)
     {
         var written = 0;
-        foreach (var (name, value) in labels)
+        var earlier = previous.Fields;
+        var same = 0; // bytes at the start of the earlier fields that are still to be copied
+        for (var i = 0; i < labels.Length; i++)
         {
-            if (TryWriteShort(fields[written..], name, value))
+            var (name, value) = labels[i];
+            var isComparable = same < earlier.Length && earlier[same + 1] <= ShortLengthMax;
+            var end = isComparable ? same + 2 + earlier[same + 1] : earlier.Length;
+            if (isComparable && ReferenceEquals(value, previous.Labels[i].Value)
+                && ReferenceEquals(name, previous.Labels[i].Name))
             {
-                written += ShortFramingBytes + name.Length + value.Length;
+                same = end;
                 continue;
             }
 
-            written += FieldWriter.WriteTag(fields[written..], LabelsField, PairBytes(name, value));
-            written += WriteText(fields[written..], NameField, name);
-            written += WriteText(fields[written..], ValueField, value);
+            earlier[..same].CopyTo(fields[written..]);
+            written += same + WriteLabel(fields[(written + same)..], name, value);
+            earlier = earlier[end..];
+            same = 0;
         }
 
-        return written;
+        earlier[..same].CopyTo(fields[written..]);
+        return written + same;
     }
 
-    /// <summary>Nearly all labels are short ASCII, whose lengths need no measuring.</summary>
-    private static bool TryWriteShort(Span<byte> field, string name, string value)
+    private static int WriteLabel(Span<byte> field, string name, string value)
     {
-        if (name.Length + value.Length > ShortTextMax) return false;
-        field[0] = (LabelsField << 3) | LengthDelimited;
-        field[1] = (byte)(name.Length + value.Length + 4);
-        return TryWriteAscii(field[2..], NameField, name)
-            && TryWriteAscii(field[(4 + name.Length)..], ValueField, value);
+        var nameBytes = Encoding.UTF8.GetByteCount(name);
+        var valueBytes = Encoding.UTF8.GetByteCount(value);
+        var written = FieldWriter.WriteTag(field, LabelsField, PairBytes(nameBytes, valueBytes));
+        written += FieldWriter.WriteTag(field[written..], NameField, nameBytes);
+        written += Encoding.UTF8.GetBytes(name, field[written..]);
+        written += FieldWriter.WriteTag(field[written..], ValueField, valueBytes);
+        return written + Encoding.UTF8.GetBytes(value, field[written..]);
     }
 
-    private static bool TryWriteAscii(Span<byte> destination, int field, string text)
-    {
-        destination[0] = (byte)((field << 3) | LengthDelimited);
-        destination[1] = (byte)text.Length;
-        return Ascii.FromUtf16(text, destination[2..], out _) == OperationStatus.Done;
-    }
-
-    private static int PairBytes(string name, string value) =>
-        FieldWriter.Bytes(Encoding.UTF8.GetByteCount(name)) + FieldWriter.Bytes(Encoding.UTF8.GetByteCount(value));
-
-    private static int WriteText(Span<byte> destination, int field, string text)
-    {
-        var written = FieldWriter.WriteTag(destination, field, Encoding.UTF8.GetByteCount(text));
-        return written + Encoding.UTF8.GetBytes(text, destination[written..]);
-    }
+    private static int PairBytes(int nameBytes, int valueBytes) =>
+        FieldWriter.Bytes(nameBytes) + FieldWriter.Bytes(valueBytes);
 }

@@ -46,10 +46,11 @@ public static class WriteRequestWriter
 
     /// <summary>Writes what precedes a series' samples, and encodes its labels in place.</summary>
     /// <returns>Bytes written.</returns>
-    internal static int WriteSeriesHeader(Span<byte> destination, LabelSet labels, int samplesBytes)
+    internal static int WriteSeriesHeader(
+        Span<byte> destination, LabelSet labels, int samplesBytes, WrittenLabels previous)
     {
         var written = FieldWriter.WriteTag(destination, SeriesField, labels.SeriesBytes + samplesBytes);
-        return written + LabelFields.Write(labels.Labels, destination[written..]);
+        return written + LabelFields.Write(labels.Labels, destination[written..], previous);
     }
 
     /// <summary>Writes one sample as a field of its series.</summary>

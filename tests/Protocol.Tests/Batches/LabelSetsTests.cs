@@ -39,6 +39,26 @@ public sealed class LabelSetsTests
         }
     }
 
+    [Fact]
+    public void Labels_that_are_copied_from_the_previous_series_are_the_same()
+    {
+        var random = new Random(1);
+        string[] values = ["", "a", "b", "é", new('v', 121), new('v', 122)];
+        var last = _sets.Empty;
+        for (var round = 0; round < 2000; round++)
+        {
+            var next = last;
+            for (var changes = random.Next(3); changes > 0; changes--)
+                next = _sets.With(next, $"n{random.Next(6)}", values[random.Next(values.Length)]);
+            var fields = new byte[next.SeriesBytes];
+
+            var written = LabelFields.Write(next.Labels, fields, new WrittenLabels(last.Labels, last.Series));
+
+            Assert.Equal(next.Labels.ToArray(), Decode(fields[..written]));
+            last = next;
+        }
+    }
+
     private static IEnumerable<Label> Decode(byte[] series)
     {
         using var fields = new CodedInputStream(series);

@@ -42,6 +42,8 @@ internal static class SampleEncoder
         var (used, count) = (0, 0);
         var (oldest, newest) = (long.MaxValue, long.MinValue);
         byte[] buffer = [];
+        ReadOnlySpan<Label> lastLabels = [];
+        Range lastFields = default; // the buffer can be replaced
         while (next < samples.Batch.Count && count < countMax)
         {
             if (!samples.Has(next))
@@ -55,7 +57,10 @@ internal static class SampleEncoder
             var (end, run, bytes) = Measure(samples, withExemplars, next, countMax - count, count == 0, room);
             if (run == 0) break;
             Reserve(ref buffer, used, HeaderBytesMax + labels.SeriesBytes + bytes);
-            used += WriteRequestWriter.WriteSeriesHeader(buffer.AsSpan(used), labels, bytes);
+            var previous = new WrittenLabels(lastLabels, buffer.AsSpan(lastFields));
+            used += WriteRequestWriter.WriteSeriesHeader(buffer.AsSpan(used), labels, bytes, previous);
+            lastLabels = labels.Labels;
+            lastFields = (used - labels.SeriesBytes)..used;
             for (; next < end; next++)
             {
                 if (!samples.Has(next)) continue;

@@ -78,12 +78,6 @@ internal sealed class SeriesTable
         }
     }
 
-    /// <summary>Gives back the room that doubling has left unused.</summary>
-    public void Trim()
-    {
-        if (_bytes.Length > _used + _used / 4) Array.Resize(ref _bytes, _used + _used / 16);
-    }
-
     private int FindByHash(ReadOnlySpan<byte> text)
     {
         var hash = TableHash.Of(text, _seed);
@@ -102,8 +96,9 @@ internal sealed class SeriesTable
     private int Add(ReadOnlySpan<byte> text, ulong hash)
     {
         if (Count == _series.Length) Grow();
+        // Doubling would waste up to half of a target's largest array.
         if (_bytes.Length - _used < text.Length)
-            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, _used + Math.Max(text.Length, 4096)));
+            Array.Resize(ref _bytes, Math.Max(_used + _used / 4, _used + Math.Max(text.Length, 4096)));
         text.CopyTo(_bytes.AsSpan(_used));
         ref var bucket = ref _buckets[(int)(hash & (ulong)(_buckets.Length - 1))];
         _series[Count] = new KnownSeries

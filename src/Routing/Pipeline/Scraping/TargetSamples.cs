@@ -138,7 +138,6 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         // Series that come and go: their labels are kept for a while, but not for good.
         _pageSeries = _counts.Kept + _counts.Dropped;
         if (_table.Count > 2 * _pageSeries + 1024) _table.Compact(_scrape);
-        _table.Trim();
         _places = null;
         return _counts;
     }
