@@ -8,6 +8,8 @@ namespace Weir.Node.Tests.Reference;
 /// <summary>The doc comments of the source, as Markdown.</summary>
 internal sealed partial class DocComments
 {
+    private const int IndentWidth = 4;
+
     private readonly Dictionary<string, string> _summaries = [];
 
     public DocComments()
@@ -18,30 +20,42 @@ internal sealed partial class DocComments
     }
 
     /// <returns>"" when the type has no comment.</returns>
-    public string Of(Type type) => _summaries.GetValueOrDefault(type.Name, "");
+    public string Of(Type type) => _summaries.GetValueOrDefault(GetKey(type), "");
 
     /// <summary>The comment of a property, or of the interface's property that it inherits the comment of.</summary>
     /// <returns>"" when there is none.</returns>
     public string Of(Type declaring, string property)
     {
         IEnumerable<Type> types = [declaring, .. declaring.GetInterfaces()];
-        return types.Select(type => _summaries.GetValueOrDefault($"{type.Name}.{property}", ""))
+        return types.Select(type => _summaries.GetValueOrDefault($"{GetKey(type)}.{property}", ""))
             .FirstOrDefault(text => text.Length > 0, "");
     }
 
+    /// <summary>The full name without type arguments. Short names repeat across namespaces and outer types.</summary>
+    private static string GetKey(Type type) =>
+        $"{(type.IsNested ? GetKey(type.DeclaringType!) : type.Namespace)}.{type.Name.Split('`')[0]}";
+
     private void Read(IEnumerable<string> lines)
     {
-        var (type, comment) = ("", new StringBuilder());
-        foreach (var line in lines.Select(line => line.Trim()))
+        var comment = new StringBuilder();
+
+        // The namespace or type that declares the members at each indentation.
+        var owners = new Dictionary<int, string>();
+        foreach (var indented in lines)
         {
+            var line = indented.TrimStart();
+            var indent = indented.Length - line.Length;
+            var owner = owners.GetValueOrDefault(indent);
             if (line.StartsWith("///", StringComparison.Ordinal)) comment.Append(line.AsSpan(3)).Append('\n');
+            else if (line.Split(' ', ';') is ["namespace", var name, ""]) owners[0] = name;
             else if (TypeHead().Match(line) is { Success: true } head)
             {
-                type = head.Groups["name"].Value;
+                var type = $"{owner}.{head.Groups["name"].Value}";
+                owners[indent + IndentWidth] = type;
                 Add(type, comment);
             }
             else if (PropertyHead().Match(line) is { Success: true } property)
-                Add($"{type}.{property.Groups["name"].Value}", comment);
+                Add($"{owner}.{property.Groups["name"].Value}", comment);
             else if (!line.StartsWith('[')) comment.Clear(); // attributes stand between a comment and its member
         }
     }
@@ -68,7 +82,7 @@ internal sealed partial class DocComments
         _ => "",
     };
 
-    [GeneratedRegex(@"^(public|internal|private)[a-z ]* (record struct|record|class|interface) (?<name>\w+)")]
+    [GeneratedRegex(@"^(public|internal|private)[a-z ]* (record|struct|class|interface) (?<name>\w+)")]
     private static partial Regex TypeHead();
 
     [GeneratedRegex(@"^(public )?[^=(]+ (?<name>\w+) \{ get;")]

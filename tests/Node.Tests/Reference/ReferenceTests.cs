@@ -64,6 +64,10 @@ public sealed partial class ReferenceTests
         Assert.Contains(name, Example().Match(WrittenPartOf(name)).Groups["code"].Value, StringComparison.Ordinal);
 
     [Fact]
+    public void A_page_describes_its_own_subject_and_not_a_type_of_the_same_name() => Assert.All(
+        ComponentPages.Names, name => Assert.StartsWith($"`{name}", Pages.PurposeOf(name), StringComparison.Ordinal));
+
+    [Fact]
     public void Every_configuration_in_the_documents_is_valid()
     {
         var examples = (
