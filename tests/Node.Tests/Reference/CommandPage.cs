@@ -19,12 +19,17 @@ internal static class CommandPage
         var shared = paths.SelectMany(path => path.Options).Select(RowOf).CountBy(row => row)
             .Where(row => row.Value >= SharingCommandsMin).Select(row => row.Key).DistinctBy(row => row.Name).ToList();
         WriteList(text, shared);
+        var run = paths.Single(path => path.Text == "run");
+        var runOptions = run.Options.Select(RowOf).ToList();
         foreach (var path in paths)
         {
             var arguments = string.Concat(path.Command.Arguments.Select(argument => $" {argument.Name}"));
             var options = path.Options.Select(RowOf).ToList();
+            var extendsRun = path != run && runOptions.All(options.Contains);
+            if (extendsRun) options.RemoveAll(runOptions.Contains);
             var names = options.Intersect(shared).Select(row => $"`{row.Name.Split('`')[0]}`").ToList();
             text.Append($"## `weir {path.Text}{arguments}`\n\n{path.Description}")
+                .Append(extendsRun ? " It accepts all options of [`weir run`](#weir-run-path)." : "")
                 .Append(names.Count == 0 ? "\n\n" : $" Shared options: {string.Join(", ", names)}.\n\n");
             var rows = path.Command.Arguments.Select(argument => (argument.Name, argument.Description));
             WriteList(text, [.. rows, .. options.Except(shared)]);

@@ -35,7 +35,9 @@ internal sealed class ComponentPages
         var text = new StringBuilder("## Arguments\n\n");
         var body = new OptionBody(Records[name]);
         if (body.Rows.Count + body.Parts.Count + body.Schema.Members.Count == 0) text.Append("None.\n\n");
-        DescribeBody(text, name, body);
+        var original = Names.First(other => other == name || HaveSameArguments(name, other));
+        if (original == name) DescribeBody(text, name, body);
+        else text.Append($"The same as for [`{original}`]({original}.md#arguments).\n\n");
         DescribeSections(text, name);
         if (Catalog.TryFind(name, out var block) && block is { IsComponent: true, Exports: { } exports }
             && exports != typeof(ModuleExports))
@@ -70,6 +72,20 @@ internal sealed class ComponentPages
             if (Catalog.TryFind(name, out var block)) records.Add(name, block.Options);
         foreach (var (name, stage) in RecordSchema.Of(typeof(ProcessOptions)).Members) records.Add(name, stage);
         return records;
+    }
+
+    /// <summary>True for records that add nothing to a common base, not for those that match by chance.</summary>
+    private bool HaveSameArguments(string page, string other)
+    {
+        var parent = Records[page].BaseType;
+        return parent != typeof(object) && parent == Records[other].BaseType && Render(page) == Render(other);
+
+        string Render(string name)
+        {
+            var text = new StringBuilder();
+            DescribeBody(text, name, new OptionBody(Records[name]));
+            return text.ToString();
+        }
     }
 
     private void DescribeSections(StringBuilder text, string page)
@@ -114,17 +130,29 @@ internal sealed class ComponentPages
     /// <param name="initial">What the block begins with, or null for the defaults of its type.</param>
     private void DescribeRows(StringBuilder text, string page, string prefix, OptionBody body, object? initial)
     {
-        foreach (var slot in body.Rows)
+        for (var index = 0; index < body.Rows.Count; index++)
         {
-            if (body.IsBlock(slot)) DescribeBlock(text, page, prefix, slot, initial ?? body.Defaults);
+            var slot = body.Rows[index];
+            var ignored = body.Rows.Skip(index).TakeWhile(next => !body.IsBlock(next) && SharesRow(slot, next))
+                .Select(next => $"`{prefix}{next.Name}`").ToList();
+            if (ignored.Count > 1)
+            {
+                text.Append($"| {string.Join(", ", ignored)} |  |  | {MeaningOf(slot)} |\n");
+                index += ignored.Count - 1;
+            }
+            else if (body.IsBlock(slot)) DescribeBlock(text, page, prefix, slot, initial ?? body.Defaults);
             else text.Append(ArgumentRow(prefix, slot, initial ?? body.Defaults));
         }
     }
 
+    /// <summary>Neighbours that have no effect for one reason share a row.</summary>
+    private bool SharesRow(OptionSlot first, OptionSlot next) =>
+        !next.Required && KnownArgument.NoEffect().IsMatch(MeaningOf(first))
+        && (MeaningOf(next) == MeaningOf(first) || MeaningOf(next) == "Has no effect, for the same reason.");
+
     /// <summary>The arguments of a block that has no effect need no comment of their own.</summary>
     private string MeaningOf(OptionSlot slot) => CommentOf(slot) is [_, ..] comment ? comment
-        : KnownArgument.NoEffect().IsMatch(_comments.Of(slot.Property.DeclaringType!))
-            ? "Has no effect, like its block." : "";
+        : KnownArgument.NoEffect().IsMatch(_comments.Of(slot.Property.DeclaringType!)) ? "Has no effect." : "";
 
     private string ArgumentRow(string prefix, OptionSlot slot, object defaults) =>
         $"| `{prefix}{slot.Name}` | {TypeOf(slot)} | "
@@ -137,6 +165,7 @@ internal sealed class ComponentPages
         var hasSection = _sections.Of(record) is not null;
         var changed = hasSection && initial is not null ? ChangedDefaults(record, initial) : "";
         var (ofSlot, ofRecord) = (CommentOf(slot), Cell(_comments.Of(record)));
+        if (hasSection && ofRecord.Length > 0) ofRecord = Summarize(ofRecord);
 
         // Without a section this row is the only place for a comment: it gets the one that says more.
         var comment = ofSlot.Length == 0 || (!hasSection && ofRecord.Length > ofSlot.Length) ? ofRecord : ofSlot;
@@ -144,6 +173,10 @@ internal sealed class ComponentPages
             .Append($"{(slot.Required ? "required" : changed)} | {comment} |\n");
         if (!hasSection) DescribeRows(text, page, $"{prefix}{slot.Name} > ", new OptionBody(record), initial);
     }
+
+    /// <summary>The first sentence, for a row that links to the whole comment.</summary>
+    private static string Summarize(string comment) =>
+        KnownArgument.NoEffect().IsMatch(comment) ? "Has no effect." : $"{comment.Split(". ")[0].TrimEnd('.')}.";
 
     private string Linked(string page, string name, Type record) =>
         _sections.Of(record) is { } section ? $"[`{name}`]({section.LinkFrom(page)})" : $"`{name}`";

@@ -149,11 +149,11 @@ public sealed partial class ReferenceTests
         Assert.True(report.Length == 0, report);
     }
 
-    /// <summary>The row has the name already.</summary>
+    /// <summary>Only the first sentence. The row has the name already.</summary>
     private static string WithoutSubject(string purpose)
     {
         var predicate = purpose[(purpose.IndexOf("` ", StringComparison.Ordinal) + 2)..];
-        return $"{char.ToUpperInvariant(predicate[0])}{predicate[1..]}";
+        return $"{char.ToUpperInvariant(predicate[0])}{predicate[1..].Split(". ")[0].TrimEnd('.')}.";
     }
 
     private static string KindOf(string name) => name.Split('.') switch
