@@ -4,6 +4,7 @@
 #   ./test.sh PART   one part of tests/parts.txt: fast, simulations, lint, servers, writers or deploy
 #   ./test.sh long   everything with more seeds and faults
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
+#   ./test.sh coverage [NAME…]   reports the coverage of each folder instead: see tests/coverage.sh
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
 #   WEIR_LONG=1             uses the seeds and faults of a long run
 #   WEIR_LANES=N            runs at most N test classes with real processes at a time (three for each core, up to 12)
@@ -19,8 +20,9 @@ export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcConcurrent=0 D
   DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
 which=${1:-all}
+[ "$which" != coverage ] || exec tests/coverage.sh "${@:2}"
 if [[ $# -gt 1 || ! $which =~ ^[A-Za-z0-9_.]+$ ]]; then
-  echo "usage: ./test.sh [PART | long | NAME]" >&2
+  echo "usage: ./test.sh [PART | long | NAME | coverage [NAME…]]" >&2
   exit 2
 fi
 [ "$which" != long ] || export WEIR_LONG=1
