@@ -130,6 +130,31 @@ public sealed class LedgerTests : IAsyncDisposable
         Assert.Equal(["delivered 11 2000", "read 11 2000"], Texts(rows));
     }
 
+    [Theory]
+    [InlineData("fragments")]
+    [InlineData("positions")]
+    [InlineData("ledger")]
+    public async Task A_commit_that_fails_in_the_index_leaves_nothing_and_its_retry_counts_once(string table)
+    {
+        var transaction = new SpoolTransaction
+        {
+            Fragments = [Fragment(1)], Positions = [SpoolRig.Position("/a", 42)], Notes = [Read(11, 2000)],
+        };
+        _rig.Execute($"CREATE TRIGGER fault BEFORE INSERT ON {table} BEGIN SELECT RAISE(ABORT, 'fault'); END");
+
+        await Assert.ThrowsAnyAsync<IOException>(async () => await _rig.Spool.CommitAsync(transaction, default));
+        _rig.Execute("DROP TRIGGER fault");
+        await using var crashed = _rig.Snapshot();
+        await _rig.Spool.CommitAsync(transaction, default);
+        await _rig.ReopenAsync();
+
+        Assert.Empty(crashed.Open().PositionsAtOpen);
+        Assert.Empty(await crashed.ReadAllAsync());
+        Assert.Equal(transaction.Positions, _rig.Spool.PositionsAtOpen);
+        Assert.Equal(Fragment(1).Body.ToArray(), Assert.Single(await _rig.ReadAllAsync()).Body.ToArray());
+        Assert.Equal(["read 11 2000", "waiting 11 2000"], await ReadAsync());
+    }
+
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     private static Fragment Fragment(int seed, params string[] endpoints)

@@ -153,6 +153,35 @@ public sealed class SpoolTroubleTests
         });
     }
 
+    [Fact]
+    public void Lines_whose_checkpoint_is_stuck_are_delivered_after_15_seconds_without_their_position()
+    {
+        var client = new ScriptedPushClient();
+        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(client)), async () =>
+        {
+            using var inlet = _fixture.Delivery.ReceiverOf(DeliveryFixture.Id).Open();
+            var checkpoint = _fixture.Delivery.Positions.Begin(new(new("loki.source.file.all", "log"), 42, ""));
+            var batch = _fixture.Batch(["1"]);
+            batch.Checkpoint = checkpoint;
+            checkpoint.Retain(); // as a blocked branch of the pipeline does
+            await inlet.SendAsync(batch, default);
+
+            await Task.Delay(TimeSpan.FromSeconds(10), _fixture.Time);
+            Assert.Empty(client.Pushes);
+
+            await Task.Delay(TimeSpan.FromSeconds(20), _fixture.Time);
+            Assert.Single(client.Pushes);
+            Assert.Empty(_fixture.Spool.PositionsAtOpen);
+
+            checkpoint.Release();
+            await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time);
+            Assert.Equal(42, Assert.Single(_fixture.Spool.PositionsAtOpen).Offset);
+        });
+
+        Assert.Equal("1", DeliveryFixture.Lines(client.Pushes));
+        Assert.Equal(1, _fixture.Metric("weir_spool_commits_forced_total"));
+    }
+
     private void RefuseWhile(Func<bool> isOn, Func<SpoolTransaction, bool> which, Func<IOException> refusal) =>
         _fixture.Spool.Committing = transaction =>
         {

@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
@@ -117,6 +118,27 @@ public sealed class ProofTests : LokiTrial
 
         // New shards would have accepted some of them.
         AssertExact(stored: 0, deadLetters: 600);
+    }
+
+    [Fact]
+    public void Lines_that_a_sharded_request_loses_under_a_204_are_found_by_a_query_and_resent()
+    {
+        const int Lines = 2000, LineBytes = 20_000; // too much to pace within the time budget
+        var hidden = 0;
+        Loki = new StockLoki(Fixture.Time, new LokiRules(Fixture.Time) { Limit = null });
+        Loki.Gateway = push =>
+        {
+            var isSharded = Loki.Held.Count > Lines / 2 && push.Entries.Count * LineBytes > LokiLimits.PieceBytes;
+            if (!isSharded || hidden > 0) return null;
+            hidden = push.Entries.Count / 2;
+            Loki.Held.AddRange(push.Entries.Skip(hidden));
+            return ScriptedPushClient.Status(204);
+        };
+
+        Run(Loki.CreateSettings(canRead: true), () => SendAsync(["web"], Enumerable.Repeat(50.0, Lines), LineBytes));
+
+        Assert.NotEqual(0, hidden);
+        AssertExact(stored: Lines);
     }
 
     [Fact]
