@@ -110,6 +110,7 @@ internal static class CheckCommand
     private static Cell Describe(PathView path) => path.State switch
     {
         PathState.Working => new Cell("ok", Tone.Good),
+        PathState.Unused => new Cell($"unused: {path.Cause}"),
         PathState.Failing => new Cell($"failing: {path.Cause}", Tone.Bad),
         _ => new Cell($"unknown: {path.Cause}", Tone.Warning),
     };

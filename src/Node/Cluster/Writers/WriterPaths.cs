@@ -107,6 +107,7 @@ internal sealed class WriterPaths(
             path.Cause = "";
             path.MergeFrom(result);
         });
+        EndpointTest.MarkUnusedSignals(tests.Select(test => test.Path), used.Contains);
         return [.. tests.Take(EndpointTestsMax + 1).Select(test => test.Path)]; // an untested one stands for the rest
     }
 

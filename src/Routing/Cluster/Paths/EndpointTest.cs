@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Faults;
@@ -57,6 +58,30 @@ internal static class EndpointTest
             State = PathState.Failing,
             Cause = FaultText.Cut(cause, CauseLengthMax),
             IsReroutable = answer.Status is 401 or 403 or 407 or 408 || IsReroutable(answer.Failure),
+            IsNotFound = answer.Status == 404,
         };
+    }
+
+    /// <summary>An OTLP exporter has a path for each signal, but Loki serves only logs and Tempo only traces. A 404
+    /// for all signals, or for one in use, remains a failure.</summary>
+    /// <param name="isUsed">By <see cref="PathResult.Endpoint"/>.</param>
+    public static void MarkUnusedSignals(IEnumerable<PathResult> paths, Func<string, bool> isUsed)
+    {
+        foreach (var signals in paths.GroupBy(GetExporter))
+        {
+            if (signals.Key is null || signals.All(path => path.IsNotFound)) continue;
+            foreach (var path in signals.Where(path => path.IsNotFound && !isUsed(path.Endpoint)))
+            {
+                path.State = PathState.Unused;
+                path.Cause = "the endpoint does not serve this signal";
+            }
+        }
+    }
+
+    private static string? GetExporter(PathResult path)
+    {
+        var destination = path.Endpoint.Split(' ')[0];
+        return FragmentKinds.Of(destination) is FragmentKind.LokiPush or FragmentKind.RemoteWrite
+            ? null : $"{destination[..destination.LastIndexOf('.')]} {path.Address}";
     }
 }

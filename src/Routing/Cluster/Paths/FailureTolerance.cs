@@ -22,7 +22,8 @@ internal sealed class FailureTolerance
             .DistinctBy(path => $"{path.Address} {path.Writer}").ToLookup(path => path.Address, path => path.Writer);
         _writers = nodes.FindAll(node => node.Writer is not null && MayBeRunning(node));
         _deliverers = (from writer in _writers
-                       from path in ListWorking(writer, PathKind.Endpoint)
+                       from path in List(writer, PathKind.Endpoint)
+                       where path.State is PathState.Working or PathState.Unused
                        select (Lane: NameLane(path), writer.Id)).ToLookup(pair => pair.Lane, pair => pair.Id);
     }
 

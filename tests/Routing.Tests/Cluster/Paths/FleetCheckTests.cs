@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Hosts;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Tests.Cluster.Offers;
 
 namespace Weir.Routing.Tests.Cluster.Paths;
@@ -39,6 +40,28 @@ public sealed class FleetCheckTests
         var report = Judge([Writer("a", a), Writer("b", "a c loki"), Writer("c", "a b loki"), Host("a b c", 0)]);
 
         Assert.Equal(critical, string.Concat(report.CriticalWriters));
+    }
+
+    [Theory]
+    [InlineData(422, 404, "logs", CheckVerdict.Survives)]
+    [InlineData(404, 200, "none", CheckVerdict.Survives)]
+    [InlineData(422, 404, "traces", CheckVerdict.Fails)]
+    [InlineData(404, 404, "none", CheckVerdict.Fails)]
+    [InlineData(422, 401, "logs", CheckVerdict.Fails)]
+    internal void An_OTLP_endpoint_need_not_serve_unused_signals(int logs, int traces, string used, CheckVerdict wanted)
+    {
+        List<PathResult> paths = [Test("logs", logs), Test("traces", traces)];
+
+        EndpointTest.MarkUnusedSignals(paths, endpoint => endpoint.Contains(used));
+
+        var report = Judge([Writer("a", "b") with { Paths = paths }, Writer("b", "a") with { Paths = paths }]);
+        Assert.Equal(wanted, report.Verdict);
+
+        static PathResult Test(string signal, int status) =>
+            new(EndpointTest.Judge(new PushAnswer(PushOutcome.Answered, status, default, "")))
+            {
+                Kind = PathKind.Endpoint, Endpoint = $"otelcol.exporter.otlphttp.a.{signal} @example.com",
+            };
     }
 
     [Fact]

@@ -17,12 +17,14 @@ const namesMax = 3;
 /** @type {Record<string, string>} by the state of a path, or by the verdict */
 const moods = { working: 'well', survives: 'well', failing: 'wrong', fails: 'wrong', unknown: 'late' };
 
+/** @type {Record<string, string>} by the state of a path */
+const titles = { working: 'Working', failing: 'Failing', unknown: 'Unknown', unused: 'Unused' };
+
 /** @param {{ path: Path }} props */
 const Arrow = ({ path: { kind, target, address, state, cause } }) => html`
   <li class=${state}>
     <div><b>${target || address}</b><small>${target && address}${kind === 'actor' && ' · actor port'}</small></div>
-    <${State} mood=${moods[state]}>${state === 'working' ? 'Working'
-      : `${state === 'failing' ? 'Failing' : 'Unknown'}: ${cause}`}<//>
+    <${State} mood=${moods[state] ?? ''}>${titles[state]}${cause && `: ${cause}`}<//>
   </li>`;
 
 /** @param {{ group: Group }} props */
