@@ -116,7 +116,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         }
 
         if (streams.Count == 0 && problems.Count == 0)
-            problems.Add($"no running node has sent lines that match {selector} since {since:u}");
+            problems.Add($"no running node has sent lines that match {selector} since {since:u}; OTLP is not audited");
         var leftOut = streams.SelectMany(stream => stream.Hours).Where(hour => hour.Hour < 0 || hour.Hour > to)
             .Sum(hour => hour.Entries);
         if (leftOut > 0)
@@ -132,7 +132,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         if (askAgainAt is null) return answer;
         var hidden = answer.Findings.Where(finding => finding.HiddenUntil is not null).Sum(finding => finding.Lacking);
         var problem = $"{hidden} lines cannot be checked yet, because Loki shows lines with old timestamps only after "
-            + $"it has flushed them. Run the audit again after {askAgainAt:u} "
+            + "it has flushed them, and rejected ones never (see `weir ledger`). "
+            + $"Run the audit again after {askAgainAt:u} "
             + $"(in {Amount.Time(askAgainAt.Value - answer.Until)}), with --since {answer.Since:s}Z";
         return answer with
         {

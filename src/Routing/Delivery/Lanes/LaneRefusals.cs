@@ -16,10 +16,10 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly long[] _lately = new long[Buckets];
+    private readonly List<Tally> _kinds = []; // of recent rejections, the latest first
     private readonly long _startedAt = time.GetTimestamp();
     private long _bucket;
     private long _all;
-    private Fault? _last;
 
     /// <param name="detail">What the endpoint said.</param>
     public void Add(int entries, string reason, int status, string detail)
@@ -39,8 +39,11 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             if (isLookedUp && kind == RejectionFaults.TooFarBehind) kind = RejectionFaults.Unconfirmed;
             if (wire == FragmentKind.OtlpLogs && kind == RejectionFaults.TooFarBehind)
                 kind = RejectionFaults.RecordsTooFarBehind;
-            _last = kind.Create().With("is_partial", isPartial)
+            var fault = kind.Create().With("is_partial", isPartial)
                 .With(LaneErrors.Answer, $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer})");
+            var earlier = _kinds.Find(tally => tally.Fault.Kind == kind);
+            if (earlier is not null) _kinds.Remove(earlier);
+            _kinds.Insert(0, new Tally(fault, (earlier?.Entries ?? 0) + entries, _bucket));
         }
     }
 
@@ -51,6 +54,8 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         {
             Advance();
             _all = Math.Max(_all - letter.Entries, 0);
+            // After a resend, what is rejected again comes first.
+            for (var i = 0; i < _kinds.Count; i++) _kinds[i] = _kinds[i] with { Entries = 0 };
             long rest = time.GetUtcNow() - letter.At < LaneStatus.Lately ? letter.Entries : 0;
             for (var age = 1; age <= Buckets; age++) // the oldest first
             {
@@ -68,12 +73,13 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             if (_all == 0) return status;
             Advance();
             var lately = _lately.Sum();
-            var last = lately > 0 ? _last : null;
+            var main = lately > 0 ? _kinds.MaxBy(tally => tally.Entries)?.Fault : null;
+            main = main?.With("is_mixed", _kinds.Count(tally => tally.Entries > 0) > 1);
             // Throttling can last for hours, and must not hide why entries are rejected meanwhile.
             return (status.Fault is null || status.Fault.Kind == EndpointFaults.RateLimited
-                ? status.With(last) : status) with
+                ? status.With(main) : status) with
             {
-                RefusedEntries = _all, RefusedLately = lately, LastRefusal = last?[LaneErrors.Answer] ?? "",
+                RefusedEntries = _all, RefusedLately = lately, LastRefusal = main?[LaneErrors.Answer] ?? "",
             };
         }
     }
@@ -85,5 +91,9 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         for (var passed = Math.Min(now - _bucket, Buckets); passed > 0; passed--)
             _lately[(now - passed + 1) % Buckets] = 0;
         _bucket = now;
+        _kinds.RemoveAll(tally => now - tally.Bucket >= Buckets);
     }
+
+    /// <param name="Bucket">Of its latest rejection.</param>
+    private sealed record Tally(Fault Fault, long Entries, long Bucket);
 }

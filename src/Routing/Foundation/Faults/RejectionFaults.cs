@@ -7,7 +7,8 @@ internal static class RejectionFaults
     private const string Resend = "then `weir deadletters resend --all`";
 
     private const string Rejected = "[[{rejected:if}the endpoint rejected ]][[{rejected:if}{is_partial:if}some of "
-        + "]][[{rejected:entry|entries} in the last 5 minutes: ]]{answer}";
+        + "]][[{rejected:entry|entries} in the last 5 minutes: ]]{answer}"
+        + "[[{is_mixed:if}; some have other reasons, which the dead letters show]]";
 
     public static readonly FaultKind Other = new("rejected.entries", FaultLevel.Error)
     {
@@ -68,7 +69,8 @@ internal static class RejectionFaults
     {
         Meaning = "The timestamps are too far in the future.",
         Cause = Rejected,
-        Remedy = "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`)",
+        Remedy = "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`); "
+            + "if they are ahead by hours, correct the sender's time zone, or the location of the timestamp stage",
         Runbook = Section,
     };
 
@@ -106,8 +108,9 @@ internal static class RejectionFaults
     {
         Meaning = "The timestamps are older than the endpoint accepts.",
         Cause = Rejected,
-        Remedy = "if you need these lines, raise Loki's reject_old_samples_max_age, " + Resend + "; otherwise "
-            + "`weir deadletters discard --all`; if they are not really old, check the host's clock",
+        Remedy = "if you need these lines, raise Loki's reject_old_samples_max_age, " + Resend + "; otherwise, "
+            + "if `weir deadletters` lists no others that you need, `weir deadletters discard --all`; if they are not "
+            + "really old, check the host's clock",
         Runbook = Section,
     };
 

@@ -85,14 +85,17 @@ internal sealed partial class OldLinesTrial(TrialFleet fleet, bool isPromtail)
     /// <summary>Makes the setting that the remedy prints, and runs its command. Loki's limits stay.</summary>
     public async Task FollowRemedyAsync()
     {
-        var status = await Eventually.SeeAsync("a remedy", async () => (await Pusher.AskAsync("status")).Output,
-            text => text.Contains("[rejected."));
+        // A writer learns of a rejection only with the host's next report.
+        var (status, _) = await Eventually.SeeAsync("a remedy",
+            async () => (Text: (await Pusher.AskAsync("status")).Output, Own: (await Host.AskAsync("status")).Output),
+            seen => Code().Match(seen.Own) is { Success: true } code && seen.Text.Contains(code.Value));
         fleet.Say(status);
         var setting = Setting().Match(status).Value;
         if (setting.Length > 0 && !Pusher.Configuration.Contains(setting))
         {
             Pusher.Configuration = isPromtail ? $"{setting}\n{Pusher.Configuration}"
                 : Pusher.Configuration.Replace("endpoint {", $"endpoint {{\n{setting}");
+            Assert.Equal(Pusher != Host, status.Contains("(on each writer)"));
             await Pusher.ReloadAsync();
         }
 
@@ -105,6 +108,9 @@ internal sealed partial class OldLinesTrial(TrialFleet fleet, bool isPromtail)
 
     [GeneratedRegex("time_sharding = true|# weir: time_sharding: true")]
     private static partial Regex Setting();
+
+    [GeneratedRegex(@"\[rejected\.\w+\]")]
+    private static partial Regex Code();
 
     [GeneratedRegex(@"deadletters \w+ --all")]
     private static partial Regex Command();

@@ -48,10 +48,10 @@ public sealed class RemedyTests
 
     [Theory]
     [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too new: 2027-01-01T00:00:00Z", "is ahead")]
-    [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too old: 2020-01-01T00:00:00Z", "is behind")]
+    [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too old: 2020-01-01T00:00:00Z", "_max_age")]
     [InlineData("status 400: entry too far behind, oldest acceptable timestamp is: 2027-01-01", "time_sharding")]
     [InlineData("status 400: max entry size 262144 bytes exceeded", "`weir deadletters resend --all`")]
-    [InlineData("status 400: per-user series limit of 2600 exceeded", "raise the tenant's series limit")]
+    [InlineData("status 400: per-user series limit of 2600 exceeded", "`weir series`")]
     [InlineData("status 400: tenant ID 'a b' contains unsupported character ' '", "change the tenant id")]
     [Trait("Kind", "Wording")]
     public void Refused_entries_say_what_helps(string error, string remedy)
