@@ -58,9 +58,11 @@ internal sealed class HintedLines(LabelSets sets, string format)
     }
 
     /// <summary>The severity becomes a label, unless there is one.</summary>
-    private static bool AddLevel(ReadRecord log)
+    private bool AddLevel(ReadRecord log)
     {
-        if (SeverityLevel.Of(log.SeverityNumber) is not { } level) return false;
+        // The exporter ignores the text, as Alloy's does. In a search or a tail, the raw line would lose it.
+        var level = SeverityLevel.Of(log.SeverityNumber) ?? (format == RecordText.Raw ? log.SeverityText : "");
+        if (level.Length == 0) return false;
         log.Attributes.TryAdd(Level, level);
         return true;
     }

@@ -56,6 +56,16 @@ public sealed class RecordLinesTests
         ($"{{{Exporter}, level=\"{level}\"}}", """{"body":"text"}""", 7L),
         Convert(new LogRecord { Body = Text("text"), SeverityNumber = severity }));
 
+    [Theory]
+    [InlineData(RecordText.Raw, true)]
+    [InlineData(RecordText.Json, false)]
+    public void A_severity_without_a_number_is_a_label_only_for_searches(string format, bool isLabel)
+    {
+        var (labels, _, _) = Convert(new LogRecord { SeverityText = "ERROR" }, format: format);
+
+        Assert.Equal(isLabel, labels.Contains("level=\"ERROR\""));
+    }
+
     [Fact]
     public void A_level_that_is_there_stays() => Assert.Equal(
         $"{{{Exporter}, level=\"notice\"}}",
@@ -89,7 +99,7 @@ public sealed class RecordLinesTests
         expected, Convert(new LogRecord { TimeUnixNano = time, ObservedTimeUnixNano = observed }).Time);
 
     private static (string Labels, string Line, long Time) Convert(
-        LogRecord record, string resource = "", Scope? scope = null)
+        LogRecord record, string resource = "", Scope? scope = null, string format = RecordText.Json)
     {
         var request = CollectingTelemetry.Batch(OtlpSignal.Logs, new LogsRequest
         {
@@ -102,7 +112,7 @@ public sealed class RecordLinesTests
                 },
             },
         });
-        using var batch = new RecordLines(new LabelSets()).Convert(request.Request, now: 7);
+        using var batch = new RecordLines(new LabelSets(), format).Convert(request.Request, now: 7);
         var entry = batch[0];
         return (entry.Labels.ToString(), Encoding.UTF8.GetString(batch.Line(entry)), entry.Timestamp);
     }
