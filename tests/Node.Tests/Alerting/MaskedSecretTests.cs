@@ -7,6 +7,9 @@ public sealed class MaskedSecretTests
 {
     [Theory]
     [InlineData("503 for url: http://pay:81/a?api_key=§&id=7", "abc")]
+    [InlineData("POST user%5Bpassword%5D=§&id=7", "abc")]
+    [InlineData("<user>ann</user><password>§</password> expected <token> here", "abc")]
+    [InlineData("""<wsse:Password Type="text">§</wsse:Password>""", "abc")]
     [InlineData("""{"authorization":"§","accept":"*/*"}""", "Bearer abc")]
     [InlineData("""{"Set-Cookie":["§"],"n":1}""", "a=b; c=\\\"d\\\"")]
     [InlineData("""{"log":"{\"password\":\"§\",\"n\":1}"}""", "two words")]

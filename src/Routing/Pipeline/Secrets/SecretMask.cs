@@ -61,7 +61,8 @@ internal static class SecretMask
         $@"{Name}{Sign}\\+""([^""\n]*[^""\n\\])",
         $@"{Name}{Sign}'([^'\n]+)",
         $@"{Name}[""']: *(\d+)",
-        $@"(?:{Name}\]?|[?&](?:key|sig|code))(?:=|%3D)([^\s&;""'\\>]+)",
+        $@"(?:{Name}(?:\]|%5D)?|[?&](?:key|sig|code))(?:=|%3D)([^\s&;""'\\>]+)",
+        $@"<[\w:.-]*{Name}(?: [^<>\n]*)?>([^<\n]+)(?:</|…)",
         @"\bbearer +([\w.~+/=-]*[\d._-][\w.~+/=-]{4,}|\w{16,})",
         @":\\?/\\?/[^\s/:""']*:([^\s/""']+)@",
         // A cut can remove the @ after a password.
