@@ -19,6 +19,7 @@ public sealed class LabelSet : IEquatable<LabelSet>
 
     private readonly Label[] _labels;
     private byte[]? _stream;
+    private byte[]? _series;
     private int _seriesBytes;
 
     internal LabelSet(Label[] sorted, ulong hash)
@@ -43,16 +44,8 @@ public sealed class LabelSet : IEquatable<LabelSet>
     public ReadOnlyMemory<byte> StreamMemory => _stream ??= RenderStream();
 
     /// <summary>The series as remote write names it: all labels as fields of a <c>TimeSeries</c>.</summary>
-    /// <remarks>Allocates each time: a kept copy would be a third of a scraped series' memory.</remarks>
-    public ReadOnlySpan<byte> Series
-    {
-        get
-        {
-            var fields = new byte[SeriesBytes];
-            LabelFields.Write(_labels, fields);
-            return fields;
-        }
-    }
+    /// <remarks>Delivery does not use it: the kept copy would be a third of a scraped series' memory.</remarks>
+    public ReadOnlySpan<byte> Series => _series ??= RenderSeries();
 
     /// <summary>The length of <see cref="Series"/>.</summary>
     internal int SeriesBytes => _seriesBytes > 0 ? _seriesBytes : _seriesBytes = LabelFields.Measure(_labels);
@@ -87,6 +80,13 @@ public sealed class LabelSet : IEquatable<LabelSet>
     public override int GetHashCode() => (int)Hash;
 
     public override string ToString() => Encoding.UTF8.GetString(Stream);
+
+    private byte[] RenderSeries()
+    {
+        var fields = new byte[SeriesBytes];
+        LabelFields.Write(_labels, fields);
+        return fields;
+    }
 
     private byte[] RenderStream()
     {

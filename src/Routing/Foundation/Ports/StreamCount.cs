@@ -27,6 +27,12 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
 
     /// <summary>Adds two hashes, or two sums of them.</summary>
     public static long Add(long hash, long other) => unchecked(hash + other) & HashMask;
+
+    /// <summary>Ignores the encoded size, which depends on the order of the entries.</summary>
+    public bool Equals(StreamCount other) =>
+        (Labels, Hour, Entries, Hash).Equals((other.Labels, other.Hour, other.Entries, other.Hash));
+
+    public override int GetHashCode() => Hash.GetHashCode();
 }
 
 /// <summary>What a node has sent of a stream, as it counted when it stored the entries.</summary>
