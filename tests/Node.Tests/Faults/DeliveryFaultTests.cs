@@ -126,23 +126,28 @@ public sealed class DeliveryFaultTests : DeliveryTrial
             }
             """);
         Step = TimeSpan.FromSeconds(1);
-        EachStep = () => Task.Run(() =>
-            Append([.. "abcdefghijkl".Select(app => $"{app} {Time.GetUtcNow().AddHours(-2).ToUnixTimeSeconds()}")]));
-        await EachStep();
+        AppendUnprovable();
         await StartAsync(configuration);
         await ExpectOutputAsync("delivery.unverified", "status");
+        await ExpectOutputAsync("All 24 lines", "status");
         Assert.Equal(0, await CheckAsync());
 
         Respond(400, "entry too far behind, oldest acceptable timestamp is: 2020-01-01T00:00:00Z, total ignored: 1 "
             + $"out of 1 for stream: {{app=\"a\", filename=\"{Folder.FullName}/a.log\"}}");
-        await ExpectOutputAsync("delivery.possibly_lost", "status");
-        EachStep = () => Task.CompletedTask;
+        Append([$"a {Time.GetUtcNow().AddHours(-5).ToUnixTimeSeconds()}"]);
+        await ExpectOutputAsync("rejected.too_far_behind", "status");
         Respond(204);
+        AppendUnprovable();
+        await ExpectOutputAsync("delivery.possibly_lost", "status");
         await StopAsync();
         await StartAsync(configuration);
 
         await ExpectOutputAsync("delivery.possibly_lost", "status");
         await ExpectOutputAsync("unverified: ", "ledger");
+
+        // Too long for paced requests, so Loki may shard them, and too old for a query to show them.
+        void AppendUnprovable() => Append(
+            [.. Enumerable.Repeat($"b {Time.GetUtcNow().AddHours(-5).ToUnixTimeSeconds()} ".PadRight(256 << 10), 24)]);
 
         Task ExpectOutputAsync(string text, params string[] command) => UntilAsync(text, async () =>
         {

@@ -21,8 +21,8 @@ internal sealed partial class RemedyOptions(params (string Name, string? Value)[
     /// <summary>Not those that are to run on another host.</summary>
     [GeneratedRegex(
         @"`weir (status|doctor|nodes|shards|lanes|ledger|drain|deadletters|reload|support|tenants|alerts"
-        + @"|cluster (forget|check)|audit|logs|tail|errors|patterns|series|services|config (apply|history|resume|rollback))"
-        + @"\b[^`]*`(?! \(?on )")]
+        + @"|cluster (forget|check)|audit|logs|tail|errors|patterns|series|services"
+        + @"|config (apply|history|resume|rollback))\b[^`]*`(?! \(?on )")]
     private static partial Regex AskingCommand();
 
     [GeneratedRegex(@"^[\w./:@-]+$")]

@@ -118,11 +118,12 @@ public sealed class BackpressureTests : TestKit, IAsyncLifetime
         await host.ApplyAsync(DeliveryFixture.Id, new DestinationSettings());
         using var inlet = host.ReceiverOf(DeliveryFixture.Id).Open();
         var stream = labels.Of([new Label("job", "test")]);
+        var now = Time.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000; // late lines would share an offer
         for (var i = 0; i < lines; i++)
         {
             var batch = new LogBatch(256, 4);
             var line = new Random(i).GetString("abcdefghijklmnopqrstuvwxyzABCDEF", OfferLimits.LineBytesMax);
-            batch.Add(1_700_000_000_000_000_000 + i, stream, Encoding.UTF8.GetBytes(line), 0);
+            batch.Add(now + i, stream, Encoding.UTF8.GetBytes(line), 0);
             await inlet.SendAsync(batch, default);
         }
 

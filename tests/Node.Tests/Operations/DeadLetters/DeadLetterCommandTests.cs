@@ -22,7 +22,8 @@ public sealed class DeadLetterCommandTests : OperatorTrial
     [InlineData(DropReason.IngesterError, "n", false)]
     public async Task Only_a_resend_that_can_duplicate_asks_a_person(string reason, string? typed, bool isDeclined)
     {
-        var letter = DeadLetterAnswer.Of("node", new StoredDeadLetter(1, Letter())) with { Reason = reason, Entries = 1 };
+        var stored = new StoredDeadLetter(1, Letter());
+        var letter = DeadLetterAnswer.Of("node", stored) with { Reason = reason, Entries = 1 };
         using var person = typed is null ? null : new StringReader(typed);
 
         var refusal = await Record.ExceptionAsync(
