@@ -132,7 +132,8 @@ public sealed class DeliveryFaultTests : DeliveryTrial
         await ExpectOutputAsync("All 24 lines", "status");
         Assert.Equal(0, await CheckAsync());
 
-        Respond(400, "entry too far behind, oldest acceptable timestamp is: 2020-01-01T00:00:00Z, total ignored: 1 "
+        var oldest = Time.GetUtcNow().AddHours(-1);
+        Respond(400, $"entry too far behind, oldest acceptable timestamp is: {oldest:s}Z, total ignored: 1 "
             + $"out of 1 for stream: {{app=\"a\", filename=\"{Folder.FullName}/a.log\"}}");
         Append([$"a {Time.GetUtcNow().AddHours(-5).ToUnixTimeSeconds()}"]);
         await ExpectOutputAsync("rejected.too_far_behind", "status");
