@@ -64,6 +64,20 @@ public sealed class PushTests
     }
 
     [Fact]
+    public void A_stale_request_is_composed_again_without_the_entries_that_were_found()
+    {
+        var rig = new PushRig { IsOn = true };
+        var player = CreatePlayer(rig, "a1 a2", "500");
+        while (player.Requests.Count == 0) player.Step();
+        player.Stored.Add("a1");
+        rig.Revision++;
+
+        while (player.Step()) Assert.Empty(player.Replayed);
+
+        Assert.Equal(["a1a2", "a2"], player.Requests);
+    }
+
+    [Fact]
     public void A_kill_puts_only_the_last_group_in_doubt()
     {
         var player = CreatePlayer(new PushRig { IsLate = true }, "a1 b2 c3 d4 e5 f6 g7", "");
