@@ -69,14 +69,14 @@ internal sealed class LaneProblems : IProblemKind
         if (parts.Any(IsFarBehind)) fault = fault with { Level = FaultLevel.Error };
         fault = fault.With(Fault.Promtail, facts.HasPromtailClient(lane));
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
-        var hasWriters = facts.Shown.Any(member => member.IsWriter);
         // A writer must not send its reader to a writer.
-        if (LaneErrors.IsWithheld(fault) && hasWriters)
+        if (LaneErrors.IsWithheld(fault) && facts.Shown.Any(member => member.IsWriter))
             fault = fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.Withheld)] };
         var problem = Problem.Create(
             fault, facts.Names.Of(lane.Node), $"lane {lane.Destination} → {NameEndpoint(lane)}", $"lanes/{lane.Id}",
             oldest > TimeSpan.Zero ? facts.Now - oldest : null);
         var remedy = RemedyText.Create(fault.RemedyTemplate + LaneFaults.Alternatives, fault);
+        var hasWriters = facts.Shown.Any(member => member.IsWriter && member.Id != lane.Node);
         var reloadsWriters = lane.IsWriterError || (hasWriters && fault.Kind == RejectionFaults.TooFarBehind);
         return problem.WithRemedy(remedy with { ReloadsWriters = reloadsWriters }) with
         {
