@@ -46,6 +46,9 @@ public sealed class FileLogKillTests(ITestOutputHelper output) : OtlpTrial
             await Eventually.SeeAsync(
                 "records", () => node.MetricAsync("otelcol_receiver_accepted_log_records_total"), count => count > 0);
             await Task.Delay(random.Next(300)); // before a commit, or after it
+            // A file is followed out of the pattern only if some run has stored its position.
+            if (kill == 1)
+                await Eventually.SeeAsync("a commit", () => node.MetricAsync("weir_spool_fragments"), n => n > 0);
             Write(random, rotates: false);
             await node.KillAsync();
         }

@@ -49,6 +49,9 @@ public sealed class FleetAlertTests(ITestOutputHelper output) : IDisposable
         foreach (var sink in fleet.Sinks) await sink.LeaveAsync();
         foreach (var host in fleet.Hosts) fleet.Lines.Write(host.Name, 10, "t0");
         await ReceivedAsync("firing Busy");
+        // The copy of the state and the notification leave at the same time, and a kill can overtake the copy.
+        foreach (var writer in fleet.Writers)
+            await Eventually.SeeAsync("the alert", () => ReadAsync(writer), it => $"{it["alerts"]}".Contains("Busy"));
         await fleet.Writers.Single(writer => writer.Name == $"{settled["evaluator"]}").Process.KillAsync();
         fleet.Say("fired, and the evaluator is killed");
         await ReceivedAsync("resolved Busy");
