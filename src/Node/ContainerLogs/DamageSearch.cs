@@ -10,6 +10,11 @@ internal sealed record TailSample(long Records, IReadOnlyList<long> Head, bool H
     public long Earliest => Head.DefaultIfEmpty(long.MaxValue).Min();
 }
 
+/// <summary>A tail without a damaged record. It counts from the end, so it begins later as the log grows.</summary>
+/// <param name="HasPlace">It reached back to the lines that were read, so no line has to be skipped.</param>
+/// <param name="IsDamageCertain">Otherwise a longer tail may only have been longer than the log.</param>
+internal sealed record IntactTail(int Records, bool HasPlace, bool IsDamageCertain);
+
 /// <summary>Finds the longest tail of a Docker log that has no damaged record. A request that reads across one fails,
 /// or brings too few records.</summary>
 internal static class DamageSearch
@@ -20,13 +25,13 @@ internal static class DamageSearch
     /// <summary>The same where whole files can be hidden.</summary>
     private const int FilePrecautionTailMax = 256 * 1024;
 
-    /// <returns>The tail to follow the log with; 0 if there is no damage, or no line after it.</returns>
+    /// <returns>The tail to follow the log with; null if there is no damage, or no line after it.</returns>
     /// <exception cref="IOException">The log cannot be read now.</exception>
-    public static async Task<int> FindTailAsync(
+    public static async Task<IntactTail?> FindTailAsync(
         LogProbe probe, ContainerPlace place, bool hasEvidence, CancellationToken cancel)
     {
-        var tailMax = hasEvidence ? LogProbe.TailMax
-            : probe.Traits.AtDamage == DamageResponse.SkipFile ? FilePrecautionTailMax : PrecautionTailMax;
+        var hidesFiles = probe.Traits.AtDamage == DamageResponse.SkipFile;
+        var tailMax = hasEvidence ? LogProbe.TailMax : hidesFiles ? FilePrecautionTailMax : PrecautionTailMax;
         var intact = 0;
         var tooLong = 0;
         var isDamaged = false;
@@ -39,21 +44,28 @@ internal static class DamageSearch
             {
                 // A log that is merely short never has fewer records than before.
                 isDamaged |= sample.HasError || sample.Records < intact;
-                if (!isDamaged && tooLong == 0 && await IsWholeLogAsync(probe, sample, cancel)) return 0;
+                if (!isDamaged && tooLong == 0 && await IsWholeLogAsync(probe, sample, cancel)) return null;
                 tooLong = tail;
                 continue;
             }
 
             intact = tail;
             // One step beyond the place, because the log grows until it is opened.
-            if (isPlaceReached && tail >= LogProbe.TailMin) return hasEvidence || tooLong > 0 ? intact : 0;
-            isPlaceReached = sample.Earliest <= place.Resume;
-            if (isPlaceReached && tail == 1 && !hasEvidence) return 0; // nothing is unread
+            if (isPlaceReached && tail >= LogProbe.TailMin)
+            {
+                var isCertain = hasEvidence || isDamaged;
+                return isCertain || (hidesFiles && tooLong > 0) ? Found(isCertain) : null;
+            }
+
+            isPlaceReached |= sample.Earliest <= place.Resume;
+            if (isPlaceReached && tail == 1 && !hasEvidence) return null; // nothing is unread
         }
 
-        if (isDamaged || intact >= LogProbe.TailMax) return intact;
+        if (isDamaged || intact >= LogProbe.TailMax) return Found(isCertain: true);
         var longer = tooLong > 0 ? await probe.SampleTailAsync(tooLong, cancel) : null;
-        return longer?.Records < intact ? intact : 0;
+        return longer?.Records < intact ? Found(isCertain: true) : null;
+
+        IntactTail? Found(bool isCertain) => intact > 0 ? new IntactTail(intact, isPlaceReached, isCertain) : null;
     }
 
     /// <summary>If no record was left out of a sample, a tail of one more record begins where it did.</summary>

@@ -9,6 +9,8 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
     /// <summary>A tail that begins this long before the place has all unread lines of both streams.</summary>
     private const long Overlap = UnixNanoseconds.PerSecond / 100;
 
+    private const int DamageSearchesMax = 3;
+
     /// <summary>In this time, Docker 20.10 deletes the decompressed copies of a closed response.</summary>
     private static readonly TimeSpan CleanupTime = TimeSpan.FromMilliseconds(200);
 
@@ -59,13 +61,26 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
     /// <exception cref="IOException">The log cannot be read now.</exception>
     public async Task<LogConnection?> OpenAfterDamageAsync(bool hasEvidence, CancellationToken cancel)
     {
-        var tail = await DamageSearch.FindTailAsync(probe, place, hasEvidence, cancel);
-        if (tail == 0) return null;
-        if (_traits.ConfusesCompressedFiles) _since = 0;
-        var connection = await probe.FollowAsync(place, CreateRequest(tail), noteQuiet: () => { }, cancel)
-            ?? throw new IOException("the damaged log is gone");
-        connection.Opening = connection.Opening with { IsAfterDamage = true };
-        return connection;
+        for (var search = 1; ; search++)
+        {
+            var tail = await DamageSearch.FindTailAsync(probe, place, hasEvidence, cancel);
+            if (tail is null) return null;
+            if (_traits.ConfusesCompressedFiles) _since = 0;
+            var request = CreateRequest(tail.Records);
+            if (!tail.HasPlace || (search == DamageSearchesMax && tail.IsDamageCertain))
+            {
+                var skipping = await probe.FollowAsync(place, request, noteQuiet: () => { }, cancel)
+                    ?? throw new IOException("the damaged log is gone");
+                skipping.Opening = skipping.Opening with { IsAfterDamage = true };
+                return skipping;
+            }
+
+            // If the log has grown since the search, this tail would skip intact lines.
+            var connection = await probe.TryPeekAsync(request, cancel);
+            if (connection?.FirstTimestamp <= place.Resume) return connection;
+            connection?.Dispose();
+            if (search == DamageSearchesMax) throw new IOException("the log grows too fast to be checked for damage");
+        }
     }
 
     private LogRequest CreateRequest(int tail) => new(_since, Follow: !_traits.IsFinite, tail);

@@ -11,6 +11,7 @@ namespace Weir.Node.Tests.ContainerLogs;
 
 public enum ServerKind
 {
+    Docker20,
     Docker26,
     Docker28,
     Podman,
@@ -83,7 +84,8 @@ internal sealed class SimulatedServer(ServerKind kind, int filesMax, TimeProvide
         {
             await Task.Delay(TimeSpan.FromMilliseconds(random.Next(1, 4)), time, CancellationToken.None);
             var answer = url.Segments[^1] is "log" or "logs" ? await OpenLogAsync(url) : Answer(url.AbsolutePath);
-            answer.Headers.Add("Api-Version", kind == ServerKind.Docker28 ? "1.51" : "1.45");
+            answer.Headers.Add("Api-Version",
+                kind switch { ServerKind.Docker20 => "1.41", ServerKind.Docker28 => "1.51", _ => "1.45" });
             if (kind == ServerKind.Podman) answer.Headers.Add("Libpod-API-Version", "5.4.2");
             RunInline(() => answered.SetResult(answer));
         }
