@@ -102,6 +102,23 @@ internal sealed class LogProbe(LogContext context, string id, LogTraits traits)
         }
     }
 
+    /// <summary>Whether the log opens and has no content. False if the request fails.</summary>
+    public async Task<bool> IsEmptyAsync(CancellationToken cancel)
+    {
+        try
+        {
+            using var connection = await OpenAsync(new LogRequest(0, Follow: false, 1), mayWaitAsync: null, cancel);
+            if (connection is null) return false;
+            var data = connection.WaitToReadAsync();
+            await WaitAsync(data, SilenceMax);
+            return data.IsCompleted && await connection.ReadAsync(new byte[1]) == 0;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
     /// <returns>Its timestamp, even if it ends no line; 0 if there is none, or the response hangs.</returns>
     public async Task<long> FindLastRecordAsync(long since, CancellationToken cancel)
     {

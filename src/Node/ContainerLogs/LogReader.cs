@@ -175,11 +175,13 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     {
         var isPolling = _machine.State == ReaderState.Polling;
         progress.IsReplacing = true; // a deleted pod keeps its connection meanwhile
-        var replacement = await Search(probe).TryReopenAsync(isPolling, cancel);
+        // After a restart or a rotation, a kubelet serves an empty file. Its first line is yet to be written.
+        var isEmpty = probe.Traits.Server == LogServer.Kubelet && await probe.IsEmptyAsync(cancel);
+        var replacement = isEmpty ? null : await Search(probe).TryReopenAsync(isPolling, cancel);
         if (replacement is null && isPolling && _machine.Doubt == Doubt.None)
             throw new IOException("the truncated log cannot be opened again");
         if (replacement is not null && _machine.Prefers(replacement.FirstTimestamp)) return replacement;
-        var gap = _machine.Keep(replacement?.FirstTimestamp ?? 0);
+        var gap = _machine.Keep(isEmpty ? Now : replacement?.FirstTimestamp ?? 0);
         replacement?.Dispose();
         if (gap is not null) Report(gap);
         return null;

@@ -166,6 +166,56 @@ public sealed class ReaderSimulationTests
             }
         }, kind);
 
+    [Theory]
+    [InlineData(ServerKind.Docker20)]
+    [InlineData(ServerKind.Docker26)]
+    [InlineData(ServerKind.Docker28)]
+    public void A_log_that_grows_between_requests_is_not_taken_for_damaged(ServerKind kind)
+    {
+        for (var seed = 0; seed < Fuzz.Seeds(60, longRun: 600); seed++)
+        {
+            Run(seed, AllFiles, async simulation =>
+            {
+                var random = simulation.Random;
+                await simulation.WriteAsync(2, random.Next(1, 1000), pause: 1);
+                await simulation.SettleAsync();
+                await simulation.StopReaderAsync();
+                simulation.Server.Stop(isRemoved: false);
+                await simulation.WaitAsync(1);
+                simulation.StartContainer();
+                await simulation.WriteAsync(1, random.Next(1, 6000), pause: 1);
+                var quietRequests = random.Next(20);
+                var bursts = random.Next(1, 10);
+                simulation.Server.OpenedAsync = request => !request.Follow && --quietRequests < 0 && --bursts >= 0
+                    ? simulation.WriteAsync(1, random.Next(1, 6000), pause: 0.01) : Task.CompletedTask;
+
+                simulation.StartReader();
+                await simulation.WaitAsync(20);
+                bursts = 0;
+
+                Assert.Equal((seed, new Outcome()), (seed, await simulation.SettleAsync()));
+            }, kind);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_pause_in_the_backlog_of_a_pod_is_a_note_if_it_is_gone_but_not_after_a_restart(bool isRemoved) =>
+        Run(0, AllFiles, async simulation =>
+        {
+            await simulation.SettleAsync();
+            simulation.BlockPipeline(60);
+            await simulation.WriteAsync(3, linesEach: 1, pause: 5);
+
+            simulation.Server.Stop(isRemoved);
+            if (!isRemoved) simulation.StartContainer(); // and stays silent
+            await simulation.WaitAsync(50);
+
+            Assert.Equal(0, simulation.Undelivered);
+            Assert.Equal(new Outcome(HasNote: isRemoved), await simulation.SettleAsync());
+        }, ServerKind.Kubelet);
+
     private static async Task PlayAsync(ReaderSimulation simulation, string fault)
     {
         var random = simulation.Random;
