@@ -1,10 +1,11 @@
 using System.Buffers;
+using System.Text.RegularExpressions;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
 
 /// <summary>Hides credentials in a source line before it is shown: widths stay, so that carets still fit.</summary>
-internal static class SecretMask
+internal static partial class SecretMask
 {
     // Matched anywhere in the name to the left of '=': basic_auth's password, bearer_token, client_secret,
     // credentials, key_pem, an Authorization or X-API-Key header, WEIR_LOKI_PASSWORD.
@@ -135,11 +136,16 @@ internal static class SecretMask
     /// <summary>Hides user and password of a URL, and parameters whose name suggests a credential.</summary>
     public static string MaskUrl(string text)
     {
-        if (!text.Contains("://", StringComparison.Ordinal)) return text;
+        if (!text.Contains("://", StringComparison.Ordinal))
+            return text.Contains('@') && BareAddress().IsMatch(text) ? MaskUrl($"://{text}")["://".Length..] : text;
         var characters = text.ToCharArray();
         MaskCredentials(characters);
         return new string(characters);
     }
+
+    // The target of a probe needs no scheme. An image such as nginx:1.27@sha256:4c0f… does not match.
+    [GeneratedRegex(@"^[^\s:/]+:[^\s/]+@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?:[/?]|$)")]
+    private static partial Regex BareAddress();
 
     // A request's body is no credential, and may hold some.
     private static bool IsHidden(ReadOnlySpan<char> name) => name is "body" || IsSecretName(name);
