@@ -47,17 +47,21 @@ internal sealed class ProgressStore
 
     public FragmentProgress? Find(LaneKey lane, Fragment fragment)
     {
-        lock (_gate) return _lanes.GetValueOrDefault(lane)?.GetValueOrDefault(FragmentName.Of(fragment));
+        lock (_gate)
+            if (!_lanes.ContainsKey(lane)) return null;
+        var name = FragmentName.Of(fragment); // a checksum, so not under the lock that all lanes share
+        lock (_gate) return _lanes.GetValueOrDefault(lane)?.GetValueOrDefault(name);
     }
 
     /// <summary>Takes effect at once, and is committed soon. Never waits.</summary>
     public void Note(LaneKey lane, IReadOnlyDictionary<Fragment, FragmentProgress> progress)
     {
         if (progress.Count == 0) return;
+        var named = progress.Select(pair => (FragmentName.Of(pair.Key), pair.Value)).ToList();
         lock (_gate)
         {
             _lanes.TryAdd(lane, []);
-            foreach (var (fragment, own) in progress) _lanes[lane][FragmentName.Of(fragment)] = own;
+            foreach (var (name, own) in named) _lanes[lane][name] = own;
             _changed.Add(lane);
             _noted++;
         }

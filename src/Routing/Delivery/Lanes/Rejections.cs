@@ -49,5 +49,5 @@ internal static partial class Rejections
     [GeneratedRegex("""
         ="(?:[^"\\]|\\.)*"
         """)]
-    private static partial Regex LabelValue();
+    public static partial Regex LabelValue();
 }

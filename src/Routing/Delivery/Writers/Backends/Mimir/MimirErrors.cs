@@ -88,7 +88,7 @@ internal static partial class MimirErrors
 
         // Info metrics have a limit of their own. The name counts as a label.
         var isInfo = id == "max-label-names-per-info-series";
-        return series => LabelValue().Count(series) + 1 > limit
+        return series => Rejections.LabelValue().Count(series) + 1 > limit
             && series.Split('{')[0].EndsWith("_info", StringComparison.Ordinal) == isInfo;
     }
 
@@ -98,9 +98,4 @@ internal static partial class MimirErrors
 
     [GeneratedRegex(@"\(err-mimir-([a-z-]+)\)")]
     private static partial Regex Id();
-
-    [GeneratedRegex("""
-        ="(?:[^"\\]|\\.)*"
-        """)]
-    private static partial Regex LabelValue();
 }
