@@ -23,6 +23,24 @@ internal sealed class CompressedPieces
         UncompressedBytes += plain.Length;
     }
 
+    /// <summary>Appends its pieces to others, and begins anew.</summary>
+    /// <returns>The bytes that they will take in the joined block.</returns>
+    public int MoveTo(CompressedPieces others)
+    {
+        var bytes = 0;
+        foreach (var piece in _pieces)
+        {
+            SnappyJoiner.TryGetBody(piece, out _, out var body);
+            bytes += piece.Count - body;
+        }
+
+        others._pieces.AddRange(_pieces);
+        others.UncompressedBytes += UncompressedBytes;
+        _pieces.Clear();
+        UncompressedBytes = 0;
+        return bytes;
+    }
+
     /// <summary>Joins the pieces, and begins anew.</summary>
     /// <returns>Rented from the shared pool: the caller gives it back.</returns>
     public ArraySegment<byte> Take()

@@ -1,23 +1,20 @@
-using System.Buffers;
 using System.Diagnostics;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
-using Weir.Protocol.Loki;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Fragments;
 
 /// <summary>A push request that is being written: its bytes, its facts, and the checkpoints of its lines.</summary>
-/// <remarks>A large buffer is rented only while it contains something, so an idle tenant costs little.</remarks>
+/// <remarks>Each busy stream has its own section at the end, because Loki may need it in a request of its own.
+/// </remarks>
 internal sealed class OpenFragment
 {
-    // A thousand tenants with some lines each must not take a large buffer each. One of this size is kept from fragment
-    // to fragment: the pool has only some dozens, and the collector would move each new one twice.
-    private const int BufferBytesMin = 4 * 1024;
-    private const int AdoptedBytesMin = 64 * 1024;
+    /// <summary>A stream with this much in one batch is busy, until a fragment has less of it. A smaller section would
+    /// compress badly.</summary>
+    private const int BusyBytesMin = 16 * 1024;
 
-    // A piece of this size is as dense as a whole fragment, and is compressed while it lies in the processor's cache.
-    private const int PieceBytesMin = 128 * 1024;
+    private const int BusyStreamsMax = 16;
 
     private readonly List<Checkpoint> _checkpoints = [];
     private readonly List<(ILossCounter Source, int Lines)> _unrepeatable = [];
@@ -25,80 +22,53 @@ internal sealed class OpenFragment
     private readonly StreamTally _streams = new();
     private readonly CompressedPieces _pieces = new();
     private readonly List<StreamElement> _elements = [];
-    private LabelSet? _onlyStream; // of all entries so far; their element has no header yet
-    private byte[] _buffer = []; // what is not compressed yet
-    private int _used;
-    private int _entries;
-    private int _lineBytes;
-    private long _timestampMin;
-    private long _timestampMax;
+    private readonly OpenSection _shared = new();
+    private readonly List<OpenSection> _busy = [];
 
-    public bool IsEmpty => _used == 0;
+    public bool IsEmpty => BytesUsed == 0;
 
-    public int BytesUsed => _used + MissingHeaderBytes;
+    public int BytesUsed { get; private set; }
 
-    public int LineBytes => _lineBytes;
+    public int LineBytes { get; private set; }
 
-    public int Entries => _entries;
+    public int Entries { get; private set; }
 
-    private int Buffered => _used - _pieces.UncompressedBytes;
-
-    private int MissingHeaderBytes =>
-        _onlyStream is null ? 0 : PushRequestWriter.StreamHeaderBytes(_onlyStream.Stream.Length, _used);
-
-    /// <summary>Appends the grouped entries of the batch. Batches of a single stream form one element, so that a busy
-    /// stream need not be encoded again for Loki's answer to cover all of it.</summary>
+    /// <summary>Appends the grouped entries of the batch.</summary>
     public void Append(StreamGroups groups, LogBatch batch, SnappyEncoders encoders)
     {
         if (groups.Entries == 0) return;
-        if (IsEmpty) _onlyStream = groups.OnlyStream;
-        else if (!ReferenceEquals(_onlyStream, groups.OnlyStream)) WriteMissingHeader(encoders);
-        Reserve(groups.BytesMax);
-        var room = _buffer.AsSpan(Buffered);
-        var length = _onlyStream is null ? groups.Write(batch, room) : groups.WriteEntries(batch, room);
-        if (_onlyStream is null) groups.AddElementsTo(_elements);
+        for (var group = 0; group < groups.Streams; group++)
+            ChooseSection(groups.GetLabels(group), groups.GetBytes(group)).Append(groups, group, batch, encoders);
         groups.Count(batch, _streams);
-        Add(batch, new FragmentFacts(
-            length, groups.Entries, groups.LineBytes, groups.TimestampMin, groups.TimestampMax));
-        if (Buffered >= PieceBytesMin) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched: false);
+        Add(batch, groups.Entries, groups.LineBytes);
     }
 
     /// <summary>Appends an encoded piece.</summary>
     public void Append(EncodedPart part)
     {
-        var facts = part.Facts;
-        if (IsEmpty && facts.UncompressedLength >= AdoptedBytesMin)
-        {
-            // Nearly always the whole fragment: there is nothing to join.
-            ReturnBuffer();
-            _buffer = part.Detach();
-        }
-        else
-        {
-            Reserve(facts.UncompressedLength);
-            part.Bytes.CopyTo(_buffer.AsSpan(Buffered));
-        }
-
-        Add(part, facts);
+        _shared.Append(part);
+        Add(part, part.Facts.Entries, part.Facts.LineBytes);
     }
 
-    private void Add(IBatch batch, in FragmentFacts added)
+    private OpenSection ChooseSection(LabelSet labels, int bytes)
     {
-        if (_used == 0)
-        {
-            _timestampMin = long.MaxValue;
-            _timestampMax = long.MinValue;
-        }
+        foreach (var section in _busy)
+            if (section.HasOnly(labels)) return section;
+        if (bytes < BusyBytesMin || _busy.Count == BusyStreamsMax || _shared.HasOnly(labels)) return _shared;
+        _busy.Add(new OpenSection { Owner = labels });
+        return _busy[^1];
+    }
 
-        _used += added.UncompressedLength;
-        _entries += added.Entries;
-        _lineBytes += added.LineBytes;
-        _timestampMin = Math.Min(_timestampMin, added.TimestampMin);
-        _timestampMax = Math.Max(_timestampMax, added.TimestampMax);
-        if (batch.Losses is { } source) _unrepeatable.Add((source, added.Entries));
+    private void Add(IBatch batch, int entries, int lineBytes)
+    {
+        BytesUsed = _shared.BytesUsed;
+        foreach (var section in _busy) BytesUsed += section.BytesUsed;
+        Entries += entries;
+        LineBytes += lineBytes;
+        if (batch.Losses is { } source) _unrepeatable.Add((source, entries));
         if (batch.Checkpoint is not { } checkpoint)
         {
-            Came(batch.Arrival, added);
+            Came(batch.Arrival, entries, lineBytes);
             return;
         }
 
@@ -112,12 +82,12 @@ internal sealed class OpenFragment
     public PendingFragment Seal(
         FragmentKey key, string source, IReadOnlyList<string> endpoints, SnappyEncoders encoders)
     {
-        Debug.Assert(_used > 0, "nothing to seal");
-        WriteMissingHeader(encoders);
+        Debug.Assert(!IsEmpty, "nothing to seal");
         var isTelemetry = FragmentKinds.Of(key.Destination) is not (FragmentKind.LokiPush or FragmentKind.RemoteWrite);
-        if (Buffered > 0) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched: isTelemetry);
+        var sections = SealSections(encoders, isLongMatched: isTelemetry);
         var block = _pieces.Take();
-        var facts = new FragmentFacts(_used, _entries, _lineBytes, _timestampMin, _timestampMax);
+        var facts = new FragmentFacts(BytesUsed, Entries, LineBytes,
+            sections.Min(section => section.Facts.TimestampMin), sections.Max(section => section.Facts.TimestampMax));
         // Endpoints of OTLP take it uncompressed, so it is kept for a push that follows at once.
         var isKept = isTelemetry
             && endpoints.Any(endpoint => endpoint != LaneKey.Decision && !Carrier.Placeholders.Contains(endpoint));
@@ -126,9 +96,9 @@ internal sealed class OpenFragment
             Rented = block.Array, Source = source, Streams = _streams.Take(),
             HasOldLines = _checkpoints.Exists(checkpoint => checkpoint.HasOldLines),
             Elements = _elements.Count > 0 ? [.. _elements] : null,
-            Plain = isKept ? new ArraySegment<byte>(_buffer, 0, _used) : [],
+            Sections = sections.Count > 1 ? [.. sections] : [],
+            Plain = isKept ? _shared.DetachPlain() : [],
         };
-        if (isKept) _buffer = [];
         var pending = new PendingFragment(fragment, [.. _checkpoints])
         {
             Unrepeatable = [.. _unrepeatable],
@@ -148,55 +118,39 @@ internal sealed class OpenFragment
     }
 
     /// <summary>These lines have no position, so the fragment itself tells the ledger about them.</summary>
-    private void Came(string arrival, in FragmentFacts added)
+    private void Came(string arrival, long lines, long bytes)
     {
-        var (lines, bytes) = ((long)added.Entries, (long)added.LineBytes);
         if (_came is [.., var last] && last.Arrival == arrival)
             _came[^1] = (arrival, last.Lines + lines, last.Bytes + bytes);
         else _came.Add((arrival, lines, bytes));
     }
 
-    private void WriteMissingHeader(SnappyEncoders encoders)
+    private List<FragmentSection> SealSections(SnappyEncoders encoders, bool isLongMatched)
     {
-        if (_onlyStream is null) return;
-        var length = MissingHeaderBytes;
-        var buffered = Buffered;
-        Reserve(length);
-        var isCompressed = _pieces.UncompressedBytes > 0;
-        if (!isCompressed) _buffer.AsSpan(0, buffered).CopyTo(_buffer.AsSpan(length));
-        var header = _buffer.AsSpan(isCompressed ? buffered : 0, length);
-        PushRequestWriter.WriteStreamHeader(header, _onlyStream.Stream, _used);
-        if (isCompressed) _pieces.Prepend(header, encoders);
-        _elements.Add(new StreamElement(StreamElement.Hash(_onlyStream.Stream), _used));
-        _used += length;
-        _onlyStream = null;
+        // Loki reports a stream's rate limit only for the last element, so the largest goes last.
+        _busy.Sort(static (left, right) => left.BytesUsed.CompareTo(right.BytesUsed));
+        var sections = new List<FragmentSection>(1 + _busy.Count);
+        if (!_shared.IsEmpty) sections.Add(_shared.Seal(_pieces, _elements, encoders, isLongMatched));
+        foreach (var section in _busy)
+            if (!section.IsEmpty) sections.Add(section.Seal(_pieces, _elements, encoders, isLongMatched));
+        return sections;
     }
 
     private void Clear()
     {
-        _onlyStream = null;
+        _shared.Clear();
+        for (var i = _busy.Count - 1; i >= 0; i--)
+        {
+            var section = _busy[i];
+            if (section.BytesUsed < BusyBytesMin) _busy.RemoveAt(i);
+            section.Clear();
+        }
+
+        BytesUsed = Entries = LineBytes = 0;
         _elements.Clear();
-        if (_buffer.Length > BufferBytesMin) ReturnBuffer();
-        _used = _entries = _lineBytes = 0;
-        _pieces.Clear();
         _streams.Clear();
         _came.Clear();
         _checkpoints.Clear();
         _unrepeatable.Clear();
-    }
-
-    private void Reserve(int bytes)
-    {
-        if (_buffer.Length - Buffered >= bytes) return;
-        var grown = ArrayPool<byte>.Shared.Rent(Math.Max(Buffered + bytes, BufferBytesMin));
-        _buffer.AsSpan(0, Buffered).CopyTo(grown);
-        ReturnBuffer();
-        _buffer = grown;
-    }
-
-    private void ReturnBuffer()
-    {
-        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = [];
     }
 }

@@ -19,27 +19,25 @@ internal sealed class StreamGroups
     private int[] _next = [];
     private int _count;
 
-    /// <summary>Most bytes that <see cref="Write"/> takes.</summary>
+    /// <summary>Most bytes that the groups take in a push request.</summary>
     public int BytesMax { get; private set; }
 
     public int Entries { get; private set; }
 
     public int LineBytes { get; private set; }
 
-    public long TimestampMin { get; private set; }
+    public int Streams => _count;
 
-    public long TimestampMax { get; private set; }
+    public LabelSet GetLabels(int group) => _groups[group].Labels;
 
-    /// <summary>Null unless all entries have the same labels.</summary>
-    public LabelSet? OnlyStream => _count == 1 ? _groups[0].Labels : null;
+    /// <summary>The size of its encoded entries.</summary>
+    public int GetBytes(int group) => _groups[group].EntriesBytes;
 
     public void Begin(LogBatch batch)
     {
         _groups.AsSpan(0, _count).Clear();
         _index.Clear();
         _count = BytesMax = Entries = LineBytes = 0;
-        TimestampMin = long.MaxValue;
-        TimestampMax = long.MinValue;
         if (_next.Length < batch.Count) _next = new int[batch.Count + batch.Count / 2];
     }
 
@@ -61,35 +59,30 @@ internal sealed class StreamGroups
         BytesMax += added;
         LineBytes += entry.LineLength;
         Entries++;
-        TimestampMin = Math.Min(TimestampMin, entry.Timestamp);
-        TimestampMax = Math.Max(TimestampMax, entry.Timestamp);
         return true;
     }
 
-    /// <summary>Writes the groups as streams of a push request.</summary>
-    /// <returns>Bytes written.</returns>
-    public int Write(LogBatch batch, Span<byte> destination)
+    /// <summary>Writes the entries of one group, without the header of their stream.</summary>
+    public FragmentFacts WriteEntries(int group, LogBatch batch, Span<byte> destination)
     {
         var written = 0;
-        foreach (ref var group in _groups.AsSpan(0, _count))
+        var count = 0;
+        var lineBytes = 0;
+        var oldest = long.MaxValue;
+        var newest = long.MinValue;
+        var entries = batch.Entries;
+        for (var i = _groups[group].First; i != None; i = _next[i])
         {
-            written += PushRequestWriter.WriteStreamHeader(
-                destination[written..], group.Labels.Stream, group.EntriesBytes);
-            written += WriteEntries(batch, group.First, destination[written..]);
+            ref var entry = ref entries[i];
+            written += PushRequestWriter.WriteEntry(
+                destination[written..], entry.Timestamp, batch.Line(entry), batch.Metadata(entry));
+            count++;
+            lineBytes += entry.LineLength;
+            oldest = Math.Min(oldest, entry.Timestamp);
+            newest = Math.Max(newest, entry.Timestamp);
         }
 
-        return written;
-    }
-
-    /// <summary>Writes the entries of <see cref="OnlyStream"/> without a header.</summary>
-    /// <returns>Bytes written.</returns>
-    public int WriteEntries(LogBatch batch, Span<byte> destination) =>
-        WriteEntries(batch, _groups[0].First, destination);
-
-    public void AddElementsTo(List<StreamElement> elements)
-    {
-        foreach (ref var group in _groups.AsSpan(0, _count))
-            elements.Add(new StreamElement(StreamElement.Hash(group.Labels.Stream), group.EntriesBytes));
+        return new FragmentFacts(written, count, lineBytes, oldest, newest);
     }
 
     /// <summary>Counts the entries by stream and hour.</summary>
@@ -117,20 +110,6 @@ internal sealed class StreamGroups
         if (!_index.TryGetValue(labels, out group)) return false;
         recent = group;
         return true;
-    }
-
-    private int WriteEntries(LogBatch batch, int first, Span<byte> destination)
-    {
-        var written = 0;
-        var entries = batch.Entries;
-        for (var i = first; i != None; i = _next[i])
-        {
-            ref var entry = ref entries[i];
-            written += PushRequestWriter.WriteEntry(
-                destination[written..], entry.Timestamp, batch.Line(entry), batch.Metadata(entry));
-        }
-
-        return written;
     }
 
     private int AddGroup(LabelSet labels)

@@ -9,8 +9,8 @@ internal sealed class SpilledStreams
     /// <summary>Elements that it holds, 64 KiB. Further fragments are decoded.</summary>
     private const int ElementsMax = 8192;
 
-    /// <summary>The memory of a fragment's own record, in elements.</summary>
-    private const int FragmentCost = 8;
+    /// <summary>The memory of a fragment's own record and of a section, in elements.</summary>
+    private const int FragmentCost = 8, SectionCost = 5;
 
     /// <summary>Smaller fragments come from a slow source, so decoding them costs little in total.</summary>
     private const int FragmentBytesMin = 32 * 1024;
@@ -22,9 +22,10 @@ internal sealed class SpilledStreams
     {
         var elements = fragment.Elements;
         if (elements is null || fragment.Facts.UncompressedLength < FragmentBytesMin) return;
-        if (_held + FragmentCost + elements.Length > ElementsMax) return;
-        _fragments.Enqueue(new Spilled(fragment.Id, elements));
-        _held += FragmentCost + elements.Length;
+        var spilled = new Spilled(fragment.Id, elements, fragment.Sections);
+        if (_held + spilled.Cost > ElementsMax) return;
+        _fragments.Enqueue(spilled);
+        _held += spilled.Cost;
     }
 
     /// <summary>Gives a fragment that was read back its elements, and forgets the fragments up to it.</summary>
@@ -32,11 +33,16 @@ internal sealed class SpilledStreams
     {
         while (_fragments.TryPeek(out var spilled) && spilled.Id <= fragment.Id)
         {
-            if (spilled.Id == fragment.Id) fragment.Elements = spilled.Elements;
             _fragments.Dequeue();
-            _held -= FragmentCost + spilled.Elements.Length;
+            _held -= spilled.Cost;
+            if (spilled.Id != fragment.Id) continue;
+            fragment.Elements = spilled.Elements;
+            fragment.Sections = spilled.Sections;
         }
     }
 
-    private sealed record Spilled(long Id, StreamElement[] Elements);
+    private sealed record Spilled(long Id, StreamElement[] Elements, FragmentSection[] Sections)
+    {
+        public int Cost => FragmentCost + Elements.Length + SectionCost * Sections.Length;
+    }
 }

@@ -34,6 +34,9 @@ public class Fragment(
     /// <summary>The elements of a Loki push, in order; null where it would have to be decoded to tell.</summary>
     internal StreamElement[]? Elements { get; set; }
 
+    /// <summary>In order; empty if it has only one, or they are unknown. Not stored.</summary>
+    internal FragmentSection[] Sections { get; set; } = [];
+
     /// <summary>Some lines were in their file before Weir opened it. Not stored.</summary>
     internal bool HasOldLines { get; init; }
 

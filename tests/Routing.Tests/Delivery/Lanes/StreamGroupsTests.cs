@@ -24,7 +24,7 @@ public sealed class StreamGroupsTests
             groups.Begin(batch);
             var entries = batch.Entries;
             for (var i = 0; i < entries.Length; i++) groups.TryAdd(i, entries[i], request.Length, int.MaxValue);
-            groups.Write(batch, request);
+            for (var group = 0; group < groups.Streams; group++) groups.WriteEntries(group, batch, request);
             groups.Count(batch, tally);
         });
 

@@ -15,6 +15,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     private const int RunBytesMax = 8 * 1024;
 
     private readonly Dictionary<Fragment, byte[]> _requests = [];
+    private readonly HashSet<Fragment> _sections = [];
 
     /// <summary>Decodes the fragment only if its builder has not left the list.</summary>
     /// <exception cref="InvalidDataException">The fragment is malformed.</exception>
@@ -28,6 +29,36 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     /// <inheritdoc cref="ReadRuns"/>
     public List<EntryRun> ReadEntries(IEnumerable<Fragment> fragments) =>
         [.. fragments.SelectMany(fragment => Read(fragment, runBytesMax: 0))];
+
+    /// <summary>Makes a fragment of each section, without decoding. They are released unless they are kept.</summary>
+    public List<Fragment> SplitSections(Fragment fragment)
+    {
+        if (fragment.Sections.Length == 0) return [fragment];
+        var parts = new List<Fragment>();
+        SnappyJoiner.TryGetBody(fragment.Body.Span, out _, out var offset);
+        var elements = GetElements(fragment).AsSpan();
+        var first = 0;
+        foreach (var (facts, elementCount, bytes) in fragment.Sections)
+        {
+            var block = ArrayPool<byte>.Shared.Rent(SnappyJoiner.PreambleBytesMax + bytes);
+            var preamble = SnappyJoiner.WritePreamble(block, (uint)facts.UncompressedLength);
+            fragment.Body.Span.Slice(offset, bytes).CopyTo(block.AsSpan(preamble));
+            var origin = new EntryOrigin(fragment, first, facts.Entries);
+            parts.Add(new ComposedFragment(facts, block.AsMemory(0, preamble + bytes), [origin])
+            {
+                Rented = block, Elements = elements[..elementCount].ToArray(),
+            });
+            elements = elements[elementCount..];
+            offset += bytes;
+            first += facts.Entries;
+        }
+
+        _sections.UnionWith(parts);
+        return parts;
+    }
+
+    /// <summary>The caller takes over the sections among these fragments.</summary>
+    public void Keep(List<Fragment> fragments) => _sections.ExceptWith(fragments);
 
     /// <summary>Consecutive runs with equal labels become one element.</summary>
     /// <param name="runs">At least one.</param>
@@ -71,6 +102,8 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     {
         foreach (var request in _requests.Values) ArrayPool<byte>.Shared.Return(request);
         _requests.Clear();
+        foreach (var section in _sections) section.Release();
+        _sections.Clear();
     }
 
     private List<EntryRun> Read(Fragment fragment, int runBytesMax)

@@ -15,7 +15,7 @@ internal sealed record CompositionRules(
 /// <summary>Turns the fragments of one push into requests whose answers prove something. Loki reports only the error of
 /// the last stream element. So a late or fast stream gets its own request, as one element. The other streams share a
 /// request that ends with the new ones, or else with the largest. No I/O.</summary>
-/// <remarks>A fragment is encoded again only if a stream has to leave it.</remarks>
+/// <remarks>A fragment is encoded again only if a stream has to leave it, and has no section of its own.</remarks>
 /// <seealso href="docs/decisions/0087-when-a-204-is-proof.md"/>
 internal sealed class RequestComposer
 {
@@ -28,7 +28,6 @@ internal sealed class RequestComposer
     /// <summary>Entries this close to the age limit can pass it before they are sent. Nanoseconds.</summary>
     private const long CutoffMargin = 10 * Skew;
 
-    private readonly List<Fragment> _fragments;
     private readonly CompositionRules _rules;
     private readonly long _cutoff;
     private readonly EndpointKnowledge _knowledge;
@@ -36,6 +35,7 @@ internal sealed class RequestComposer
     private readonly List<PushedStream> _streams = [];
     private readonly Dictionary<int, PushedStream> _byHash = [];
     private readonly Dictionary<Fragment, List<EntryRun>> _runs = [];
+    private List<Fragment> _fragments;
     private StreamElement _lastElement;
 
     private RequestComposer(List<Fragment> fragments, CompositionRules rules, FragmentCutter cutter)
@@ -56,6 +56,7 @@ internal sealed class RequestComposer
         {
             var requests = new RequestComposer(fragments, rules, cutter).Compose();
             requests.RemoveAll(request => request.Fragments.Count == 0);
+            foreach (var request in requests) cutter.Keep(request.Fragments);
             if (requests.Sum(request => CountEntries(request.Fragments)) == CountEntries(fragments)) return requests;
         }
         catch (InvalidDataException)
@@ -75,6 +76,9 @@ internal sealed class RequestComposer
         _knowledge.Assess(_streams);
         if (_rules.NeedsProof) ReadTimes(UnixNanoseconds.Of(_rules.Now));
         var own = _rules.NeedsProof ? ChooseOwn() : [];
+        // Late streams have been decoded already, and are cut by time.
+        if (own.Count > 0 && !own.Exists(stream => stream.IsLate))
+            _fragments = [.. _fragments.SelectMany(_cutter.SplitSections)];
         var shared = own.Count == 0 ? _streams : [.. _streams.Except(own)];
         var requests = shared.Count == 0 ? [] : ComposeShared(shared, own);
         if (own.Count > 0) AddOwnRequests(requests, own);
@@ -165,6 +169,8 @@ internal sealed class RequestComposer
         // At its stream limit, Loki would refuse a new stream before a known one, and answer 204.
         var fragments = Select(stream => !stream.IsNew && !removed.Contains(stream));
         fragments.AddRange(Select(stream => stream.IsNew && !removed.Contains(stream)));
+        var whole = largest is null ? null : FindWhole(largest);
+        if (whole is not null) return new ComposedRequest([.. fragments, whole], shared);
         var merged = largest is null ? [] : ListRuns(stream => stream == largest);
         if (merged.Count > 0) fragments.Add(_cutter.Write(merged));
 
@@ -180,8 +186,8 @@ internal sealed class RequestComposer
         foreach (var stream in own)
         {
             var pieceBytes = (int)Math.Min(_knowledge.GetPieceBytes(stream, _rules.MayWait), bytesMax);
-            var isReady = stream.Elements == 1 && stream.Bytes <= pieceBytes && !NeedsSorting(stream);
-            var whole = _fragments.Find(one => one.Elements is [var only] && only.Stream == stream.Hash);
+            var isReady = stream.Bytes <= pieceBytes && !NeedsSorting(stream);
+            var whole = FindWhole(stream);
             if (whole is null || !isReady) cut[stream] = pieceBytes;
             else requests.Add(CreateOwn(stream, whole, stream.Bytes));
         }
@@ -192,6 +198,10 @@ internal sealed class RequestComposer
         for (var turn = 0; pieces.Exists(list => turn < list.Count); turn++)
             requests.AddRange(pieces.Where(list => turn < list.Count).Select(list => list[turn]));
     }
+
+    /// <returns>The fragment that consists of the stream's only element, if there is one.</returns>
+    private Fragment? FindWhole(PushedStream stream) => stream.Elements > 1 ? null
+        : _fragments.Find(fragment => fragment.Elements is [var only] && only.Stream == stream.Hash);
 
     /// <summary>Hosts or replicas that share a stream would push each other's entries out of Loki's window.</summary>
     private bool NeedsSorting(PushedStream stream) =>

@@ -1,0 +1,155 @@
+using System.Buffers;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Fragments;
+
+/// <summary>Encodes and compresses one <see cref="FragmentSection"/> of an <see cref="OpenFragment"/>.</summary>
+/// <remarks>A large buffer is rented only while it contains something, so an idle tenant costs little.</remarks>
+internal sealed class OpenSection
+{
+    // A thousand tenants with some lines each must not take a large buffer each. One of this size is kept from fragment
+    // to fragment: the pool has only some dozens, and the collector would move each new one twice.
+    private const int BufferBytesMin = 4 * 1024;
+
+    private const int AdoptedBytesMin = 64 * 1024;
+
+    // A piece of this size is as dense as a whole fragment, and is compressed while it lies in the processor's cache.
+    private const int PieceBytesMin = 128 * 1024;
+
+    private readonly CompressedPieces _pieces = new();
+    private readonly List<StreamElement> _elements = [];
+    private LabelSet? _onlyStream; // of all entries so far; their element has no header yet
+    private byte[] _buffer = []; // what is not compressed yet
+    private int _used;
+    private int _entries;
+    private int _lineBytes;
+    private long _timestampMin = long.MaxValue;
+    private long _timestampMax = long.MinValue;
+
+    /// <summary>The busy stream for which it is reserved; null if it takes all others.</summary>
+    public LabelSet? Owner { get; init; }
+
+    public bool IsEmpty => _used == 0;
+
+    public int BytesUsed => _used + MissingHeaderBytes;
+
+    private int Buffered => _used - _pieces.UncompressedBytes;
+
+    private int MissingHeaderBytes =>
+        _onlyStream is null ? 0 : PushRequestWriter.StreamHeaderBytes(_onlyStream.Stream.Length, _used);
+
+    /// <summary>Whether its entries are all of this stream. Hidden labels make no difference to Loki.</summary>
+    public bool HasOnly(LabelSet labels)
+    {
+        var only = Owner ?? _onlyStream;
+        return only is not null && (ReferenceEquals(only, labels) || only.Stream.SequenceEqual(labels.Stream));
+    }
+
+    /// <summary>Appends one group. While all are of one stream, they form one element, because Loki's answer covers
+    /// only the last element of a request.</summary>
+    public void Append(StreamGroups groups, int group, LogBatch batch, SnappyEncoders encoders)
+    {
+        var labels = groups.GetLabels(group);
+        var bytes = groups.GetBytes(group);
+        if (IsEmpty) _onlyStream = labels;
+        else if (!HasOnly(labels)) WriteMissingHeader(encoders);
+        Reserve(PushRequestWriter.StreamBytes(labels.Stream.Length, bytes));
+        if (_onlyStream is null)
+        {
+            _used += PushRequestWriter.WriteStreamHeader(_buffer.AsSpan(Buffered), labels.Stream, bytes);
+            _elements.Add(new StreamElement(StreamElement.Hash(labels.Stream), bytes));
+        }
+
+        Add(groups.WriteEntries(group, batch, _buffer.AsSpan(Buffered)));
+        if (Buffered >= PieceBytesMin) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched: false);
+    }
+
+    public void Append(EncodedPart part)
+    {
+        if (IsEmpty && part.BytesUsed >= AdoptedBytesMin)
+        {
+            // Nearly always the whole fragment: there is nothing to join.
+            ReturnBuffer();
+            _buffer = part.Detach();
+        }
+        else
+        {
+            Reserve(part.BytesUsed);
+            part.Bytes.CopyTo(_buffer.AsSpan(Buffered));
+        }
+
+        Add(part.Facts);
+    }
+
+    /// <summary>Compresses the rest, and appends all to those of the fragment. Clear it before the next use.</summary>
+    public FragmentSection Seal(
+        CompressedPieces pieces, List<StreamElement> elements, SnappyEncoders encoders, bool isLongMatched)
+    {
+        WriteMissingHeader(encoders);
+        if (Buffered > 0) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched);
+        elements.AddRange(_elements);
+        var facts = new FragmentFacts(_used, _entries, _lineBytes, _timestampMin, _timestampMax);
+        return new FragmentSection(facts, _elements.Count, _pieces.MoveTo(pieces));
+    }
+
+    /// <summary>Gives away the uncompressed bytes of encoded parts. The caller returns them to the pool.</summary>
+    public ArraySegment<byte> DetachPlain()
+    {
+        var plain = new ArraySegment<byte>(_buffer, 0, _used);
+        _buffer = [];
+        return plain;
+    }
+
+    public void Clear()
+    {
+        _onlyStream = null;
+        _elements.Clear();
+        _pieces.Clear();
+        if (_buffer.Length > BufferBytesMin) ReturnBuffer();
+        _used = _entries = _lineBytes = 0;
+        _timestampMin = long.MaxValue;
+        _timestampMax = long.MinValue;
+    }
+
+    private void Add(in FragmentFacts added)
+    {
+        _used += added.UncompressedLength;
+        _entries += added.Entries;
+        _lineBytes += added.LineBytes;
+        _timestampMin = Math.Min(_timestampMin, added.TimestampMin);
+        _timestampMax = Math.Max(_timestampMax, added.TimestampMax);
+    }
+
+    private void WriteMissingHeader(SnappyEncoders encoders)
+    {
+        if (_onlyStream is null) return;
+        var length = MissingHeaderBytes;
+        var buffered = Buffered;
+        Reserve(length);
+        var isCompressed = _pieces.UncompressedBytes > 0;
+        if (!isCompressed) _buffer.AsSpan(0, buffered).CopyTo(_buffer.AsSpan(length));
+        var header = _buffer.AsSpan(isCompressed ? buffered : 0, length);
+        PushRequestWriter.WriteStreamHeader(header, _onlyStream.Stream, _used);
+        if (isCompressed) _pieces.Prepend(header, encoders);
+        _elements.Add(new StreamElement(StreamElement.Hash(_onlyStream.Stream), _used));
+        _used += length;
+        _onlyStream = null;
+    }
+
+    private void Reserve(int bytes)
+    {
+        if (_buffer.Length - Buffered >= bytes) return;
+        var grown = ArrayPool<byte>.Shared.Rent(Math.Max(Buffered + bytes, BufferBytesMin));
+        _buffer.AsSpan(0, Buffered).CopyTo(grown);
+        ReturnBuffer();
+        _buffer = grown;
+    }
+
+    private void ReturnBuffer()
+    {
+        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
+        _buffer = [];
+    }
+}
