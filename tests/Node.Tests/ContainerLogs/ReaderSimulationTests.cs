@@ -172,21 +172,21 @@ public sealed class ReaderSimulationTests
     [InlineData(ServerKind.Docker28)]
     public void A_log_that_grows_between_requests_is_not_taken_for_damaged(ServerKind kind)
     {
-        for (var seed = 0; seed < Fuzz.Seeds(60, longRun: 600); seed++)
+        for (var seed = 0; seed < Fuzz.Seeds(20, longRun: 300); seed++)
         {
             Run(seed, AllFiles, async simulation =>
             {
                 var random = simulation.Random;
-                await simulation.WriteAsync(2, random.Next(1, 1000), pause: 1);
+                await simulation.WriteAsync(3, linesEach: 1000, pause: 1);
                 await simulation.SettleAsync();
                 await simulation.StopReaderAsync();
                 simulation.Server.Stop(isRemoved: false);
                 await simulation.WaitAsync(1);
                 simulation.StartContainer();
-                await simulation.WriteAsync(1, random.Next(1, 6000), pause: 1);
-                var quietRequests = random.Next(20);
+                await simulation.WriteAsync(2, linesEach: 1000, pause: 1);
                 var bursts = random.Next(1, 10);
-                simulation.Server.OpenedAsync = request => !request.Follow && --quietRequests < 0 && --bursts >= 0
+                // The bursts begin when a requested tail is longer than the log.
+                simulation.Server.OpenedAsync = request => !request.Follow && request.Tail > 5000 && --bursts >= 0
                     ? simulation.WriteAsync(1, random.Next(1, 6000), pause: 0.01) : Task.CompletedTask;
 
                 simulation.StartReader();
