@@ -29,12 +29,6 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         }
     }
 
-    /// <summary>Whether it has failed so lately that another one is better.</summary>
-    public bool IsAvoided(string address)
-    {
-        lock (_gate) return AvoidedFor(address) > TimeSpan.Zero;
-    }
-
     /// <param name="preferred">Taken unless it is avoided.</param>
     /// <returns>Null when none is known.</returns>
     public string? Choose(string? preferred = null)
