@@ -74,11 +74,8 @@ internal sealed class RequestComposer
     {
         CountStreams();
         _knowledge.Assess(_streams);
-        if (_rules.NeedsProof) ReadTimes(UnixNanoseconds.Of(_rules.Now));
+        if (_rules.NeedsProof) PrepareProof(UnixNanoseconds.Of(_rules.Now));
         var own = _rules.NeedsProof ? ChooseOwn() : [];
-        // Late streams have been decoded already, and are cut by time.
-        if (own.Count > 0 && !own.Exists(stream => stream.IsLate))
-            _fragments = [.. _fragments.SelectMany(_cutter.SplitSections)];
         var shared = own.Count == 0 ? _streams : [.. _streams.Except(own)];
         var requests = shared.Count == 0 ? [] : ComposeShared(shared, own);
         if (own.Count > 0) AddOwnRequests(requests, own);
@@ -114,10 +111,17 @@ internal sealed class RequestComposer
         }
     }
 
-    /// <summary>Reads the timestamps of the streams, unless the fragments' headers show that all are fresh.</summary>
+    /// <summary>Leaves an ordinary push as it is. In others, a stream that has a section needs no decoding.</summary>
+    private void PrepareProof(long now)
+    {
+        var isFresh = _fragments.TrueForAll(fragment => IsFresh(fragment, now));
+        if (!isFresh || _streams.Exists(stream => stream.IsFast) || FindMisplacedLargest(_streams) is not null)
+            _fragments = [.. _fragments.SelectMany(_cutter.SplitSections)];
+        if (!isFresh) ReadTimes(now);
+    }
+
     private void ReadTimes(long now)
     {
-        if (_fragments.TrueForAll(fragment => IsFresh(fragment, now))) return;
         var lateAfter = LokiLimits.ToNanoseconds(_knowledge.LateAfter);
         foreach (var fragment in _fragments)
         {
