@@ -71,6 +71,12 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
             {
                 using var request = RequestFor(UserInfo.Without(url));
                 if (RedirectHandler.IsSameServer(target, url)) Authorize(request, target);
+                else if (!IsInDomainOf(target, request))
+                {
+                    RedirectHandler.WithholdCredentials(request);
+                    request.Headers.Remove("Cookie");
+                }
+
                 _mark = probe.Now;
                 answer?.Dispose();
                 answer = await client.SendAsync(request, cancel);
@@ -168,6 +174,16 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
     {
         if (UserInfo.Of(target) is not { } user || request.Headers.NonValidated.Contains("Authorization")) return;
         request.Headers.Authorization = Credentials.Basic(user.UserName, user.Password);
+    }
+
+    /// <summary>Sites often redirect to another port or to <c>www</c>. A probe of an IP address names its site in the
+    /// <c>Host</c> header.</summary>
+    private static bool IsInDomainOf(Uri target, HttpRequestMessage request)
+    {
+        return IsIn(target.IdnHost) || (request.Headers.Host is { } site && IsIn(site.Split(':')[0]));
+
+        bool IsIn(string domain) =>
+            $".{request.RequestUri!.IdnHost}".EndsWith($".{domain}", StringComparison.OrdinalIgnoreCase);
     }
 
     private Uri? NextOf(HttpResponseMessage answer, Uri from)

@@ -17,6 +17,12 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
     public static bool LeftOrigin(HttpRequestMessage request) =>
         request.Options.TryGetValue(LeftOriginKey, out var left) && left;
 
+    public static void WithholdCredentials(HttpRequestMessage request)
+    {
+        request.Options.Set(LeftOriginKey, true);
+        request.Headers.Remove("Authorization");
+    }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         var origin = request.RequestUri!;
@@ -25,12 +31,7 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
             var response = await base.SendAsync(request, cancel);
             if (followed == RedirectsMax || Target(request, response) is not { } target) return response;
             response.Dispose();
-            if (!IsSameServer(origin, target))
-            {
-                request.Options.Set(LeftOriginKey, true);
-                request.Headers.Authorization = null;
-            }
-
+            if (!IsSameServer(origin, target)) WithholdCredentials(request);
             request.RequestUri = target;
         }
     }

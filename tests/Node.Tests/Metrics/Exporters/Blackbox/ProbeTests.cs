@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Support;
@@ -59,6 +60,45 @@ public sealed class ProbeTests
                 "probe_ip_protocol 4", "probe_success 1",
             ],
             found.Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("shop.test", "", true)]
+    [InlineData("www.shop.test:8080", "", true)]
+    [InlineData("site.test", "Host: site.test,", true)]
+    [InlineData("login.test", "", false)]
+    [InlineData("myshop.test", "", false)]
+    public async Task The_credentials_of_a_module_follow_a_redirect_only_within_the_domain_of_the_target(
+        string next, string headers, bool areSent)
+    {
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        await using var rig = new BlackboxRig($$"""
+            modules: { a: { prober: http, http: { bearer_token: t0ken,
+              headers: { {{headers}} Cookie: id=7, X-Plain: a },
+              proxy_url: "http://{{proxy.LocalEndpoint}}", skip_resolve_phase_with_proxy: true } } }
+            """);
+
+        var probing = rig.ProbeAsync("shop.test", "a");
+        var first = await AnswerAsync($"302 Found\r\nLocation: http://{next}/next");
+        var second = await AnswerAsync("200 OK");
+
+        Assert.Contains("probe_success 1", await probing);
+        string[] secrets = ["Authorization: Bearer t0ken", "Cookie: id=7"];
+        Assert.Equal(secrets, secrets.Intersect(first));
+        Assert.Equal(areSent ? secrets : [], secrets.Intersect(second));
+        Assert.Contains("X-Plain: a", second);
+
+        async Task<List<string>> AnswerAsync(string status)
+        {
+            using var client = await proxy.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            using var reader = new StreamReader(client.GetStream());
+            List<string> lines = [];
+            while (await reader.ReadLineAsync() is { Length: > 0 } line) lines.Add(line);
+            await client.GetStream().WriteAsync(
+                Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"));
+            return lines;
+        }
     }
 
     [Fact]
