@@ -79,7 +79,10 @@ internal sealed class TailSearch(LogProbe probe, ContainerPlace place, TimeProvi
             var connection = await probe.TryPeekAsync(request, cancel);
             if (connection?.FirstTimestamp <= place.Resume) return connection;
             connection?.Dispose();
-            if (search == DamageSearchesMax) throw new IOException("the log grows too fast to be checked for damage");
+            if (search < DamageSearchesMax) continue;
+            throw new IOException(connection is null
+                ? "the log cannot be opened to check it for damage"
+                : "the log grows too fast to be checked for damage");
         }
     }
 
