@@ -137,13 +137,17 @@ internal static partial class SecretMask
     public static string MaskUrl(string text)
     {
         if (!text.Contains("://", StringComparison.Ordinal))
-            return text.Contains('@') && BareAddress().IsMatch(text) ? MaskUrl($"://{text}")["://".Length..] : text;
+            return text.Contains('@') && BareAddress().IsMatch(text) ? MaskAddress(text) : text;
         var characters = text.ToCharArray();
         MaskCredentials(characters);
         return new string(characters);
     }
 
-    // The target of a probe needs no scheme. An image such as nginx:1.27@sha256:4c0f… does not match.
+    /// <summary>Hides the credentials in the address of a probe, whose scheme is optional.</summary>
+    public static string MaskAddress(string address) => address.Contains("://", StringComparison.Ordinal)
+        ? MaskUrl(address) : MaskUrl($"://{address}")["://".Length..];
+
+    // An image such as nginx:1.27@sha256:4c0f… does not match.
     [GeneratedRegex(@"^[^\s:/]+:[^\s/]+@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?:[/?]|$)")]
     private static partial Regex BareAddress();
 

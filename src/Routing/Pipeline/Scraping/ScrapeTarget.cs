@@ -97,14 +97,10 @@ public sealed record ScrapeTarget(
         (path.StartsWith('/') ? path : "/" + path).Replace("%", "%25", StringComparison.Ordinal)
         .Replace("?", "%3F", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal);
 
-    /// <summary>Hides the credentials in the address of a probe, whose scheme is optional.</summary>
-    internal static string MaskAddress(string address) => address.Contains("://", StringComparison.Ordinal)
-        ? SecretMask.MaskUrl(address) : SecretMask.MaskUrl($"://{address}")["://".Length..];
-
     private static string MaskParameter(string parameter)
     {
         var start = parameter.IndexOf('=', StringComparison.Ordinal) + 1;
-        var masked = Uri.EscapeDataString(MaskAddress(Uri.UnescapeDataString(parameter[start..])));
+        var masked = Uri.EscapeDataString(SecretMask.MaskAddress(Uri.UnescapeDataString(parameter[start..])));
         return parameter[..start] + masked.Replace("%2A", "*", StringComparison.Ordinal);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
 
@@ -93,7 +94,7 @@ internal sealed class BlackboxProber(
 
     private static ProbeStatus MaskSecrets(ProbeStatus status)
     {
-        var masked = ScrapeTarget.MaskAddress(status.Target);
+        var masked = SecretMask.MaskAddress(status.Target);
         return status with
         {
             Target = masked, Problem = status.Problem?.Replace(status.Target, masked, StringComparison.Ordinal),
