@@ -81,6 +81,9 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     /// <summary>Which metadata of samples was sent lately.</summary>
     public SentMetadata Metadata { get; }
 
+    /// <summary>It was idle, and has nothing left to seal.</summary>
+    public bool IsRetired => Volatile.Read(ref _isRetired);
+
     /// <summary>Takes over a small batch on the caller's thread, if the actor has no other one to append.</summary>
     /// <remarks>A wake of the actor costs more than a few lines do. And it would wait behind all sources that woke at
     /// the same time, while their batches pile up.</remarks>

@@ -29,6 +29,15 @@ internal sealed class SeriesFilter(Destination destination, SeriesLimiter limite
         _byTarget.Add(admission);
     }
 
+    /// <summary>Replaces all targets, and forgets the tenants that have none left.</summary>
+    public void SetTargets(IEnumerable<string> tenants)
+    {
+        _byTarget.Clear();
+        foreach (var tenant in tenants) AddTarget(tenant);
+        _tenants.Clear();
+        _tenants.AddRange(_byTarget.Distinct());
+    }
+
     /// <param name="series">The final labels of each sample of the batch.</param>
     /// <param name="targets">The target of each sample; negative if it is not sent. Refused samples get -1.</param>
     public void Apply(SampleBatch batch, ReadOnlySpan<LabelSet> series, Span<int> targets)

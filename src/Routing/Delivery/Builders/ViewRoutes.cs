@@ -37,7 +37,7 @@ internal sealed class ViewRoutes(
             (_series, _targets) = (new LabelSet[batch.Count + batch.Count / 2], new int[batch.Count + batch.Count / 2]);
         if (destination.Tenants.Version is var version && version != _tenantsVersion)
         {
-            Forget();
+            RemoveRetired();
             _tenantsVersion = version;
         }
 
@@ -112,6 +112,14 @@ internal sealed class ViewRoutes(
         var ages = settings.Endpoints.Where(endpoint => view.Endpoint.Length == 0 || endpoint.Name == view.Endpoint)
             .Select(endpoint => endpoint.AgeMax).DefaultIfEmpty().ToList();
         return ages.Contains(TimeSpan.Zero) ? TimeSpan.Zero : ages.Max();
+    }
+
+    /// <summary>The other builders stay, because a change of the settings has to seal them.</summary>
+    private void RemoveRetired()
+    {
+        Forget(); // the targets get new numbers
+        Builders.RemoveAll(builder => builder.IsRetired);
+        _filter?.SetTargets(Builders.Select(builder => builder.Tenant));
     }
 
     private Route Add(LabelSet labels)
