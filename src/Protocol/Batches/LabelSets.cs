@@ -112,7 +112,7 @@ public sealed class LabelSets
         foreach (var (hash, weak) in _sets)
             if (!weak.TryGetTarget(out _)) _sets.TryRemove(hash, out _);
         _count = _sets.Count;
-        _pruneAt = Math.Clamp(2 * _count, PrunedFrom, SetsMax);
+        _pruneAt = Math.Clamp(_count + _count / 4, PrunedFrom, SetsMax);
     }
 
     /// <summary>Targets of one kind expose the same names and values, which need one copy.</summary>

@@ -37,6 +37,12 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <summary>80 KB: below what the runtime keeps as a large object.</summary>
     private const int BatchSamplesMax = 2048;
 
+    /// <summary>A series that returns sooner, as behind a load balancer, keeps its labels.</summary>
+    private const int AbsentScrapesMax = 8;
+
+    /// <summary>Copying the table pays off once this part of it has ended.</summary>
+    private const int AbsentPart = 16;
+
     /// <summary>As in Prometheus: a sample from further ahead would keep later ones out.</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
 
@@ -138,6 +144,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         // Series that come and go: their labels are kept for a while, but not for good.
         _pageSeries = _counts.Kept + _counts.Dropped;
         if (_table.Count > 2 * _pageSeries + 1024) _table.Compact(_scrape);
+        else if (_scrape % AbsentScrapesMax == 0) ForgetAbsent();
         _places = null;
         return _counts;
     }
@@ -210,6 +217,16 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     internal void MarkStale(List<LabelSet> series, long now)
     {
         foreach (var labels in series) BatchWithRoom().Add(labels, now, SampleNumber.Stale);
+    }
+
+    private void ForgetAbsent()
+    {
+        var oldest = _scrape - AbsentScrapesMax;
+        var absent = 0;
+        // Another spelling of a series has no scrape of its own.
+        foreach (ref readonly var known in _table.All)
+            if (known.Scrape > 0 && known.Scrape < oldest) absent++;
+        if (absent > _table.Count / AbsentPart) _table.Compact(oldest);
     }
 
     private bool TryAddSeries(int at, in ExposedSample sample)

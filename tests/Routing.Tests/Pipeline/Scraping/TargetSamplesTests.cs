@@ -217,6 +217,32 @@ public sealed class TargetSamplesTests
     }
 
     [Fact]
+    public void Ended_series_are_forgotten_but_those_of_alternating_pages_are_kept()
+    {
+        var samples = Samples();
+        Read(samples, "a 1\nb 1\nended 1\n");
+
+        for (var i = 0; i < 40; i++)
+        {
+            Read(samples, i % 2 == 0 ? "a 1\n" : "b 1\n");
+            Assert.InRange(samples.SeriesKnown, 2, i < 16 ? 3 : 2);
+        }
+    }
+
+    [Fact]
+    public void A_series_with_reordered_labels_stays_live_while_others_are_forgotten()
+    {
+        const string Reordered = "a{y=\"2\",x=\"1\"} 1\n";
+        var samples = Samples();
+        Read(samples, "ended 1\na{x=\"1\",y=\"2\"} 1\n");
+        Read(samples, Reordered);
+
+        for (var i = 0; i < 40; i++) Assert.DoesNotContain("stale", Assert.Single(Read(samples, Reordered)));
+
+        Assert.Contains("stale", Assert.Single(Read(samples, "")));
+    }
+
+    [Fact]
     public void A_page_of_known_series_allocates_nothing()
     {
         var samples = Samples();
