@@ -9,39 +9,39 @@ internal sealed class SlidingCounts(TimeSpan period)
     /// <summary>A few lines in the first seconds are no rate.</summary>
     private const double SecondsMin = 10;
 
-    private readonly long[] _counts = new long[Buckets]; // the newest last
+    private long[] _counts = []; // from its first count to its last, so a short-lived service has one or two
     private long _newest;
 
     private TimeSpan Step => period / Buckets;
 
     public void Add(TimeSpan now, long count)
     {
-        Advance(now);
+        if (_counts.Length == 0 || GetBucket(now) > _newest)
+        {
+            _counts = [.. Read(now).AsSpan(..^1).TrimStart(0L), 0];
+            _newest = GetBucket(now);
+        }
+
         _counts[^1] += count;
     }
 
     /// <returns>The oldest first.</returns>
     public long[] Read(TimeSpan now)
     {
-        Advance(now);
-        return [.. _counts];
+        var counts = new long[Buckets];
+        var end = Buckets - (int)Math.Clamp(GetBucket(now) - _newest, 0, Buckets);
+        var kept = Math.Min(end, _counts.Length);
+        _counts.AsSpan(^kept).CopyTo(counts.AsSpan(end - kept));
+        return counts;
     }
 
     /// <returns>The average per second in the newest buckets, the last of which is incomplete.</returns>
     public double ReadRate(TimeSpan now, int buckets = Buckets)
     {
         var sum = Read(now).TakeLast(buckets).Sum();
-        var start = Step * Math.Max(0, _newest - buckets + 1);
+        var start = Step * Math.Max(0, GetBucket(now) - buckets + 1);
         return sum / Math.Max(SecondsMin, (now - start).TotalSeconds);
     }
 
-    private void Advance(TimeSpan now)
-    {
-        var bucket = now.Ticks / Step.Ticks;
-        var passed = (int)Math.Min(bucket - _newest, Buckets);
-        if (passed <= 0) return;
-        _counts.AsSpan(passed).CopyTo(_counts);
-        _counts.AsSpan(Buckets - passed).Clear();
-        _newest = bucket;
-    }
+    private long GetBucket(TimeSpan now) => now.Ticks / Step.Ticks;
 }
