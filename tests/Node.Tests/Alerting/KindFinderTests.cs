@@ -56,6 +56,24 @@ public sealed class KindFinderTests
         Assert.Equal(kinds, finder.Found.Count(kind => kind.Key.Fingerprint is not null));
     }
 
+    [Theory]
+    [InlineData(9, 1)]
+    [InlineData(11, 0)]
+    public void A_source_is_forgotten_after_ten_silent_minutes(int silentMinutes, int sources)
+    {
+        var entries = new OpenEntries();
+        var finder = CreateFinder("level>=error", entries);
+
+        for (var minute = 1; minute <= 1 + silentMinutes; minute++)
+        {
+            using var batch = minute == 1 ? CreateBatch(("", Header)) : CreateBatch();
+            var now = minute * TimeSpan.MillisecondsPerMinute;
+            finder.Read(batch, "", "", new int[batch.Count], Tenants, new ReadTime(now, now));
+        }
+
+        Assert.Equal(sources, entries.All.Count());
+    }
+
     [Fact]
     public void A_unit_of_the_journal_is_a_service_as_in_the_list_of_errors()
     {
@@ -79,9 +97,9 @@ public sealed class KindFinderTests
         Assert.Null(KindKey.Parse($"x{key.Format()}"));
     });
 
-    private static KindFinder CreateFinder(string filter) => new(
+    private static KindFinder CreateFinder(string filter, OpenEntries? entries = null) => new(
         [new LineCounter(new CounterSpec { Text = filter, WindowMs = 1000, ListsKinds = true, KeepsExample = true })],
-        new OpenEntries());
+        entries ?? new OpenEntries());
 
     private void Read(KindFinder finder, params (string Level, string Line)[] lines)
     {

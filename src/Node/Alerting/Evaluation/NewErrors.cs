@@ -38,8 +38,9 @@ internal sealed class NewErrors(AlertMemory memory)
 
     private readonly DataWords _data = new();
 
-    /// <summary>The families of this day, because the memory has only those that equal their base.</summary>
-    private readonly HashSet<(ServiceKey Service, ulong Family)> _families = [];
+    /// <summary>The families of this day, each hashed with its service. The memory has only those that equal their
+    /// base.</summary>
+    private readonly HashSet<ulong> _families = [];
 
     private readonly List<ReportedKind> _reported = [];
     private readonly Dictionary<ServiceKey, ServiceKinds> _recent = [];
@@ -165,7 +166,8 @@ internal sealed class NewErrors(AlertMemory memory)
         var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
         var service = memory.Kinds.Services.GetValueOrDefault(key);
         var isRemembered = service is not null && IsKnown(service, family, kind.ReadAt + State.ClockOffsetMs);
-        return !isRemembered && _families.Add((key, family));
+        var scope = ErrorKindId.Of($"{id} {key.Version} {family}", DataWords.GetScope(key.Tenant, key.Service));
+        return !isRemembered && _families.Add(scope);
     }
 
     /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>

@@ -37,7 +37,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         LogBatch batch, string component, string destination, ReadOnlySpan<int> targetOf, string[] tenants,
         ReadTime now)
     {
-        if (entries.TryBeginPeriod(now.Period) || entries.IsFull) Sweep(now);
+        if (entries.TryBeginMinute(now.MonotonicMs / TimeSpan.MillisecondsPerMinute) || entries.IsFull) Sweep(now);
         var isAwaited = false;
         OpenEntry? open = null;
         var target = -1;

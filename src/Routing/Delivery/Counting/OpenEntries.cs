@@ -11,7 +11,7 @@ internal sealed class OpenEntries
     private readonly ConcurrentDictionary<(string Destination, string Tenant, string Name), ReportedKinds> _services =
         [];
 
-    private long _bytes, _period;
+    private long _bytes, _minute;
     private int _count, _isAwaited;
 
     /// <summary>At a limit, all entries have to be ended, and their sources forgotten.</summary>
@@ -50,8 +50,8 @@ internal sealed class OpenEntries
             if (!used.Contains(service)) _services.TryRemove(key, out _);
     }
 
-    /// <returns>True for the first caller in a period.</returns>
-    public bool TryBeginPeriod(long period) => _period != period && Interlocked.Exchange(ref _period, period) != period;
+    /// <returns>True for the first caller in a minute.</returns>
+    public bool TryBeginMinute(long minute) => _minute != minute && Interlocked.Exchange(ref _minute, minute) != minute;
 
     /// <returns>Whether it was false before.</returns>
     public bool SetAwaited(bool isAwaited) => Interlocked.Exchange(ref _isAwaited, isAwaited ? 1 : 0) == 0;
