@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Actors;
 
@@ -76,7 +77,7 @@ internal sealed class HostLanes
         public Outcome? Recall(Proposal proposal) =>
             Last is { } last
                 && proposal.Fragments.Take(last.Finished.Length).Select(NameOf).SequenceEqual(last.Finished)
-                ? last.Outcome.Clone() : null;
+                ? Outcome.Parser.ParseFrom(last.Outcome) : null;
 
         /// <summary>Whether this writer has finished the fragments, so that no other one has reason to push them.
         /// A host that has restarted may propose them in other groups. Ids are no watermark: a backlog that is moved
@@ -90,8 +91,9 @@ internal sealed class HostLanes
             FragmentName[] earlier = Last is { } last ? [.. last.Earlier, .. last.Finished] : [];
             if (earlier.Length > EarlierFragmentsMax) earlier = earlier[^EarlierFragmentsMax..];
             FragmentName[] finished = [.. proposal.Fragments.Take(outcome.Finished.Count).Select(NameOf)];
-            var bytes = OutcomeBytes + (earlier.Length + finished.Length) * FragmentBytes + outcome.CalculateSize();
-            var remembered = new Remembered(key, earlier, finished, outcome, bytes);
+            var encoded = outcome.ToByteArray(); // a tenth of the object and its lists
+            var bytes = OutcomeBytes + (earlier.Length + finished.Length) * FragmentBytes + encoded.Length;
+            var remembered = new Remembered(key, earlier, finished, encoded, bytes);
             lock (lanes._gate)
             {
                 if (lanes._outcomes.TryGetValue(key, out var former)) lanes.Forget(former);
@@ -129,7 +131,7 @@ internal sealed class HostLanes
     private readonly record struct FragmentName(long Id, int Length, uint Checksum);
 
     private sealed record Remembered(
-        Key Lane, FragmentName[] Earlier, FragmentName[] Finished, Outcome Outcome, int Bytes);
+        Key Lane, FragmentName[] Earlier, FragmentName[] Finished, byte[] Outcome, int Bytes);
 
     private sealed class Shared(ByteGate gate)
     {
