@@ -22,7 +22,7 @@ public sealed class GrowthLimitTests
     public void Retention_explains_only_its_own_rate()
     {
         Assert.True(LevelsOff(round => 1000 + round * 4, retained: 4));
-        Assert.False(LevelsOff(round => 1000 + round * 5, retained: 4));
+        Assert.False(LevelsOff(round => 1_000_000 + round * 5, retained: 4));
     }
 
     private static bool LevelsOff(Func<long, long> value, long retained = 0) => new GrowthLimit(10, retained)

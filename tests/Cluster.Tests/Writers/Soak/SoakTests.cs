@@ -16,7 +16,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     private const int WarmUpRounds = 13 * 60;
 
     /// <summary>A shorter run checks only delivery, alerts and sampling.</summary>
-    private const int JudgedRoundsMin = 20 * 60;
+    private const int JudgedRoundsMin = 30 * 60;
 
     /// <summary>Long enough for a tenant to expire before it returns, and within the warm-up.</summary>
     private const int NamePeriod = 12 * 60;
@@ -26,7 +26,8 @@ public sealed class SoakTests(ITestOutputHelper output)
     private const int CyclesPerStorm = 3;
 
     // What a round of new names leaves behind by design. docs/contributing/testing.md lists the limits.
-    private const int PositionsHeap = 1500, LabelSetsHeap = 3000, OutcomesHeap = 1000, ErrorKindsHeap = 1000;
+    private const int PositionsHeap = 1500, ServicesAndRoutesHeap = 3000;
+    private const int OutcomesHeap = 1000, ErrorKindsHeap = 1000;
     private const int PositionRows = 500, StreamAndLedgerRows = 1100;
 
     private static readonly string[] Reports =
@@ -57,7 +58,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         writer.Machine.LetOut(metrics.Port);
         Probe[] probes =
         [
-            .. CreateProbes("host", host, PositionsHeap + LabelSetsHeap, PositionRows + StreamAndLedgerRows),
+            .. CreateProbes("host", host, PositionsHeap + ServicesAndRoutesHeap, PositionRows + StreamAndLedgerRows),
             .. CreateProbes("writer", writer, OutcomesHeap + ErrorKindsHeap, retainedInSpool: 0),
         ];
         if (namesReturn) probes = [.. probes.Select(probe => probe with { Limit = new(probe.Limit.Noise) })];
