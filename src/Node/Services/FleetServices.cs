@@ -58,7 +58,9 @@ internal sealed class FleetServices(Participation cluster, ListServices wanted, 
                 + "only findings and an average rate of lines.";
         }
 
-        if (!wanted.OnlyNames && rows.Exists(row => row.Errors is null && row.BytesPerDay is not null))
+        // A store does not list a service whose lines are all older, so the remedy would not help there.
+        var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
+        if (!wanted.OnlyNames && recent.Any(row => row.Errors is null && row.BytesPerDay is not null))
             yield return "Counting errors needs a level label or stored lines: start Weir with `--store.copy 3d`.";
     }
 

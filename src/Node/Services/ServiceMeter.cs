@@ -16,6 +16,11 @@ internal sealed class ServiceMeter(TimeProvider time)
     /// <summary>The rate of lines covers up to five minutes.</summary>
     private const int RateBuckets = 2;
 
+    private const int CatchUpBytesMin = 64 * 1024;
+
+    /// <summary>After this, a small fragment from the beginning of a file means that the file is new.</summary>
+    private static readonly TimeSpan DiscoveryTime = TimeSpan.FromSeconds(15);
+
     /// <summary>For this long after a start, old lines are history, which says nothing about a rate.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromMinutes(5);
 
@@ -50,7 +55,8 @@ internal sealed class ServiceMeter(TimeProvider time)
         lock (_gate)
         {
             var now = Now;
-            var isHistory = now < CatchUpTime && (fragment.HasOldLines || facts.TimestampMin < _startClock);
+            var isFirstRead = fragment.HasOldLines && (now < DiscoveryTime || facts.LineBytes >= CatchUpBytesMin);
+            var isHistory = now < CatchUpTime && (isFirstRead || facts.TimestampMin < _startClock);
             for (var i = 0; i < counts.Count; i++)
             {
                 var count = counts[i];

@@ -32,6 +32,19 @@ public sealed class ServiceMeterTests
         Assert.Empty(api.Errors);
     }
 
+    [Theory]
+    [InlineData(2, 10, 0)]
+    [InlineData(60, 5000, 0)]
+    [InlineData(60, 10, 10)]
+    public void A_new_file_counts_but_the_files_from_before_the_start_do_not(int second, int lines, long counted)
+    {
+        _time.Advance(TimeSpan.FromSeconds(second));
+
+        _meter.Add(Create("jobs", lines, isOld: true));
+
+        Assert.Equal(counted, Assert.Single(Read()).Lines.Sum());
+    }
+
     [Fact]
     public void A_silent_service_is_listed_for_a_day()
     {
