@@ -54,7 +54,7 @@ internal static partial class SecretMask
                     secretName = inHeaders || IsHidden(text.AsSpan(at + 1, Math.Max(0, end - at - 1)));
                 else if ((secretName || hasSecretUrl) && !IsVariable(text, at, end))
                     text.AsSpan(at + 1, Math.Max(0, end - at - 1)).Fill('*');
-                else MaskCredentials(text.AsSpan(at, end - at));
+                else MaskInString(text.AsSpan(at + 1, Math.Max(0, end - at - 1)));
                 at = end;
             }
             else if (char.IsLetter(text[at]))
@@ -68,8 +68,33 @@ internal static partial class SecretMask
                 if (secretName) at = MaskPlain(text, end + 1);
             }
         }
+
+        // YAML needs no quotes around a URL, and a string can contain several.
+        foreach (var url in UrlTail().EnumerateMatches(source.LineText(line)))
+            MaskCredentials(text.AsSpan(url.Index, url.Length));
         return new string(text);
     }
+
+    // A string can be an address or a document, such as blackbox modules. Finding the end of a value in a document
+    // would take its parser, so all the rest is hidden.
+    private static void MaskInString(Span<char> text)
+    {
+        var original = text.ToString();
+        MaskUrl(original).CopyTo(text);
+        foreach (Match key in DocumentKey().Matches(original))
+        {
+            var name = key.Groups[1].Value;
+            var value = text[(key.Index + key.Length)..];
+            if (HeaderMaps.Contains(name) || (IsHidden(name) && value is not ['{', ..])) value.Fill('*');
+        }
+    }
+
+    [GeneratedRegex("""://[^\s"`]+""")]
+    private static partial Regex UrlTail();
+
+    // In a map of YAML or JSON, or after an escaped line break. "a:80,auth:80" has none.
+    [GeneratedRegex("""(?:[{,]|\\n)[\s\\"']*([\w-]+)(?:\\?["']\s*:\s*|\s*:(?:\s+|(?=\\n)))""")]
+    private static partial Regex DocumentKey();
 
     // sys.env("LOKI_PASSWORD"): the name of a variable is no secret, and often what is wrong. Capitals only: who wrote
     // the password itself there must not see it shown.

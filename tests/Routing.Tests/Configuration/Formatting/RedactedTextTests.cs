@@ -13,6 +13,12 @@ public sealed class RedactedTextTests
     [InlineData("config.alloy", "// password = \"hunter2\"\na \"b\" {\n\tx = 1\n}\n")]
     [InlineData("promtail.yaml", "clients:\n  - url: http://loki\n    bearer_token: hunter2\n")]
     [InlineData("promtail.yaml", "clients:\n  - basic_auth:\n      password: |\n        hunter2\n    tenant_id: a\n")]
+    [InlineData("promtail.yaml", "clients:\n  - url: https://12345:hunter2@loki/push\n")]
+    [InlineData("config.alloy", """a { targets = [{ address = "u:hunter2@shop:80/up" }] }""")]
+    [InlineData("config.alloy", """a { config = "{ http: { basic_auth: { username: u, password: hunter2 } } }" }""")]
+    [InlineData("config.alloy", """a { config = "{\"http\":{\"bearer_token\":\"hunter2\"}}" }""")]
+    [InlineData("config.alloy", """a { config = "http:\n  headers:\n    X-Id: hunter2\n" }""")]
+    [InlineData("config.alloy", """a { config = `{ a: http://one/, proxy_url: http://u:hunter2@two/ }` }""")]
     public void A_credential_is_shown_nowhere_and_no_line_moves(string name, string text)
     {
         var shown = RedactedText.Of(new SourceFile(name, text));
@@ -33,6 +39,16 @@ public sealed class RedactedTextTests
         Assert.Equal("// **kept**\na \"b\" {\n\tpassword = \"***\"\n\tx = 1\n}\n",
             RedactedText.Of(new SourceFile("config.alloy", text)));
     }
+
+    [Theory]
+    [InlineData("""a { config = "{ modules: { auth: { prober: http } } }" }""")]
+    [InlineData("""a { expression = `token: (\S+)` }""")]
+    [InlineData("""a { selector = `{app="shop", auth="on"}` }""")]
+    [InlineData("""a { brokers = "shop:80,auth:80" }""")]
+    [InlineData("""a { image = "nginx:1.27@sha256:4c0f" }""")]
+    [InlineData("- url: http://loki:3100 # ask ops@example.com")]
+    public void Text_that_only_resembles_a_credential_stays_readable(string text) =>
+        Assert.Equal(text, RedactedText.Of(new SourceFile("config.alloy", text)));
 
     [Fact]
     public void What_is_no_credential_stays_readable()
