@@ -39,6 +39,9 @@ internal sealed class TrialFleet : IAsyncDisposable
     /// <summary>Of the next nodes.</summary>
     public bool IsIPv6Only { get; set; }
 
+    /// <summary>As <c>NAME=value</c>, for the nodes that are added later.</summary>
+    public List<string> Variables { get; } = [];
+
     public string HostToken { get; private set; } = "";
 
     /// <summary>Runs a trial with a fleet of its own. When it fails, the output has the logs of all nodes.</summary>
@@ -163,6 +166,7 @@ internal sealed class TrialFleet : IAsyncDisposable
     private async Task<FleetNode> AddAsync(string name, string program)
     {
         var node = new FleetNode(name, Folder, await _switch.PlugAsync(IsIPv6Only), program);
+        node.Variables.AddRange(Variables);
         _nodes.Enqueue(node);
         return node;
     }

@@ -25,6 +25,10 @@ public sealed class SoakTests(ITestOutputHelper output)
     /// pass for one. So only the last cycle before the next storm is judged.</summary>
     private const int CyclesPerStorm = 3;
 
+    /// <summary>Each thread keeps about 0.4 MB of pooled buffers, and the number of threads varies by ten. Under memory
+    /// pressure, the pool releases them after every full collection.</summary>
+    private const string MemoryPressure = "DOTNET_GCHighMemPercent=1";
+
     // What a round of new names leaves behind by design. docs/contributing/testing.md lists the limits.
     private const int PositionsHeap = 1500, ServicesAndRoutesHeap = 3000;
     private const int OutcomesHeap = 1000, ErrorKindsHeap = 1000;
@@ -51,6 +55,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         await using var engine = await FakeEngine.StartAsync();
         using var receiver = new WebhookSink();
         using var metrics = new WebhookSink();
+        fleet.Variables.Add(MemoryPressure);
         await fleet.StartAsync(writers: 1, hosts: 1);
         var (host, writer, names) = (fleet.Hosts[0], fleet.Writers[0], namesReturn ? "returning" : "new");
         var load = new ChurnLoad(fleet, engine) { NamePeriod = namesReturn ? NamePeriod : int.MaxValue };
@@ -162,7 +167,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         var spool = Directory.GetFiles(node.Storage, "spool.db", SearchOption.AllDirectories).Single();
         return
         [
-            new($"{role}_heap_bytes", new(512 << 10, retainedInHeap), node.Process.MeasureHeapAsync),
+            new($"{role}_heap_bytes", new(512 << 10, retainedInHeap), () => MeasureHeapAsync(node)),
             new($"{role}_descriptors", new(20), () => CountAsync("fd")),
             new($"{role}_threads", new(12), () => CountAsync("task")),
             new($"{role}_series", new(200), async () =>
@@ -173,6 +178,10 @@ public sealed class SoakTests(ITestOutputHelper output)
         Task<long> CountAsync(string folder) =>
             Task.FromResult(Directory.GetFileSystemEntries($"/proc/{node.Process.Id}/{folder}").LongLength);
     }
+
+    /// <summary>The first collection makes the pool release its buffers, and the second frees them.</summary>
+    private static async Task<long> MeasureHeapAsync(FleetNode node) =>
+        Math.Min(await node.Process.MeasureHeapAsync(), await node.Process.MeasureHeapAsync());
 
     /// <summary>Page size times page count, from SQLite's header. The file's length would hide growth, because it
     /// includes a reserve of up to 5 MiB.</summary>
