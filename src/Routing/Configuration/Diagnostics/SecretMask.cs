@@ -69,10 +69,19 @@ internal static partial class SecretMask
             }
         }
 
-        // YAML needs no quotes around a URL, and a string can contain several.
-        foreach (var url in UrlTail().EnumerateMatches(source.LineText(line)))
-            MaskCredentials(text.AsSpan(url.Index, url.Length));
+        MaskAddresses(source.LineText(line), text);
         return new string(text);
+    }
+
+    // YAML needs no quotes around an address. It is read from the original, because a mask can hide its scheme.
+    private static void MaskAddresses(ReadOnlySpan<char> original, Span<char> text)
+    {
+        foreach (var word in Word().EnumerateMatches(original))
+        {
+            var masked = MaskUrl(original.Slice(word.Index, word.Length).ToString());
+            for (var i = 0; i < masked.Length; i++)
+                if (masked[i] == '*') text[word.Index + i] = '*';
+        }
     }
 
     // A string can be an address or a document, such as blackbox modules. Finding the end of a value in a document
@@ -89,8 +98,8 @@ internal static partial class SecretMask
         }
     }
 
-    [GeneratedRegex("""://[^\s"`]+""")]
-    private static partial Regex UrlTail();
+    [GeneratedRegex("""[^\s"`]+""")]
+    private static partial Regex Word();
 
     // In a map of YAML or JSON, or after an escaped line break. "a:80,auth:80" has none.
     [GeneratedRegex("""(?:[{,]|\\n)[\s\\"']*([\w-]+)(?:\\?["']\s*:\s*|\s*:(?:\s+|(?=\\n)))""")]
@@ -173,7 +182,7 @@ internal static partial class SecretMask
         ? MaskUrl(address) : MaskUrl($"://{address}")["://".Length..];
 
     // An image such as nginx:1.27@sha256:4c0f… does not match.
-    [GeneratedRegex(@"^[^\s:/]+:[^\s/]+@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?:[/?]|$)")]
+    [GeneratedRegex(@"^[^\s:/]+:[^\s/]+@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?:[/?,\]}']|$)")]
     private static partial Regex BareAddress();
 
     // A request's body is no credential, and may hold some.
@@ -211,22 +220,23 @@ internal static partial class SecretMask
         return Math.Min(end, text.Length);
     }
 
-    // http://user:password@host/path?token=…&page=1
+    // http://user:password@host/path?token=…&page=1, and any further URL in a list or a parameter.
     private static void MaskCredentials(Span<char> text)
     {
-        var scheme = text.IndexOf("://", StringComparison.Ordinal);
-        if (scheme < 0) return;
-        var authority = text[(scheme + 3)..];
-        var end = authority.IndexOfAny('/', '?', '#');
-        var at = (end < 0 ? authority : authority[..end]).LastIndexOf('@');
-        if (at >= 0) authority[(authority[..at].IndexOf(':') + 1)..at].Fill('*');
-        for (var query = authority.IndexOf('?'); query >= 0;)
+        for (var rest = text; rest.IndexOf("://", StringComparison.Ordinal) is >= 0 and var scheme;)
         {
-            authority = authority[(query + 1)..];
-            query = authority.IndexOf('&');
-            var parameter = query < 0 ? authority : authority[..query];
-            var equals = parameter.IndexOf('=');
-            if (equals >= 0 && IsSecretName(parameter[..equals])) parameter[(equals + 1)..].Fill('*');
+            rest = rest[(scheme + "://".Length)..];
+            var end = rest.IndexOfAny('/', '?', '#');
+            var at = (end < 0 ? rest : rest[..end]).LastIndexOf('@');
+            if (at >= 0) rest[(rest[..at].IndexOf(':') + 1)..at].Fill('*');
+        }
+
+        for (var next = text.IndexOf('?'); next >= 0; next = text.IndexOfAny('?', '&'))
+        {
+            text = text[(next + 1)..];
+            var equals = text.IndexOfAny('=', '?', '&');
+            if (equals < 0 || text[equals] != '=' || !IsSecretName(text[..equals])) continue;
+            text[(equals + 1)..(text.IndexOf('&') is >= 0 and var end ? end : text.Length)].Fill('*');
         }
     }
 }

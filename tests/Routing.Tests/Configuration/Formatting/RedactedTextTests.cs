@@ -19,6 +19,12 @@ public sealed class RedactedTextTests
     [InlineData("config.alloy", """a { config = "{\"http\":{\"bearer_token\":\"hunter2\"}}" }""")]
     [InlineData("config.alloy", """a { config = "http:\n  headers:\n    X-Id: hunter2\n" }""")]
     [InlineData("config.alloy", """a { config = `{ a: http://one/, proxy_url: http://u:hunter2@two/ }` }""")]
+    [InlineData("config.alloy", """a { servers = "http://one/,http://u:hunter2@two/" }""")]
+    [InlineData("config.alloy", """a { url = "http://one/probe?target=http://u:hunter2@two/" }""")]
+    [InlineData("config.alloy", """a { url = "http://one/probe?target=http://two/?token=a?hunter2&b=1" }""")]
+    [InlineData("promtail.yaml", "- url: https://0123456789abcdef0123456789abcdef:hunter2@loki/push")]
+    [InlineData("promtail.yaml", "proxy_url: u:hunter2@proxy:3128")]
+    [InlineData("promtail.yaml", "targets: [u:hunter2@one:80, v:hunter2@two]")]
     public void A_credential_is_shown_nowhere_and_no_line_moves(string name, string text)
     {
         var shown = RedactedText.Of(new SourceFile(name, text));
@@ -47,6 +53,8 @@ public sealed class RedactedTextTests
     [InlineData("""a { brokers = "shop:80,auth:80" }""")]
     [InlineData("""a { image = "nginx:1.27@sha256:4c0f" }""")]
     [InlineData("- url: http://loki:3100 # ask ops@example.com")]
+    [InlineData("targets: [http://one:80/a@b?page=1,http://two:80/?token&page=2]")]
+    [InlineData("units: [getty@tty1.service, nginx:1.27@sha256:4c0f]")]
     public void Text_that_only_resembles_a_credential_stays_readable(string text) =>
         Assert.Equal(text, RedactedText.Of(new SourceFile("config.alloy", text)));
 
