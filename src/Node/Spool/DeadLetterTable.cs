@@ -26,9 +26,13 @@ internal sealed class DeadLetterTable(SqliteDatabase database, LedgerTable ledge
             + $"SELECT tenant FROM dead_letters GROUP BY tenant ORDER BY sum(length(body) + {RowBytes}) DESC LIMIT 1"
             + ") ORDER BY id LIMIT 1");
 
-    // A tenant at its series limit adds letters with every scrape, for days.
-    private readonly SqliteStatement _oldestAtSeriesLimit =
-        database.Prepare("SELECT id FROM dead_letters WHERE detail LIKE '%series limit%' ORDER BY id LIMIT 1");
+    // A tenant at its series limit adds letters with every scrape, for days. Only the text before the first label value
+    // counts, because a value can contain any words.
+    private readonly SqliteStatement _oldestAtSeriesLimit = database.Prepare("""
+        SELECT id FROM dead_letters WHERE substr(detail, 1, instr(detail || '="', '="')) LIKE '%series limit%'
+        ORDER BY id LIMIT 1
+        """);
+
     private readonly SqliteStatement _find = database.Prepare(
         "SELECT length(body), account, destination, tenant, entries, line_bytes FROM dead_letters WHERE id = ?1");
 

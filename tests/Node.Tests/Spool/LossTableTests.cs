@@ -55,13 +55,15 @@ public sealed class LossTableTests : IAsyncLifetime
         Assert.Equal("loss.dead_letters_evicted", Assert.Single(spool.ListLosses()).Code);
     }
 
-    [Fact]
-    public async Task Dead_letters_of_a_series_limit_evict_no_others()
+    [Theory]
+    [InlineData("too old", "the active series limit")]
+    [InlineData("""too old: {alert="series limit"}""", """user=a: per-user series limit exceeded for {job="b"}""")]
+    public async Task Dead_letters_of_a_series_limit_evict_no_others(string other, string limit)
     {
         _rig.Options = _rig.Options with { DeadLetterBytesMax = 45_000 };
         ISpool spool = await _rig.ReopenAsync();
         var letters = Enumerable.Range(0, 9).Select(
-            i => SpoolRig.Letter(i, length: 10_000) with { Detail = i == 0 ? "too old" : "the active series limit" });
+            i => SpoolRig.Letter(i, length: 10_000) with { Detail = i == 0 ? other : limit });
 
         await spool.CommitAsync(new SpoolTransaction { DeadLetters = [.. letters] }, default);
 

@@ -2,8 +2,10 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Backends.Mimir;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Prometheus;
@@ -39,7 +41,7 @@ internal static partial class SampleRefusal
     /// push of version 1.0 back, and names no series.</summary>
     public static bool IsRestKept(in Settlement answer) => answer.Status == Conflict
         || MimirErrors.GetEffect(answer.Status, answer.Detail) != MimirEffect.Unknown
-        || answer.Detail.Contains("series limit", StringComparison.Ordinal) || Series().IsMatch(answer.Detail);
+        || Rejections.Classify(answer.Detail) == RejectionFaults.SeriesLimit || Series().IsMatch(answer.Detail);
 
     /// <summary>Thanos lists every kind of item that it rejects. If it lists only exemplars, it has all samples.
     /// </summary>
