@@ -165,9 +165,9 @@ internal sealed class NewErrors(AlertMemory memory)
         if (_families.Count >= FamiliesMax) _families.Clear();
         var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
         var service = memory.Kinds.Services.GetValueOrDefault(key);
-        var isRemembered = service is not null && IsKnown(service, family, kind.ReadAt + State.ClockOffsetMs);
-        var scope = ErrorKindId.Of($"{id} {key.Version} {family}", DataWords.GetScope(key.Tenant, key.Service));
-        return !isRemembered && _families.Add(scope);
+        if (service is not null && IsKnown(service, family, kind.ReadAt + State.ClockOffsetMs)) return false;
+        var scope = StableHash.Combine(DataWords.GetScope(key.Tenant, key.Service), (ulong)key.Version);
+        return _families.Add(ErrorKindId.Of(id, StableHash.Combine(scope, family)));
     }
 
     /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>
