@@ -98,11 +98,12 @@ internal static class AlertsCommand
         var matchers = arguments.Select(argument => argument.Contains('=') ? argument : $"alertname={argument}");
         var query = string.Concat(matchers.Select(matcher => $"match={Escape(matcher)}&"));
         var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}{options}", null, cancel);
-        client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: weir alerts unsilence {made.Id}");
+        var command = client.Remedies.Complete("weir alerts");
+        client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: {command} unsilence {made.Id}");
         if (made.Matchers.ContainsKey("error_kind")) return ExitCodes.Done; // it folds a known error, without an alert
         var matchable = answer.Alerts.Concat(answer.History.Where(alert => alert.State == "event"));
         if (!matchable.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
-            client.Errors.WriteLine("weir: the silence matches no current alert; `weir alerts` lists them");
+            client.Errors.WriteLine($"weir: the silence matches no current alert; `{command}` lists them");
         return ExitCodes.Done;
     }
 
@@ -146,7 +147,7 @@ internal static class AlertsCommand
         if (isUnconfigured && !IsPiped(screen) && answer.Alerts.Count == 0)
             screen.WriteWrapped($"No notifications are sent. {SetupHint}");
         NewErrorText.Print(answer, screen);
-        PrintHostNotes(answer, screen);
+        PrintHostNotes(answer, screen, client.Remedies);
         foreach (var one in answer.Silences)
         {
             var matchers = IsPiped(screen) ? Format(one.Matchers) : FormatMatchers(one);
@@ -162,7 +163,7 @@ internal static class AlertsCommand
         if (answer.UnroutedRules > 0)
         {
             var rules = Amount.Of(answer.UnroutedRules, "rule has", "rules have");
-            screen.WriteWrapped($"{rules} no receiver. See `weir alerts rules`.", Tone.Warning);
+            screen.WriteWrapped(client.Remedies.AddTo($"{rules} no receiver. See `weir alerts rules`."), Tone.Warning);
         }
 
         if (answer.MissingNodes.Count == 0) return;
@@ -200,7 +201,7 @@ internal static class AlertsCommand
         }
     }
 
-    private static void PrintHostNotes(AlertsAnswer answer, Screen screen)
+    private static void PrintHostNotes(AlertsAnswer answer, Screen screen, RemedyOptions remedies)
     {
         if (!answer.SendsHostFindings && answer.Alerts.Any(alert => alert.Check is not null))
         {
@@ -216,8 +217,8 @@ internal static class AlertsCommand
             screen.WriteWrapped(Readable.Line($"Not checked: {place}: {part.Reason}"));
         }
 
-        if (answer.UncheckedCount > parts.Count)
-            screen.WriteWrapped($"Not checked: {answer.UncheckedCount - parts.Count} more. See `weir alerts --json`.");
+        var more = answer.UncheckedCount - parts.Count;
+        if (more > 0) screen.WriteWrapped(remedies.AddTo($"Not checked: {more} more. See `weir alerts --json`."));
     }
 
     /// <summary>Scripts search the output for any label, also for the default tenant.</summary>

@@ -51,10 +51,20 @@ internal sealed class ServicesCommand
         // --watch clears the terminal, and with it anything on stderr.
         var notes = client.Screen.Width is null ? client.Screen with { Output = client.Errors } : client.Screen;
         var isUnknown = name.Length > 0 && list.Services.Count == 0;
-        if (isUnknown) notes.WriteWrapped($"weir: no service is named {name}: `weir services` lists them");
+        if (isUnknown) notes.WriteWrapped($"weir: no service is named {name}: {Suggest(name, client.Remedies)}");
         foreach (var note in list.Notes) notes.WriteWrapped(note);
         foreach (var missing in list.Missing) notes.WriteWrapped($"The list is partial: {missing}", Tone.Warning);
         if (list.Missing.Count > 0) return ExitCodes.Undecided;
         return isUnknown ? ExitCodes.Failed : ExitCodes.Done;
+    }
+
+    /// <summary><c>weir errors</c> prints the tenant before a service.</summary>
+    private static string Suggest(string name, RemedyOptions remedies)
+    {
+        var command = remedies.Complete("weir services");
+        var hint = $"`{command}` lists them";
+        if (name.Split('/', 2) is not [{ Length: > 0 } tenant, { Length: > 0 } service]) return hint;
+        return $"{hint}. If {tenant} is a tenant, run "
+            + $"`{command} --tenant {RemedyOptions.Quote(tenant)} {RemedyOptions.Quote(service)}`";
     }
 }

@@ -182,6 +182,9 @@ public sealed class AlertingTests : FaultTrial
         var configuration = $"alerting {{\n{Rule}{Receiver()} }}";
         await StartAsync(configuration);
         await AlertsAsync(1, "silence", "web-3");
+        var printed = (await AlertsAsync(0, "silence", "alertname=Other")).Trim().Split();
+        Assert.Equal(["weir", "alerts", "--addr", Admin.Address.Authority, "unsilence"], printed[^6..^1]);
+        Assert.Equal(0, await InvokeAsync([AlertsCommand.Create()], printed[^5..]));
         var id = (await AlertsAsync(0, "silence", "alertname=Failed", "--for", "1d")).Trim().Split()[^1];
         Assert.Contains("matches no current alert", Errors.ToString(), StringComparison.Ordinal);
         await RestartAsync(configuration);

@@ -29,6 +29,8 @@ public sealed class FleetServicesTests : OperatorTrial
         var row = Assert.Single(JsonText.Read<ServiceList>(Encoding.UTF8.GetBytes($"{Output}")).Services);
         Assert.Equal(("test", 2, null), (row.Name, row.BacklogLines, row.Errors));
         Assert.Equal(1, await RunAsync(rig, "services", "test", "--tenant", "nobody"));
+        Assert.Equal(1, await RunAsync(rig, "services", "shop/test"));
+        Assert.Matches(@"`weir services --addr \S+ --tenant shop test`", $"{Errors}");
     }
 
     [Theory]

@@ -14,6 +14,8 @@ internal sealed partial class RemedyOptions(params (string Name, string? Value)[
 
     public string AddTo(string remedy) => AskingCommand().Replace(remedy, command => $"{command.Value[..^1]}{_text}`");
 
+    public string Complete(string command) => command + _text;
+
     /// <returns>One word for a shell.</returns>
     public static string Quote(string value) =>
         PlainWord().IsMatch(value) ? value : $"'{value.Replace("'", @"'\''", StringComparison.Ordinal)}'";
