@@ -35,7 +35,8 @@ internal static partial class SecretMask
     public static string Mask(SourceFile source, int line)
     {
         var text = source.LineText(line).ToString().ToCharArray();
-        var inHeaders = StandsInHeaders(source, line);
+        var inHeaders = StandsInHeaders(source, line, out var isYaml);
+        if (inHeaders && isYaml && !YamlKey().IsMatch(text)) text.AsSpan().TrimStart("- ").Fill('*');
         var hasSecretUrl = MayHaveReceiverUrl(source, line);
         var secretName = false;
         for (var at = 0; at < text.Length; at++)
@@ -50,12 +51,13 @@ internal static partial class SecretMask
             {
                 var end = EndOfString(text, at);
                 var isValue = text.AsSpan(0, at).TrimEnd() is [.., '=' or ':'];
-                if (!isValue && IsName(text, end))
+                var isName = !isValue && IsName(text, end);
+                if (isName)
                     secretName = inHeaders || IsHidden(text.AsSpan(at + 1, Math.Max(0, end - at - 1)));
                 else if ((secretName || hasSecretUrl) && !IsVariable(text, at, end))
                     text.AsSpan(at + 1, Math.Max(0, end - at - 1)).Fill('*');
                 else MaskInString(text.AsSpan(at + 1, Math.Max(0, end - at - 1)));
-                at = end;
+                at = isName && secretName ? MaskPlain(text, end + 1) : end;
             }
             else if (char.IsLetter(text[at]))
             {
@@ -101,6 +103,9 @@ internal static partial class SecretMask
     [GeneratedRegex("""[^\s"`]+""")]
     private static partial Regex Word();
 
+    [GeneratedRegex("""^\s*["']?[\w-]+["']?\s*:(?:\s|$)""")]
+    private static partial Regex YamlKey();
+
     // In a map of YAML or JSON, or after an escaped line break. "a:80,auth:80" has none.
     [GeneratedRegex("""(?:[{,]|\\n)[\s\\"']*([\w-]+)(?:\\?["']\s*:\s*|\s*:(?:\s+|(?=\\n)))""")]
     private static partial Regex DocumentKey();
@@ -131,20 +136,22 @@ internal static partial class SecretMask
         }
     }
 
-    // By how configurations are laid out: the text may be broken anywhere.
-    private static bool StandsInHeaders(SourceFile source, int line)
+    // By how configurations are laid out: the text may be broken anywhere. The lines below a "password:" count too.
+    private static bool StandsInHeaders(SourceFile source, int line, out bool isYaml)
     {
         // In YAML a map ends where the lines are indented no more.
-        var (isInside, isYaml, begin) = (false, false, 0);
+        (var isInside, isYaml, var begin) = (false, false, 0);
         for (var above = Math.Max(1, line - HeaderLinesMax); above <= line; above++)
         {
             var text = source.LineText(above);
-            var trimmed = text.Trim();
-            var indent = text.Length - text.TrimStart().Length;
+            var content = text.TrimStart("- \t");
+            var trimmed = content[..(content.IndexOf('#') is >= 0 and var comment ? comment : content.Length)].Trim();
+            var indent = text.Length - content.Length;
             isInside &= trimmed.IsEmpty || (isYaml ? indent > begin : trimmed[0] != '}');
             if (above == line) break;
             var name = trimmed[..(trimmed.IndexOfAny(" \t=:") is >= 0 and var end ? end : trimmed.Length)];
-            if (isInside || trimmed is not [.., '{' or ':'] || !HeaderMaps.Contains(name.ToString())) continue;
+            if (isInside || trimmed is not [.., '{' or ':']) continue;
+            if (!HeaderMaps.Concat(MistypedWords).Contains(name.ToString())) continue;
             (isInside, isYaml, begin) = (true, trimmed[^1] == ':', indent);
         }
 
@@ -162,7 +169,7 @@ internal static partial class SecretMask
         var start = colon + 1;
         while (start < text.Length && char.IsWhiteSpace(text[start])) start++;
         var value = text.AsSpan(start);
-        if (value.IsEmpty || value[0] is '"' or '\'' or '[' or '{' or '|' or '>') return start - 1;
+        if (value.IsEmpty || value[0] is '"' or '\'' or '{' or '|' or '>') return start - 1;
         if (value is not ['$', '{', .., '}'] || value.Contains(':')) value.Fill('*');
         return text.Length;
     }

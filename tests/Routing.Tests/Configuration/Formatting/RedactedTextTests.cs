@@ -25,6 +25,12 @@ public sealed class RedactedTextTests
     [InlineData("promtail.yaml", "- url: https://0123456789abcdef0123456789abcdef:hunter2@loki/push")]
     [InlineData("promtail.yaml", "proxy_url: u:hunter2@proxy:3128")]
     [InlineData("promtail.yaml", "targets: [u:hunter2@one:80, v:hunter2@two]")]
+    [InlineData("promtail.yaml", "http_headers:\n  X-Id: {secrets: [hunter2]}")]
+    [InlineData("promtail.yaml", "http_headers:\n  X-Id:\n    values:\n    - hunter2\n    - 'hunter2'")]
+    [InlineData("promtail.yaml", "proxy_connect_header: {X-Id: [hunter2]}")]
+    [InlineData("promtail.yaml", "- headers: # of the gateway\n# shop\n    X-Id: hunter2")]
+    [InlineData("promtail.yaml", "headers:\n  \"X-Id\": hunter2")]
+    [InlineData("promtail.yaml", "password:\n  hunter2")]
     public void A_credential_is_shown_nowhere_and_no_line_moves(string name, string text)
     {
         var shown = RedactedText.Of(new SourceFile(name, text));
@@ -55,6 +61,7 @@ public sealed class RedactedTextTests
     [InlineData("- url: http://loki:3100 # ask ops@example.com")]
     [InlineData("targets: [http://one:80/a@b?page=1,http://two:80/?token&page=2]")]
     [InlineData("units: [getty@tty1.service, nginx:1.27@sha256:4c0f]")]
+    [InlineData("- headers:\n  tenant_id: a\n- headers:\n- url: http://loki\n  names:\n  - a")]
     public void Text_that_only_resembles_a_credential_stays_readable(string text) =>
         Assert.Equal(text, RedactedText.Of(new SourceFile("config.alloy", text)));
 
