@@ -5,11 +5,13 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.HostChecks;
 using Weir.Node.Metrics.Exporters.Unix;
 using Weir.Node.Tests.Alerting;
 using Weir.Node.Tests.Docker;
 using Weir.Node.Tests.Metrics.Exporters.Unix;
+using Weir.Protocol.Cluster;
 using Weir.Support;
 
 namespace Weir.Node.Tests.HostChecks;
@@ -239,6 +241,18 @@ public sealed class HostCheckTests : AlertTrial
     [InlineData("::1", "::1")]
     public void An_address_is_shown_without_its_secrets(string address, string shown) =>
         Assert.Equal(shown, ProbeCheck.HideSecrets(address));
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(600, true)]
+    public void A_failing_probe_states_no_duration_just_after_a_restart(int seconds, bool hasDuration)
+    {
+        var reading = new HostReading { Check = HostCheck.Probe, Subject = "shop", Value = seconds };
+
+        var finding = new HostFinding(new("a", "web", IsWriter: false, new()), reading, new(), now: 0);
+
+        Assert.Equal(hasDuration, finding.Summary.Any(char.IsAsciiDigit));
+    }
 
     private static async Task ServeAsync(TcpListener server, X509Certificate2 certificate)
     {

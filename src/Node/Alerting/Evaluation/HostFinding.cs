@@ -68,6 +68,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             + $"{Amount.Time(HostCheckLimits.CrashWindow)}, last with exit code {Cut(reading.Detail)}.",
         HostCheck.Down => $"{Service} on {node.Name} is down: it crashed with exit code {Cut(reading.Detail)}.",
         HostCheck.Health => $"{Service} on {node.Name} has {Amount.Of(reading.Value, "unhealthy container")}.",
+        // A node that has restarted does not know when the failure began.
+        HostCheck.Probe when reading.Value < Threshold =>
+            $"The probe of {Subject} from {node.Name} still fails: {Cut(reading.Detail)}",
         HostCheck.Probe => $"The probe of {Subject} from {node.Name} has failed for {Duration}: {Cut(reading.Detail)}",
         _ => string.Create(CultureInfo.InvariantCulture,
             $"The certificate of {Subject}, probed from {node.Name}, {Expiry}, on {ExpiresAt:yyyy-MM-dd HH:mm} UTC."),
