@@ -109,6 +109,8 @@ public sealed class RecordReader
         if (EmptyIsDefaultAttribute.AppliesTo(slot, field)) return;
         if (_isSecret && slot.Type == typeof(bool) && field is StringValue text && bool.TryParse(text.Text, out var on))
             field = on ? BoolValue.True : BoolValue.False;
+        if (slot.Name == "http_headers" && field is ObjectValue headers)
+            field = new ObjectValue(headers.Fields.ToDictionary(one => one.Key, one => ReadHeader(one.Value, path)));
         var found = new DiagnosticBag();
         if (!new ValueBinder(found).TryBind(field, slot.Type, new LiteralSyntax(Nowhere, field), out var value))
             Report(path, found.Items[0].Message);
@@ -117,6 +119,21 @@ public sealed class RecordReader
             Report(path, problem);
         else
             slot.Set(record, value);
+    }
+
+    /// <summary>Prometheus groups the values of a header by their origin.</summary>
+    private Value ReadHeader(Value header, string path)
+    {
+        if (header is not ObjectValue origins) return header;
+        var values = new List<Value>();
+        foreach (var (origin, list) in origins.Fields.OrderBy(field => field.Key != "values"))
+        {
+            if (list is NullValue or ArrayValue { Elements.Count: 0 }) continue;
+            if (origin is "values" or "secrets") values.AddRange((list as ArrayValue)?.Elements ?? [list]);
+            else Report(path, "only values and secrets are supported");
+        }
+
+        return new ArrayValue(values);
     }
 
     private void Report(string path, string problem)

@@ -189,8 +189,22 @@ internal sealed partial class Section
         }
         var fields = new List<(string, string)>();
         foreach (var one in lists.Entries)
-            if (TextsOf(one.Value, $"{field.Name}.{one.Key.Text}") is { } texts)
+            if (ReadHeader(one.Value, $"{field.Name}.{one.Key.Text}") is { } texts)
                 fields.Add((one.Key.Text, Literal.Texts(texts)));
         return Literal.Map(fields);
+    }
+
+    /// <summary>Prometheus groups the values of a header by their origin.</summary>
+    private IReadOnlyList<string>? ReadHeader(YamlNode node, string field)
+    {
+        if (node is not YamlMap origins) return TextsOf(node, field);
+        var texts = new List<string>();
+        foreach (var (origin, list) in origins.Entries.OrderBy(entry => entry.Key.Text != "values"))
+        {
+            if (list is YamlScalar { IsNull: true } or YamlList { Items.Count: 0 }) continue;
+            if (origin.Text is "values" or "secrets") texts.AddRange(TextsOf(list, field) ?? []);
+            else diagnostics.Error(origin.Place, $"invalid {PathOf(field)}: only values and secrets are supported");
+        }
+        return texts;
     }
 }

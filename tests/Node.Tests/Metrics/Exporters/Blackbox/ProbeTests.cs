@@ -76,6 +76,7 @@ public sealed class ProbeTests
         await using var rig = new BlackboxRig($$"""
             modules: { a: { prober: http, http: { bearer_token: t0ken,
               headers: { {{headers}} Cookie: id=7, X-Plain: a },
+              http_headers: { X-Key: { secrets: [b], values: [a], files: [] }, X-List: [c] },
               proxy_url: "http://{{proxy.LocalEndpoint}}", skip_resolve_phase_with_proxy: true } } }
             """);
 
@@ -84,7 +85,7 @@ public sealed class ProbeTests
         var second = await AnswerAsync("200 OK");
 
         Assert.Contains("probe_success 1", await probing);
-        string[] secrets = ["Authorization: Bearer t0ken", "Cookie: id=7"];
+        string[] secrets = ["Authorization: Bearer t0ken", "Cookie: id=7", "X-Key: a, b", "X-List: c"];
         Assert.Equal(secrets, secrets.Intersect(first));
         Assert.Equal(areSent ? secrets : [], secrets.Intersect(second));
         Assert.Contains("X-Plain: a", second);

@@ -1,0 +1,19 @@
+namespace Weir.Routing.Tests.Configuration.Promtail;
+
+public sealed class HeaderConversionTests
+{
+    private const string Job = "scrape_configs: [{job_name: j, journal: {}}]\n";
+
+    [Theory]
+    [InlineData("{secrets: [b], values: [a], files: []}", false)]
+    [InlineData("[a, b]", false)]
+    [InlineData("{values: [a], files: [/run/b]}", true)]
+    public void A_header_keeps_all_its_values_or_is_rejected(string header, bool isRejected)
+    {
+        var (result, found) = Converting.File(
+            $"{Job}client:\n  url: http://loki/loki/api/v1/push\n  http_headers:\n    X-Id: {header}\n");
+
+        Assert.Equal(isRejected, found.HasErrors);
+        if (!isRejected) Assert.Contains("""X-Id" = ["a", "b"]""", result!.AlloyText, StringComparison.Ordinal);
+    }
+}
