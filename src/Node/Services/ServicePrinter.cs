@@ -9,6 +9,9 @@ namespace Weir.Node.Services;
 /// <summary>Prints the list of services, or one of them.</summary>
 internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
 {
+    /// <summary>The tenant to which the list is limited; "" for all.</summary>
+    public string Tenant { get; init; } = "";
+
     public void PrintNames(ServiceList list)
     {
         foreach (var service in list.Services) screen.WriteLine(service.Name);
@@ -18,7 +21,9 @@ internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
     {
         if (list.Services.Count == 0)
         {
-            screen.WriteWrapped("No services were found. `weir status` shows whether Weir reads any logs.");
+            screen.WriteWrapped(remedies.AddTo(Tenant.Length > 0
+                ? $"No services of tenant {Tenant} were found. `weir tenants` lists the tenants."
+                : "No services were found. `weir status` shows whether Weir reads any logs."));
             return;
         }
 
@@ -51,6 +56,7 @@ internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
         PrintTable("host", hosts.Count == 1 ? [total] : [.. hosts, total]);
         foreach (var container in service.Containers ?? []) Print(container);
         var filter = FilterHints.CreateArgument("service", service.Name);
+        if (Tenant.Length > 0) filter += $" --tenant {RemedyOptions.Quote(Tenant)}";
         screen.WriteLine();
         screen.WriteWrapped(remedies.AddTo($"See `weir logs {filter}` and `weir errors {filter}`."));
     }

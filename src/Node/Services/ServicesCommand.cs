@@ -38,11 +38,12 @@ internal sealed class ServicesCommand
     private async Task<int> RunAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
     {
         var name = parsed.GetValue(_name) ?? "";
+        var tenant = parsed.GetValue(_tenant) ?? "";
         var isQuiet = parsed.GetValue(_quiet);
         var list = await client.GetAsync<ServiceList>(
             $"{FilterHints.ServicesPath}?name={Uri.EscapeDataString(name)}{(isQuiet ? "&brief=true" : "")}"
-            + $"&tenant={Uri.EscapeDataString(parsed.GetValue(_tenant) ?? "")}", cancel);
-        var printer = new ServicePrinter(client.Screen, client.Remedies);
+            + $"&tenant={Uri.EscapeDataString(tenant)}", cancel);
+        var printer = new ServicePrinter(client.Screen, client.Remedies) { Tenant = tenant };
         if (parsed.GetValue(_json)) client.Output.WriteLine(JsonText.Write(list));
         else if (isQuiet) printer.PrintNames(list);
         else if (name.Length == 0) printer.PrintList(list);
@@ -51,7 +52,8 @@ internal sealed class ServicesCommand
         // --watch clears the terminal, and with it anything on stderr.
         var notes = client.Screen.Width is null ? client.Screen with { Output = client.Errors } : client.Screen;
         var isUnknown = name.Length > 0 && list.Services.Count == 0;
-        if (isUnknown) notes.WriteWrapped($"weir: no service is named {name}: {Suggest(name, client.Remedies)}");
+        var scope = tenant.Length > 0 ? $" of tenant {tenant}" : "";
+        if (isUnknown) notes.WriteWrapped($"weir: no service{scope} is named {name}: {Suggest(name, client.Remedies)}");
         foreach (var note in list.Notes) notes.WriteWrapped(note);
         foreach (var missing in list.Missing) notes.WriteWrapped($"The list is partial: {missing}", Tone.Warning);
         if (list.Missing.Count > 0) return ExitCodes.Undecided;

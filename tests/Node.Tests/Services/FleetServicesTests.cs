@@ -31,6 +31,8 @@ public sealed class FleetServicesTests : OperatorTrial
         Assert.Equal(1, await RunAsync(rig, "services", "test", "--tenant", "nobody"));
         Assert.Equal(1, await RunAsync(rig, "services", "shop/test"));
         Assert.Matches(@"`weir services --addr \S+ --tenant shop test`", $"{Errors}");
+        Assert.Equal(0, await RunAsync(rig, "services", "--tenant", "shop", "test"));
+        Assert.Contains("`weir logs service=test --tenant shop --addr", $"{Output}", StringComparison.Ordinal);
     }
 
     [Theory]
