@@ -9,10 +9,16 @@ namespace Weir.Routing.Configuration.Binding;
 
 /// <summary>
 /// Writes option and exports records as JSON for the admin endpoint. Secrets, credentials in URLs and values of headers
-/// whose name suggests a credential are replaced by <see cref="Secret.Mask"/>.
+/// are replaced by <see cref="Secret.Mask"/>.
 /// </summary>
 public static class OptionJson
 {
+    /// <summary>Any other header may authenticate, whatever its name.</summary>
+    private static readonly HashSet<string> PublicHeaders = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "Accept", "Content-Type", "Host", "User-Agent", "X-Scope-OrgID",
+    };
+
     /// <summary>Writes arguments and blocks of an option record under the names of the configuration.</summary>
     public static void WriteOptions(Utf8JsonWriter writer, object options)
     {
@@ -70,6 +76,10 @@ public static class OptionJson
         else WriteValue(writer, ProgramValues.ToValue(item), headers);
     }
 
+    /// <summary>The elements of a list are typed as secrets already.</summary>
+    private static bool IsSecretHeader(string name, Value value) =>
+        value is StringValue ? !PublicHeaders.Contains(name) : SecretMask.IsSecretName(name);
+
     private static void WriteValue(Utf8JsonWriter writer, Value value, bool headers)
     {
         switch (value)
@@ -93,7 +103,7 @@ public static class OptionJson
                 foreach (var (name, field) in fields.Fields)
                 {
                     writer.WritePropertyName(name);
-                    if (headers && SecretMask.IsSecretName(name)) writer.WriteStringValue(Secret.Mask);
+                    if (headers && IsSecretHeader(name, field)) writer.WriteStringValue(Secret.Mask);
                     else WriteValue(writer, field, headers);
                 }
                 writer.WriteEndObject();

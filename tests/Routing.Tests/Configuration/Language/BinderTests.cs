@@ -261,7 +261,7 @@ public sealed class BinderTests
                 url          = "http://me:hunter2@host/"
                 bearer_token = sample.write.x.token
                 http_headers = {"X" = ["hunter2"]}
-                headers      = {"Authorization" = "hunter2", "X-Team" = "a"}
+                headers      = {"Authorization" = "hunter2", "X-Id" = "hunter2", "Accept" = "a"}
                 timeout      = "1m"
               }
             }
@@ -274,7 +274,7 @@ public sealed class BinderTests
 
         Assert.DoesNotContain("hunter2", json, StringComparison.Ordinal);
         Assert.Contains("\"bearer_token\":\"(secret)\"", json, StringComparison.Ordinal);
-        Assert.Contains("\"headers\":{\"Authorization\":\"(secret)\",\"X-Team\":\"a\"}", json,
+        Assert.Contains("\"headers\":{\"Authorization\":\"(secret)\",\"X-Id\":\"(secret)\",\"Accept\":\"a\"}", json,
             StringComparison.Ordinal);
         Assert.Contains("\"timeout\":\"1m0s\"", json, StringComparison.Ordinal);
         Assert.Equal("{\"forward_to\":[],\"blocks\":[{\"stage.json\":{\"source\":\"\"}}]}", stages);
