@@ -85,6 +85,8 @@ public sealed class RecordReader
             var known = schema.Arguments.Keys.Concat(schema.Blocks.Keys).ToList();
             var hint = Suggestion.DidYouMean(name, known);
             if (_isSecret) Report(path[..^(name.Length + 1)], $"unknown key, expected {string.Join(", ", known)}");
+            else if (name.IndexOfAny([':', ' ']) is >= 0 and var end) // the rest is a value, perhaps a password
+                Report(path[..^(name.Length - end)], "expected a colon and a space after the key");
             else Report(path, "unknown key" + (hint is null ? "" : $"; {hint}"));
         }
         else if (ValueTypes.ListElement(block.Type) is not { } element)

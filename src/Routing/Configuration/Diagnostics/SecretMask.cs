@@ -22,7 +22,7 @@ internal static partial class SecretMask
         ["password", "passphrase", "credentials", "bearer_token", "client_secret"];
 
     // Maps all of whose values are hidden: any header may authenticate, whatever its name.
-    private static readonly string[] HeaderMaps = ["headers", "http_headers", "proxy_connect_header"];
+    private static readonly string[] HeaderMaps = ["header", "headers", "http_headers", "proxy_connect_header"];
 
     private static readonly SearchValues<char> VariableCharacters =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
@@ -71,6 +71,8 @@ internal static partial class SecretMask
             }
         }
 
+        foreach (var name in UnseparatedName().EnumerateMatches(source.LineText(line)))
+            text.AsSpan(name.Index + name.Length).Fill('*');
         MaskAddresses(source.LineText(line), text);
         return new string(text);
     }
@@ -106,8 +108,12 @@ internal static partial class SecretMask
     [GeneratedRegex("""^\s*["']?[\w-]+["']?\s*:(?:\s|$)""")]
     private static partial Regex YamlKey();
 
-    // In a map of YAML or JSON, or after an escaped line break. "a:80,auth:80" has none.
-    [GeneratedRegex("""(?:[{,]|\\n)[\s\\"']*([\w-]+)(?:\\?["']\s*:\s*|\s*:(?:\s+|(?=\\n)))""")]
+    // Before a value whose sign or space was forgotten: password:x, password x.
+    [GeneratedRegex(@"(?:^|[{,])[\s-]*(?:password|credentials|bearer_token|client_secret)(?::(?=\S)| +(?=[^\s=:{]))")]
+    private static partial Regex UnseparatedName();
+
+    // In a map of YAML or JSON, after an escaped line break, or indented. "a:80,auth:80" has none.
+    [GeneratedRegex("""(?:[{,]|\\n|^\s)[\s\\"']*([\w-]+)(?:\\?["']\s*:\s*|\s*:(?:\s+|(?=\\n)))""")]
     private static partial Regex DocumentKey();
 
     // sys.env("LOKI_PASSWORD"): the name of a variable is no secret, and often what is wrong. Capitals only: who wrote
@@ -188,6 +194,10 @@ internal static partial class SecretMask
     public static string MaskAddress(string address) => address.Contains("://", StringComparison.Ordinal)
         ? MaskUrl(address) : MaskUrl($"://{address}")["://".Length..];
 
+    // An unescaped / ? or # in a password leaves its beginning in the place of a port.
+    [GeneratedRegex(@"^[^@\[:]*:\d*[^\d\s,@][^@]*$")]
+    private static partial Regex CutPassword();
+
     // An image such as nginx:1.27@sha256:4c0f… does not match.
     [GeneratedRegex(@"^[^\s:/]+:[^\s/]+@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?:[/?,\]}']|$)")]
     private static partial Regex BareAddress();
@@ -234,7 +244,8 @@ internal static partial class SecretMask
         {
             rest = rest[(scheme + "://".Length)..];
             var end = rest.IndexOfAny('/', '?', '#');
-            var at = (end < 0 ? rest : rest[..end]).LastIndexOf('@');
+            var authority = end < 0 ? rest : rest[..end];
+            var at = (CutPassword().IsMatch(authority) ? rest : authority).LastIndexOf('@');
             if (at >= 0) rest[(rest[..at].IndexOf(':') + 1)..at].Fill('*');
         }
 

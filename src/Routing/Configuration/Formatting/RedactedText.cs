@@ -47,7 +47,8 @@ public static class RedactedText
     {
         var tree = Parser.Parse(source);
         var secrets = AttributesOf(tree.Body)
-            .Where(attribute => attribute.Name == "body" || SecretMask.IsSecretName(attribute.Name))
+            .Where(attribute => attribute.Name == "body" || SecretMask.IsSecretName(attribute.Name)
+                || JoinsHeaders(source, attribute))
             .Select(attribute => attribute.Value.Place).ToList();
         foreach (var token in tree.Tokens.Where(token => token.Kind is TokenKind.String or TokenKind.RawString))
         {
@@ -56,6 +57,11 @@ public static class RedactedText
                 Hide(text.Slice(token.Offset + 1, Math.Max(0, token.Length - 2)));
         }
     }
+
+    /// <summary>In a document that is joined from several strings, any of them can be a header.</summary>
+    private static bool JoinsHeaders(SourceFile source, AttributeSyntax attribute) =>
+        attribute.Value is BinarySyntax { Place: var value }
+        && source.Text.AsSpan(value.Offset..value.End).Contains("headers:", StringComparison.Ordinal);
 
     private static IEnumerable<AttributeSyntax> AttributesOf(BodySyntax body) =>
         body.Attributes.Concat(body.Blocks.SelectMany(block => AttributesOf(block.Body)));
@@ -71,7 +77,7 @@ public static class RedactedText
             if (indent < content.Length && indent <= secretIndent) secretIndent = -1;
             if (secretIndent >= 0) Hide(text.Slice(source.LineStart(line) + indent, content.Length - indent));
             else if (content.TrimEnd("+- ") is [.., '|' or '>'] && content.IndexOf(':') is > 0 and var colon
-                && SecretMask.IsSecretName(content[..colon].Trim())) secretIndent = indent;
+                && SecretMask.IsSecretName(content[..colon].Trim())) secretIndent = content.IndexOfAnyExcept("- \t");
         }
     }
 

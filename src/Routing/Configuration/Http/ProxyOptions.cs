@@ -32,7 +32,10 @@ public sealed record ProxyOptions : IValidated
         var isProxy = Uri.TryCreate(Url, UriKind.Absolute, out var url)
             && url.Scheme is ("http" or "https" or "socks5");
         if (Url.Length > 0 && !isProxy)
-            problems.Add("proxy_url", "it must be an http://, https:// or socks5:// address");
+        {
+            problems.Add("proxy_url", "it must be an http://, https:// or socks5:// address",
+                Url.Contains('@') ? "in a password, write / as %2F, ? as %3F, # as %23 and @ as %40" : null);
+        }
         if (FromEnvironment && Url.Length > 0)
             problems.Add("proxy_from_environment", "proxy_from_environment and proxy_url are mutually exclusive");
         if (FromEnvironment && NoProxy.Length > 0)

@@ -106,13 +106,16 @@ internal sealed partial class Section(
         {
             if (_known.Exists(field => string.Equals(field, entry.Key.Text, Comparison))) continue;
             if (diagnostics.Items.Count > PromtailConverter.DiagnosticsMax) return; // no more of them are shown
-            var hint = entry.Key.Text == "time_sharding"
-                ? TimeShardingComment.Hint : Suggestion.DidYouMean(entry.Key.Text, _known);
+            // After a known field, the rest is its value, perhaps a password.
+            var key = entry.Key.Text.Split(':', ' ') is [var first, _, ..] && _known.Contains(first)
+                ? $"{first}…" : entry.Key.Text;
+            var hint = key != entry.Key.Text ? "put a colon and a space before the value"
+                : key == "time_sharding" ? TimeShardingComment.Hint : Suggestion.DidYouMean(key, _known);
             if (isLoose)
                 diagnostics.Warning(entry.Key.Place,
-                    $"stage {name} has no field \"{entry.Key.Text}\"; Promtail ignores it", hint ?? "remove it");
+                    $"stage {name} has no field \"{key}\"; Promtail ignores it", hint ?? "remove it");
             else
-                diagnostics.Error(entry.Key.Place, $"unknown field \"{entry.Key.Text}\" in {Title}",
+                diagnostics.Error(entry.Key.Place, $"unknown field \"{key}\" in {Title}",
                     hint ?? "valid fields: " + string.Join(", ", _known.Distinct().Order(StringComparer.Ordinal)),
                     LeftOut);
         }

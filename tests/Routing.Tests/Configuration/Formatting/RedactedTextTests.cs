@@ -31,6 +31,13 @@ public sealed class RedactedTextTests
     [InlineData("promtail.yaml", "- headers: # of the gateway\n# shop\n    X-Id: hunter2")]
     [InlineData("promtail.yaml", "headers:\n  \"X-Id\": hunter2")]
     [InlineData("promtail.yaml", "password:\n  hunter2")]
+    [InlineData("promtail.yaml", "  password:hunter2")]
+    [InlineData("promtail.yaml", "- bearer_token hunter2")]
+    [InlineData("promtail.yaml", "header: {X-Id: hunter2}")]
+    [InlineData("promtail.yaml", "proxy_url: http://u:hunter2/a#hunter2@proxy:3128")]
+    [InlineData("config.alloy", "a {\n header {\n  value = \"hunter2\"\n }\n}")]
+    [InlineData("config.alloy", "a {\n config = \"http:\\n\" +\n \"  bearer_token: hunter2\\n\"\n}")]
+    [InlineData("config.alloy", "a {\n config = \"headers:\\n\" +\n \"  X-Id: hunter2\\n\"\n}")]
     public void A_credential_is_shown_nowhere_and_no_line_moves(string name, string text)
     {
         var shown = RedactedText.Of(new SourceFile(name, text));
@@ -62,6 +69,8 @@ public sealed class RedactedTextTests
     [InlineData("targets: [http://one:80/a@b?page=1,http://two:80/?token&page=2]")]
     [InlineData("units: [getty@tty1.service, nginx:1.27@sha256:4c0f]")]
     [InlineData("- headers:\n  tenant_id: a\n- headers:\n- url: http://loki\n  names:\n  - a")]
+    [InlineData("- bearer_token: >-\n  url: http://[::1]:80/@ann")]
+    [InlineData("""a { expression = "Failed password for (.+)" }""")]
     public void Text_that_only_resembles_a_credential_stays_readable(string text) =>
         Assert.Equal(text, RedactedText.Of(new SourceFile("config.alloy", text)));
 

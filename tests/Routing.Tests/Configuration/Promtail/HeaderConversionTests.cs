@@ -16,4 +16,12 @@ public sealed class HeaderConversionTests
         Assert.Equal(isRejected, found.HasErrors);
         if (!isRejected) Assert.Contains("""X-Id" = ["a", "b"]""", result!.AlloyText, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_token_that_a_typo_makes_part_of_its_key_is_not_quoted()
+    {
+        var problems = Converting.Problems(Job + "client: {url: http://loki/loki/api/v1/push, bearer_token:hunter2}");
+
+        Assert.DoesNotContain("hunter2", Assert.Single(problems), StringComparison.Ordinal);
+    }
 }

@@ -118,6 +118,7 @@ public sealed class BlackboxComponentTests
     [InlineData("modules: { a: { prober: dns } }", "modules.a.dns: query_name is required")]
     [InlineData("modules: { a: { prober: dns, dns: { query_name: x, query_type: LOC } } }",
         "modules.a.dns.query_type: \"LOC\" is not a supported type")]
+    [InlineData("modules: { a: { prober: http, http: { bearer_token:hunter2 } } }", "modules.a.http.bearer_token: ")]
     public void A_mistake_in_a_module_is_named_with_its_place(string yaml, string expected)
     {
         ProbeModule.ReadAll(yaml, out var problem);
