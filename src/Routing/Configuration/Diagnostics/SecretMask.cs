@@ -187,6 +187,7 @@ internal static partial class SecretMask
             return text.Contains('@') && BareAddress().IsMatch(text) ? MaskAddress(text) : text;
         var characters = text.ToCharArray();
         MaskCredentials(characters);
+        MaskParameters(text, characters);
         return new string(characters);
     }
 
@@ -237,7 +238,7 @@ internal static partial class SecretMask
         return Math.Min(end, text.Length);
     }
 
-    // http://user:password@host/path?token=…&page=1, and any further URL in a list or a parameter.
+    // http://user:password@host/path, and any further URL in a list or a parameter.
     private static void MaskCredentials(Span<char> text)
     {
         for (var rest = text; rest.IndexOf("://", StringComparison.Ordinal) is >= 0 and var scheme;)
@@ -248,13 +249,18 @@ internal static partial class SecretMask
             var at = (CutPassword().IsMatch(authority) ? rest : authority).LastIndexOf('@');
             if (at >= 0) rest[(rest[..at].IndexOf(':') + 1)..at].Fill('*');
         }
+    }
 
+    // ?token=…&page=1. Names are read from the original, because the mask of a password can cover them.
+    private static void MaskParameters(ReadOnlySpan<char> text, Span<char> masked)
+    {
         for (var next = text.IndexOf('?'); next >= 0; next = text.IndexOfAny('?', '&'))
         {
             text = text[(next + 1)..];
+            masked = masked[(next + 1)..];
             var equals = text.IndexOfAny('=', '?', '&');
             if (equals < 0 || text[equals] != '=' || !IsSecretName(text[..equals])) continue;
-            text[(equals + 1)..(text.IndexOf('&') is >= 0 and var end ? end : text.Length)].Fill('*');
+            masked[(equals + 1)..(text.IndexOf('&') is >= 0 and var end ? end : text.Length)].Fill('*');
         }
     }
 }

@@ -38,6 +38,8 @@ public sealed class RedactedTextTests
     [InlineData("config.alloy", "a {\n header {\n  value = \"hunter2\"\n }\n}")]
     [InlineData("config.alloy", "a {\n config = \"http:\\n\" +\n \"  bearer_token: hunter2\\n\"\n}")]
     [InlineData("config.alloy", "a {\n config = \"headers:\\n\" +\n \"  X-Id: hunter2\\n\"\n}")]
+    [InlineData("promtail.yaml", "url: http://loki:${PORT}/push?user=a@b&token=hunter2")]
+    [InlineData("promtail.yaml", "url: http://loki:${PORT}/push?token=a@hunter2")]
     public void A_credential_is_shown_nowhere_and_no_line_moves(string name, string text)
     {
         var shown = RedactedText.Of(new SourceFile(name, text));
