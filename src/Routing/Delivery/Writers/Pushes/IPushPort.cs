@@ -16,8 +16,8 @@ internal interface IEndpointLink
     int ParallelMax { get; }
 }
 
-/// <summary>The I/O that a backend's searches can use. Each call is cancelled if the queue takes the push back.
-/// </summary>
+/// <summary>The I/O that a backend's searches can use. If the queue takes the push back, the call throws an
+/// <see cref="OperationCanceledException"/>, which ends the search.</summary>
 internal interface IPushPort
 {
     IEndpointLink Link { get; }

@@ -22,10 +22,13 @@ internal sealed class Push
     private readonly Queue<PushStep> _steps = new();
     private readonly Queue<AnsweredPart> _answered = new(); // of the last parallel requests
     private PushStep.Attempt? _attempt;
-    private PushStep? _last;
-    private List<PushPart>? _begun; // in the saved progress; null while nothing is saved
+    private List<PushPart> _parallel = []; // of the last SendAll
+    private List<PushPart> _savedAsBegun = [];
     private Settlement _stuck; // the answer that postponed parts wait with
-    private bool _hasDecision; // about the last request
+    private SaveState _save;
+    private LookupMode _lookups;
+    private EndpointTestState _endpointTest;
+    private StopState _stop;
 
     /// <param name="doubt">About the fragments that have no progress.</param>
     public Push(
@@ -43,12 +46,11 @@ internal sealed class Push
             var group = fragments[first..(end < 0 ? fragments.Count : end)];
             if (isNew) _plan.Add(group, doubt);
             else PushProgress.Restore(group, getProgress, context.Decode, _plan, Result);
-            if (!isNew) _begun = [];
+            if (!isNew) _save = SaveState.Saved;
             first += group.Count;
         }
 
-        IsSplit = _begun is not null;
-        SavesProgress = _begun is not null;
+        IsSplit = _save == SaveState.Saved;
     }
 
     public PushResult Result { get; } = new();
@@ -58,41 +60,42 @@ internal sealed class Push
 
     /// <summary>Each group of requests is marked as begun before it is sent, so that a kill puts no others in doubt.
     /// </summary>
-    public bool SavesProgress { get; private set; }
+    public bool SavesProgress => _save != SaveState.Unneeded;
+
+    /// <summary>The queue stores the progress of a stopped push. Otherwise the next one would start over.</summary>
+    public bool IsResumable { get; init; } = true;
+
+    /// <summary>For the step that <see cref="Next"/> has returned last.</summary>
+    public StopRule StopRule { get; private set; }
 
     /// <summary>Answers have arrived and are not evaluated yet. An interruption would put their parts in doubt.
     /// </summary>
-    public bool HasAnswers => _attempt?.Attempts.IsAnswered ?? _answered.Count > 0;
+    private bool HasAnswers => _attempt?.Attempts.IsAnswered ?? _answered.Count > 0;
 
     public PushStep Next(PushTime now)
     {
-        ApplyAgeLimit(now);
-        while (_steps.Count == 0)
-        {
-            if (_attempt is not null) Continue(_attempt);
-            else if (_answered.TryDequeue(out var answered)) BeginAttempts(answered.Part, answered.Answer, now);
-            else if (_plan.Parts.Count == 0) _steps.Enqueue(new PushStep.Finish());
-            else Schedule(_plan.Parts[0], now);
-        }
+        if (_stop == StopState.TakenBack) return new PushStep.Stop();
+        var step = TakeStep(now);
+        if (step is PushStep.Finish) return step;
 
-        var begun = SavesProgress ? ListBegun(_steps.Peek()) : null;
-        if (begun is not null && !IsSaved(begun))
+        var isEvaluating = HasAnswers || step is PushStep.Search { Settled: not null };
+        StopRule = ChooseStopRule(isEvaluating || step is PushStep.Search);
+        var mayContinue = _stop switch
         {
-            _begun = begun;
-            return new PushStep.Save(
-                PushProgress.Capture(_fragments, _plan, Result, part => MayBeStored(part) || begun.Contains(part)));
-        }
-
-        _last = _steps.Dequeue();
-        if (_last is PushStep.Search search) search.Part.State = PartState.Searching;
-        return _last;
+            StopState.None => true,
+            StopState.Requested => isEvaluating || StopRule == StopRule.Requests,
+            _ => isEvaluating,
+        };
+        return mayContinue ? step : new PushStep.Stop();
     }
+
+    public void OnStop(StopState state) => _stop = state;
 
     /// <summary>A request of the current step leaves this node.</summary>
     /// <param name="index">Among the parts of that step.</param>
     public void OnSent(int index)
     {
-        var part = _last is PushStep.SendAll all ? all.Parts[index] : _attempt!.Part;
+        var part = _attempt?.Part ?? _parallel[index];
         part.State = PartState.Sent;
     }
 
@@ -152,7 +155,7 @@ internal sealed class Push
             return;
         }
 
-        _hasDecision = step.Settled?.Verdict != Verdict.TooLarge;
+        _lookups = step.Settled?.Verdict == Verdict.TooLarge ? LookupMode.OneByOne : LookupMode.Together;
         _plan.Conclude(step.Part, conclusion);
     }
 
@@ -179,9 +182,45 @@ internal sealed class Push
         _ => null,
     };
 
-    /// <remarks>Without saved progress, the whole push counts as begun.</remarks>
-    private bool IsSaved(List<PushPart> begun) =>
-        _begun?.SequenceEqual(begun) ?? (begun.Count == _plan.Parts.Count && !_plan.HasResults);
+    private PushStep TakeStep(PushTime now)
+    {
+        ApplyAgeLimit(now);
+        while (_steps.Count == 0)
+        {
+            if (_attempt is not null) Continue(_attempt);
+            else if (_answered.TryDequeue(out var answered)) BeginAttempts(answered.Part, answered.Answer, now);
+            else if (_plan.Parts.Count == 0) _steps.Enqueue(new PushStep.Finish());
+            else Schedule(_plan.Parts[0], now);
+        }
+
+        var begun = ListBegun(_steps.Peek());
+        if (begun is not null && NeedsSave(begun))
+        {
+            _save = SaveState.Saved;
+            _savedAsBegun = begun;
+            return new PushStep.Save(
+                PushProgress.Capture(_fragments, _plan, Result, part => MayBeStored(part) || begun.Contains(part)));
+        }
+
+        var step = _steps.Dequeue();
+        _endpointTest = step is PushStep.AwaitEndpoint ? EndpointTestState.Done : EndpointTestState.Due;
+        if (step is PushStep.SendAll all) _parallel = all.Parts;
+        if (step is PushStep.Search search) search.Part.State = PartState.Searching;
+        return step;
+    }
+
+    private bool NeedsSave(List<PushPart> begun) => _save switch
+    {
+        SaveState.Unneeded => false,
+        SaveState.Unsaved => begun.Count != _plan.Parts.Count || _plan.HasResults,
+        _ => !_savedAsBegun.SequenceEqual(begun),
+    };
+
+    private StopRule ChooseStopRule(bool isSearching)
+    {
+        if (!IsSplit && !SavesProgress) return StopRule.Nothing;
+        return isSearching || (IsSplit && !IsResumable) ? StopRule.Requests : StopRule.Answers;
+    }
 
     private void ApplyAgeLimit(PushTime now)
     {
@@ -194,16 +233,16 @@ internal sealed class Push
 
     private void Schedule(PushPart first, PushTime now)
     {
-        SavesProgress = SavesProgress || _plan.Parts.Any(part => part.Request.IsRepeatHarmful);
+        if (!SavesProgress && _plan.Parts.Any(part => part.Request.IsRepeatHarmful)) _save = SaveState.Unsaved;
         IsSplit |= _plan.Parts.Count > 1 || first.Request.AvoidsDoubt;
         if (first.State == PartState.Postponed)
         {
             // Streams that keep failing are searched together, because a search takes minutes.
             _steps.Enqueue(new PushStep.Search(_plan.JoinFirst(), _stuck with { Rest = null }));
         }
-        else if (first.Request.AvoidsDoubt && !_context.Link.IsResponsive && _last is not PushStep.AwaitEndpoint)
+        else if (first.Request.AvoidsDoubt && !_context.Link.IsResponsive && _endpointTest == EndpointTestState.Due)
             _steps.Enqueue(new PushStep.AwaitEndpoint());
-        else if (_hasDecision && NeedsLookup(first)) _steps.Enqueue(PlanLookup());
+        else if (_lookups == LookupMode.Together && NeedsLookup(first)) _steps.Enqueue(PlanLookup());
         else ScheduleRequests(first, now);
     }
 
@@ -257,7 +296,7 @@ internal sealed class Push
         if (attempts.SendsEntries && _plan.IsStale(part))
         {
             _attempt = null;
-            _hasDecision = false;
+            _lookups = LookupMode.OneByOne;
             var fragments = part.Request.Fragments;
             part.Retry = part.Retry with { Failures = settled.Failures, IsResumed = true };
             _plan.Replace(part, [settled.Rest is null ? fragments : [_context.Decode(fragments)!.Cut(settled.Rest)]]);
@@ -266,7 +305,7 @@ internal sealed class Push
         else if (settled.Verdict == Verdict.Stuck && _plan.Parts.Count > 1)
         {
             _attempt = null;
-            _hasDecision = true;
+            _lookups = LookupMode.Together;
             _stuck = settled;
             _plan.Postpone(part);
         }

@@ -55,5 +55,8 @@ internal abstract record PushStep
     /// <summary>Count the endpoint's decision in the lane's state and metrics.</summary>
     public sealed record Report(PushBody Body, Settlement Settled, Lookup LastLookup) : PushStep;
 
+    /// <summary>End before all entries are settled, and leave the progress with the queue.</summary>
+    public sealed record Stop : PushStep;
+
     public sealed record Finish : PushStep;
 }

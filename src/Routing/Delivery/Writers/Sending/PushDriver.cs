@@ -23,7 +23,7 @@ internal sealed class PushDriver : IPushPort
     private readonly RequestSender _requests;
     private readonly PushContext _context;
     private readonly FailingStreamSearch _failingStreams;
-    private StopGrace? _grace; // of the current push
+    private bool _isTakenBack; // the queue has the fragments of the current push again
     private volatile StopRule _stopRule;
 
     public PushDriver(
@@ -44,18 +44,6 @@ internal sealed class PushDriver : IPushPort
         };
     }
 
-    /// <summary>What a stop waits for, as long as the endpoint answers.</summary>
-    private enum StopRule : byte
-    {
-        Nothing,
-
-        /// <summary>The answers to the requests in flight.</summary>
-        Answers,
-
-        /// <summary>Further requests too: those of a search, or of a push whose progress would be lost.</summary>
-        Requests,
-    }
-
     public IBackend Backend { get; }
 
     public IEndpointLink Link => _requests;
@@ -71,24 +59,15 @@ internal sealed class PushDriver : IPushPort
     /// <returns>Null if the queue has taken the fragments back, to leave a set-aside stream out.</returns>
     public async ValueTask<PushResult?> RunAsync(List<Fragment> fragments, bool isInDoubt, CancellationToken stop)
     {
-        var push = new Push(_context, fragments, isInDoubt ? Doubt.Open : Doubt.None, _queue.GetProgress, Now);
+        var push = new Push(_context, fragments, isInDoubt ? Doubt.Open : Doubt.None, _queue.GetProgress, Now)
+        {
+            IsResumable = _queue.KeepsProgress,
+        };
         using var grace = new StopGrace(IsFinishing, _time, stop);
-        _grace = grace;
         try
         {
-            for (var step = push.Next(Now); step is not PushStep.Finish; step = push.Next(Now))
-            {
-                var isEvaluating = push.HasAnswers || step is PushStep.Search { Settled: not null };
-                _stopRule = ChooseStopRule(push, isEvaluating || step is PushStep.Search);
-                if (stop.IsCancellationRequested && !isEvaluating && !OutlastsStop) grace.EndNow();
-                if (!isEvaluating) grace.Token.ThrowIfCancellationRequested();
-                await RunAsync(push, step, grace.Token);
-            }
+            if (await RunStepsAsync(push, stop, grace.Token) is PushStep.Finish) return push.Result;
 
-            return push.Result;
-        }
-        catch (OperationCanceledException) when (grace.Token.IsCancellationRequested)
-        {
             // Entries that are fresh now can be late at the next start, and doubt about those is costly.
             if (push.IsSplit || Backend.LateAfter is not null) _queue.NoteProgress(push.GetProgress());
             stop.ThrowIfCancellationRequested();
@@ -96,6 +75,7 @@ internal sealed class PushDriver : IPushPort
         }
         finally
         {
+            _isTakenBack = false;
             _stopRule = StopRule.Nothing;
             _failingStreams.KeepAnswered(null);
         }
@@ -104,7 +84,12 @@ internal sealed class PushDriver : IPushPort
     public async ValueTask<Settlement> SettleAsync(PushBody body, RetryPolicy policy, CancellationToken cancel)
     {
         var attempts = new RequestAttempts(_context, body, policy, answer: null, Now.Elapsed);
-        while (attempts.Step is not PushStep.Finish) await RunAsync(attempts, onSent: null, cancel);
+        while (attempts.Step is not PushStep.Finish)
+        {
+            await RunAsync(attempts, onSent: null, cancel);
+            EndSearchIfTakenBack();
+        }
+
         return attempts.Result;
     }
 
@@ -119,14 +104,37 @@ internal sealed class PushDriver : IPushPort
 
     public async ValueTask SetAsideAsync(StuckPart stuck, CancellationToken cancel)
     {
-        if (await _failingStreams.TrySetAsideAsync(stuck, cancel)) _grace!.EndNow();
-        cancel.ThrowIfCancellationRequested();
+        _isTakenBack = await _failingStreams.TrySetAsideAsync(stuck, cancel);
+        EndSearchIfTakenBack();
     }
 
-    private StopRule ChooseStopRule(Push push, bool isSearching)
+    /// <summary>A search is an async method and has no steps, so it ends as it does at a stop.</summary>
+    private void EndSearchIfTakenBack()
     {
-        if (!push.IsSplit && !push.SavesProgress) return StopRule.Nothing;
-        return isSearching || (push.IsSplit && !_queue.KeepsProgress) ? StopRule.Requests : StopRule.Answers;
+        if (_isTakenBack) throw new OperationCanceledException();
+    }
+
+    /// <returns>The last step: Finish or Stop.</returns>
+    private async ValueTask<PushStep> RunStepsAsync(Push push, CancellationToken stop, CancellationToken overdue)
+    {
+        while (true)
+        {
+            if (_isTakenBack) push.OnStop(StopState.TakenBack);
+            else if (overdue.IsCancellationRequested) push.OnStop(StopState.Overdue);
+            else if (stop.IsCancellationRequested) push.OnStop(StopState.Requested);
+
+            var step = push.Next(Now);
+            if (step is PushStep.Finish or PushStep.Stop) return step;
+            _stopRule = push.StopRule;
+            try
+            {
+                await RunAsync(push, step, overdue);
+            }
+            catch (OperationCanceledException) when (overdue.IsCancellationRequested || _isTakenBack)
+            {
+                return new PushStep.Stop(); // the step has no result, so the push cannot continue
+            }
+        }
     }
 
     private bool IsFinishing() => _stopRule switch
@@ -186,10 +194,9 @@ internal sealed class PushDriver : IPushPort
                 await WaitAsync(wait, cancel);
                 break;
             case PushStep.SetAside setAside:
-                if (_queue.TryReturnSetAside()) _grace!.EndNow();
-                cancel.ThrowIfCancellationRequested();
-                var stuck = _failingStreams.FindDue(setAside);
-                if (stuck is not null) await SetAsideAsync(stuck, cancel);
+                _isTakenBack = _queue.TryReturnSetAside();
+                var stuck = _isTakenBack ? null : _failingStreams.FindDue(setAside);
+                if (stuck is not null) _isTakenBack = await _failingStreams.TrySetAsideAsync(stuck, cancel);
                 break;
             case PushStep.Report report:
                 _requests.Report(report);

@@ -20,9 +20,6 @@ internal sealed class StopGrace : IDisposable
 
     public CancellationToken Token => _ended.Token;
 
-    /// <summary>Cancels the push at once.</summary>
-    public void EndNow() => _ended.Cancel();
-
     public void Dispose()
     {
         _isDisposed = true;

@@ -41,12 +41,12 @@ internal sealed class PushPlayer(PushRig rig, List<Fragment> fragments, Func<str
     /// <summary>Continues from the progress that was saved last.</summary>
     public void Kill() => Push = new Push(rig.Context, fragments, Doubt.Open, _progress.GetValueOrDefault, _now);
 
-    /// <returns>False when the push has finished.</returns>
+    /// <returns>False when the push has finished or stopped.</returns>
     public bool Step()
     {
         switch (Push.Next(_now))
         {
-            case PushStep.Finish:
+            case PushStep.Finish or PushStep.Stop:
                 return false;
             case PushStep.Save save:
                 _progress = save.Progress;

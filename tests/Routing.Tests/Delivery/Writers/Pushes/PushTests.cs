@@ -35,6 +35,22 @@ public sealed class PushTests
         Assert.Equal(["a1", "b2"], player.Requests);
     }
 
+    [Theory]
+    [InlineData(nameof(StopState.Requested), "1+1 Rejected, 3+1 Unsent")]
+    [InlineData(nameof(StopState.Overdue), "1+1 Rejected, 3+1 Unsent")]
+    public void A_stop_evaluates_the_answers_that_have_arrived_and_sends_no_more(string stop, string progress)
+    {
+        var player = CreatePlayer(new PushRig(), "a1 b2 c3 d4", "204 400 204");
+        while (player.Requests.Count == 0) player.Step();
+
+        player.Push.OnStop(Enum.Parse<StopState>(stop));
+        while (player.Step()) Assert.Empty(player.Replayed);
+
+        var ranges = Assert.Single(player.Push.GetProgress()).Value.Ranges;
+        Assert.Equal(progress, string.Join(", ", ranges.Select(part => $"{part.First}+{part.Count} {part.State}")));
+        Assert.Equal(["a1+b2+c3"], player.Requests);
+    }
+
     [Fact]
     public void A_stop_repeats_nothing_that_was_answered_and_keeps_the_rejections()
     {

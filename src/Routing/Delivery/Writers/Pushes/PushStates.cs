@@ -1,0 +1,60 @@
+namespace Weir.Routing.Delivery.Writers.Pushes;
+
+/// <summary>What the spool knows about a push.</summary>
+internal enum SaveState : byte
+{
+    /// <summary>A repeat of its requests does no harm, so nothing is saved before they are sent.</summary>
+    Unneeded,
+
+    /// <summary>Nothing is saved yet, so after a kill the whole push counts as begun.</summary>
+    Unsaved,
+
+    /// <summary>The saved progress names the settled entries and the begun parts.</summary>
+    Saved,
+}
+
+/// <summary>How the parts in doubt are looked up.</summary>
+internal enum LookupMode : byte
+{
+    /// <summary>The endpoint may be down, so the next part is looked up by its own attempts, which back off.</summary>
+    OneByOne,
+
+    /// <summary>The endpoint has decided about the last request, so it can be asked for all of them.</summary>
+    Together,
+}
+
+/// <summary>The test of an endpoint that may be down, before a request about which doubt is costly.</summary>
+internal enum EndpointTestState : byte
+{
+    Due,
+
+    /// <summary>It was the last step, so the request follows whatever its result.</summary>
+    Done,
+}
+
+/// <summary>Why a push should end early.</summary>
+internal enum StopState : byte
+{
+    None,
+
+    /// <summary>The writer is stopping. The push continues as far as its <see cref="StopRule"/> allows.</summary>
+    Requested,
+
+    /// <summary>The grace period is over. Only answers that have arrived are still evaluated.</summary>
+    Overdue,
+
+    /// <summary>The queue has taken the fragments back, to leave a set-aside stream out.</summary>
+    TakenBack,
+}
+
+/// <summary>What a stop waits for, as long as the endpoint answers.</summary>
+internal enum StopRule : byte
+{
+    Nothing,
+
+    /// <summary>The answers to the requests in flight.</summary>
+    Answers,
+
+    /// <summary>Further requests too: those of a search, or of a push whose progress would be lost.</summary>
+    Requests,
+}
