@@ -52,6 +52,9 @@ internal sealed record AlertView(
 {
     /// <summary>The host check that it is a finding of; null for other alerts.</summary>
     public string? Check { get; init; }
+
+    /// <summary>The commands in its remedy that ask this node; null from a node of 0.7.0 or earlier.</summary>
+    public IReadOnlyList<string>? Commands { get; init; }
 }
 
 internal sealed record SilenceView(

@@ -150,6 +150,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
         alert.IsEvent ? ToTime(alert.ActiveAt) : alert.ResolvedAt > 0 ? ToTime(alert.ResolvedAt) : null)
     {
         Check = HostCheckKind.Find(alert)?.Id,
+        Commands = [.. alert.Commands],
     };
 
     private static SilenceView Describe(string id, SilenceRecord silence) => new(

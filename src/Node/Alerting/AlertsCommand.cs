@@ -98,12 +98,13 @@ internal static class AlertsCommand
         var matchers = arguments.Select(argument => argument.Contains('=') ? argument : $"alertname={argument}");
         var query = string.Concat(matchers.Select(matcher => $"match={Escape(matcher)}&"));
         var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}{options}", null, cancel);
-        var command = client.Remedies.Complete("weir alerts");
-        client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: {command} unsilence {made.Id}");
+        var command = client.Screen.Suggest("weir alerts");
+        var unsilence = command.With("unsilence", made.Id); // scripts read the id as the last word
+        client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: {unsilence.Line}");
         if (made.Matchers.ContainsKey("error_kind")) return ExitCodes.Done; // it folds a known error, without an alert
         var matchable = answer.Alerts.Concat(answer.History.Where(alert => alert.State == "event"));
         if (!matchable.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
-            client.Errors.WriteLine($"weir: the silence matches no current alert; `{command}` lists them");
+            client.Errors.WriteLine($"weir: the silence matches no current alert; {command} lists them");
         return ExitCodes.Done;
     }
 
@@ -147,7 +148,7 @@ internal static class AlertsCommand
         if (isUnconfigured && !IsPiped(screen) && answer.Alerts.Count == 0)
             screen.WriteWrapped($"No notifications are sent. {SetupHint}");
         NewErrorText.Print(answer, screen);
-        PrintHostNotes(answer, screen, client.Remedies);
+        PrintHostNotes(answer, screen);
         foreach (var one in answer.Silences)
         {
             var matchers = IsPiped(screen) ? Format(one.Matchers) : FormatMatchers(one);
@@ -163,7 +164,7 @@ internal static class AlertsCommand
         if (answer.UnroutedRules > 0)
         {
             var rules = Amount.Of(answer.UnroutedRules, "rule has", "rules have");
-            screen.WriteWrapped(client.Remedies.AddTo($"{rules} no receiver. See `weir alerts rules`."), Tone.Warning);
+            screen.WriteWrapped($"{rules} no receiver. See {screen.Suggest("weir alerts rules")}.", Tone.Warning);
         }
 
         if (answer.MissingNodes.Count == 0) return;
@@ -195,13 +196,13 @@ internal static class AlertsCommand
             screen.WriteWrapped($"{alert.State}  {alert.Name}  since {alert.Since:u}", tone);
             string[] texts = [ChatText.Summarize(alert.Annotations), FormatLabels(alert.Labels)];
             foreach (var text in texts.Where(text => text.Length > 0)) screen.WriteWrapped(text, prefix: "  ");
-            var remedy = client.Remedies.AddTo(alert.Annotations.GetValueOrDefault("remedy", ""));
+            var remedy = screen.CompleteRemedy(alert.Annotations.GetValueOrDefault("remedy", ""), alert.Commands);
             FiringAlerts.PrintAdvice(alert.Check, alert.Example, remedy, screen);
             screen.WriteLine();
         }
     }
 
-    private static void PrintHostNotes(AlertsAnswer answer, Screen screen, RemedyOptions remedies)
+    private static void PrintHostNotes(AlertsAnswer answer, Screen screen)
     {
         if (!answer.SendsHostFindings && answer.Alerts.Any(alert => alert.Check is not null))
         {
@@ -218,7 +219,7 @@ internal static class AlertsCommand
         }
 
         var more = answer.UncheckedCount - parts.Count;
-        if (more > 0) screen.WriteWrapped(remedies.AddTo($"Not checked: {more} more. See `weir alerts --json`."));
+        if (more > 0) screen.WriteWrapped($"Not checked: {more} more. See {screen.Suggest("weir alerts --json")}.");
     }
 
     /// <summary>Scripts search the output for any label, also for the default tenant.</summary>

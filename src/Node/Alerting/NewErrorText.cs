@@ -20,7 +20,7 @@ internal static class NewErrorText
         {
             screen.WriteWrapped(
                 $"{Amount.Of(answer.WithheldErrors, "more new kind is", "more new kinds are")} beyond the hourly "
-                + "limit, and will be in the next summary. `weir errors` lists them.", Tone.Warning);
+                + $"limit, and will be in the next summary. {screen.Suggest("weir errors")} lists them.", Tone.Warning);
         }
 
         foreach (var rule in answer.Learning ?? []) PrintLearning(rule.Name, rule.Until, screen);

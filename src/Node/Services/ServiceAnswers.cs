@@ -60,7 +60,8 @@ internal sealed record ServiceRow(string Name)
 /// <summary>A finding of the host checks about containers.</summary>
 /// <param name="Service">By the labels of the engine, which the lines need not share.</param>
 internal sealed record ServiceFinding(
-    string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example);
+    string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example,
+    IReadOnlyList<string>? Commands = null);
 
 /// <param name="ExitCode">Of its last exit; "" if that is unknown, as for the reason.</param>
 /// <param name="CpuSeconds">Since its start.</param>

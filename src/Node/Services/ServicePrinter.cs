@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Services;
 
 /// <summary>Prints the list of services, or one of them.</summary>
-internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
+internal sealed class ServicePrinter(Screen screen)
 {
     /// <summary>The tenant to which the list is limited; "" for all.</summary>
     public string Tenant { get; init; } = "";
@@ -21,9 +21,9 @@ internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
     {
         if (list.Services.Count == 0)
         {
-            screen.WriteWrapped(remedies.AddTo(Tenant.Length > 0
-                ? $"No services of tenant {Tenant} were found. `weir tenants` lists the tenants."
-                : "No services were found. `weir status` shows whether Weir reads any logs."));
+            screen.WriteWrapped(Tenant.Length > 0
+                ? $"No services of tenant {Tenant} were found. {screen.Suggest("weir tenants")} lists the tenants."
+                : $"No services were found. {screen.Suggest("weir status")} shows whether Weir reads any logs.");
             return;
         }
 
@@ -34,7 +34,7 @@ internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
         screen.WriteLine();
         foreach (var service in troubled)
         {
-            var command = remedies.AddTo($"`weir services {RemedyOptions.Quote(service.Name)}`");
+            var command = screen.Suggest("weir services", service.Name);
             screen.WriteWrapped($"{DescribeState(service)} See {command}.", Tone.Bad);
         }
     }
@@ -46,7 +46,8 @@ internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
         {
             screen.WriteLine();
             screen.WriteWrapped(finding.Summary, Tone.Bad);
-            FiringAlerts.PrintAdvice(finding.Check, finding.Example, remedies.AddTo(finding.Remedy), screen);
+            var remedy = screen.CompleteRemedy(finding.Remedy, finding.Commands);
+            FiringAlerts.PrintAdvice(finding.Check, finding.Example, remedy, screen);
         }
 
         screen.WriteLine();
@@ -56,9 +57,8 @@ internal sealed class ServicePrinter(Screen screen, RemedyOptions remedies)
         PrintTable("host", hosts.Count == 1 ? [total] : [.. hosts, total]);
         foreach (var container in service.Containers ?? []) Print(container);
         var filter = FilterHints.CreateArgument("service", service.Name);
-        if (Tenant.Length > 0) filter += $" --tenant {RemedyOptions.Quote(Tenant)}";
         screen.WriteLine();
-        screen.WriteWrapped(remedies.AddTo($"See `weir logs {filter}` and `weir errors {filter}`."));
+        screen.WriteWrapped($"See {screen.Suggest("weir logs", filter)} and {screen.Suggest("weir errors", filter)}.");
     }
 
     private static string DescribeState(ServiceRow service) => service.Trouble switch

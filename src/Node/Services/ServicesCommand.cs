@@ -43,7 +43,7 @@ internal sealed class ServicesCommand
         var list = await client.GetAsync<ServiceList>(
             $"{FilterHints.ServicesPath}?name={Uri.EscapeDataString(name)}{(isQuiet ? "&brief=true" : "")}"
             + $"&tenant={Uri.EscapeDataString(tenant)}", cancel);
-        var printer = new ServicePrinter(client.Screen, client.Remedies) { Tenant = tenant };
+        var printer = new ServicePrinter(client.Screen) { Tenant = tenant };
         if (parsed.GetValue(_json)) client.Output.WriteLine(JsonText.Write(list));
         else if (isQuiet) printer.PrintNames(list);
         else if (name.Length == 0) printer.PrintList(list);
@@ -53,7 +53,7 @@ internal sealed class ServicesCommand
         var notes = client.Screen.Width is null ? client.Screen with { Output = client.Errors } : client.Screen;
         var isUnknown = name.Length > 0 && list.Services.Count == 0;
         var scope = tenant.Length > 0 ? $" of tenant {tenant}" : "";
-        if (isUnknown) notes.WriteWrapped($"weir: no service{scope} is named {name}: {Suggest(name, client.Remedies)}");
+        if (isUnknown) notes.WriteWrapped($"weir: no service{scope} is named {name}: {Suggest(name, client.Screen)}");
         foreach (var note in list.Notes) notes.WriteWrapped(note);
         foreach (var missing in list.Missing) notes.WriteWrapped($"The list is partial: {missing}", Tone.Warning);
         if (list.Missing.Count > 0) return ExitCodes.Undecided;
@@ -61,12 +61,10 @@ internal sealed class ServicesCommand
     }
 
     /// <summary><c>weir errors</c> prints the tenant before a service.</summary>
-    private static string Suggest(string name, RemedyOptions remedies)
+    private static string Suggest(string name, Screen screen)
     {
-        var command = remedies.Complete("weir services");
-        var hint = $"`{command}` lists them";
+        var hint = $"{screen.Suggest("weir services")} lists them";
         if (name.Split('/', 2) is not [{ Length: > 0 } tenant, { Length: > 0 } service]) return hint;
-        return $"{hint}. If {tenant} is a tenant, run "
-            + $"`{command} --tenant {RemedyOptions.Quote(tenant)} {RemedyOptions.Quote(service)}`";
+        return $"{hint}. If {tenant} is a tenant, run {screen.Suggest("weir services --tenant", tenant, service)}";
     }
 }

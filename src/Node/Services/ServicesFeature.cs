@@ -49,7 +49,7 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
                        kind.Id, isKnown ? names.Of(alert.HostId) : alert.Labels.GetValueOrDefault("node", ""),
                        alert.Labels["service"], alert.Labels.GetValueOrDefault("project", ""),
                        alert.Annotations.GetValueOrDefault("summary", ""),
-                       alert.Annotations.GetValueOrDefault("remedy", ""), alert.Example),
+                       alert.Annotations.GetValueOrDefault("remedy", ""), alert.Example, [.. alert.Commands]),
             ];
         }
     }

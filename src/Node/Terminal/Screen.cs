@@ -1,3 +1,6 @@
+using Weir.Routing.Cluster.OlderNodes;
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Node.Terminal;
 
 /// <summary>What a text says of how things are.</summary>
@@ -23,6 +26,9 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>No line may exceed the width, as in a full-screen view. Otherwise the terminal wraps it.</summary>
     public bool IsFixedWidth { get; init; }
 
+    /// <summary>The options of the running command that suggested commands need too.</summary>
+    public CallerOptions Caller { get; init; } = CallerOptions.None;
+
     /// <param name="output">A terminal if it is the process's own output, and that is one.</param>
     public static Screen Of(TextWriter output)
     {
@@ -34,6 +40,17 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>https://no-color.org: any value but none switches colours off.</summary>
     public static bool MayColour(Func<string, string?> environment) =>
         environment("NO_COLOR") is null or "" && environment("TERM") is not (null or "" or "dumb");
+
+    /// <summary>A command for a hint, which works as printed for the reader of this screen.</summary>
+    /// <param name="command">Fixed words, such as <c>weir lanes resume</c>.</param>
+    /// <param name="arguments">Values, which are quoted for a shell.</param>
+    public SuggestedCommand Suggest(string command, params IEnumerable<string> arguments) =>
+        Caller.AddTo(new SuggestedCommand(command).With(arguments));
+
+    /// <summary>The same for the commands in a remedy that a node has sent.</summary>
+    /// <param name="commands">Null from a node of 0.7.0 or earlier.</param>
+    public string CompleteRemedy(string remedy, IReadOnlyList<string>? commands) =>
+        Caller.AddTo(remedy, commands ?? OlderRemedies.ListCommands(remedy));
 
     public string Paint(string text, Tone tone)
     {

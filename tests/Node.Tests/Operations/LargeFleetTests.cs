@@ -34,7 +34,7 @@ public sealed class LargeFleetTests : OperatorTrial
         Assert.Contains("\n2001 nodes, 1 writer\n", text, StringComparison.Ordinal);
         Assert.Matches($"(?m)^{Host} +alive +agent,writer ", text);
         Assert.Equal(["web-5", "web-6", "web-7", "web-8"], ListedHosts());
-        Assert.Contains("\nand 1996 more: `weir nodes` lists all\n", text, StringComparison.Ordinal);
+        Assert.Matches(@"\nand 1996 more: `weir nodes --addr \S+` lists all\n", text);
         Assert.Matches("(?m)^[0-9a-f]{16} +web-7 .* retrying ", text);
         Assert.Equal(Hosts + 1, (await rig.GetAsync("/api/v1/cluster")).GetProperty("members").GetArrayLength());
     }
@@ -52,9 +52,9 @@ public sealed class LargeFleetTests : OperatorTrial
         Assert.InRange(listed.Count, BriefCluster.TroubledMax, 2 * BriefCluster.TroubledMax);
         var more = Hosts - listed.Count;
         Assert.Contains(
-            $"\nand {more} more, {more} of them with problems: `weir nodes`", text, StringComparison.Ordinal);
+            $"\nand {more} more, {more} of them with problems: `weir nodes --addr", text, StringComparison.Ordinal);
         Assert.Matches(@"(?m)^[0-9a-f]{16} +web-1999 \+99 ", text);
-        Assert.EndsWith("\nand 1900 more: `weir lanes` lists all\n", text, StringComparison.Ordinal);
+        Assert.Matches(@"\nand 1900 more: `weir lanes --addr \S+` lists all\n\z", text);
     }
 
     [Theory]

@@ -30,7 +30,7 @@ public sealed class FleetServicesTests : OperatorTrial
         Assert.Equal(("test", 2, null), (row.Name, row.BacklogLines, row.Errors));
         Assert.Equal(1, await RunAsync(rig, "services", "test", "--tenant", "nobody"));
         Assert.Equal(1, await RunAsync(rig, "services", "shop/test"));
-        Assert.Matches(@"`weir services --addr \S+ --tenant shop test`", $"{Errors}");
+        Assert.Matches(@"`weir services --tenant shop test --addr \S+`", $"{Errors}");
         Assert.Equal(0, await RunAsync(rig, "services", "--tenant", "shop", "test"));
         Assert.Contains("`weir logs service=test --tenant shop --addr", $"{Output}", StringComparison.Ordinal);
     }
@@ -85,7 +85,7 @@ public sealed class FleetServicesTests : OperatorTrial
         var rows = ServiceRows.Merge(
             [new("web", new() { Services = { api } }), new("writer", new() { Services = { stored } })],
             [ofSilentHost], showsDetails: false);
-        new ServicePrinter(new Screen(Output, 80, HasColour: false), new()).PrintList(new(rows, 0, [], []));
+        new ServicePrinter(new Screen(Output, 80, HasColour: false)).PrintList(new(rows, 0, [], []));
 
         Assert.Equal(["down", ""], rows.Select(row => row.Trouble));
         Assert.Equal(("running", 1, 1, 3), (rows[1].State, rows[1].ContainerCount, rows[1].HostCount, rows[1].Errors));

@@ -24,20 +24,38 @@ public sealed class RemedyTextTests
     {
         var remedy = RemedyText.Create(Template, Plain);
 
-        Assert.Equal("fix /a, then `weir reload`; see `weir nodes b`", remedy.Render("b"));
-        Assert.Equal("fix /a, then `weir reload` (on b); see `weir nodes b`", remedy.Render("b", "b"));
+        Assert.Equal("fix /a, then `weir reload`; see `weir nodes b`", (remedy with { Node = "b" }).Render());
+        Assert.Equal("fix /a, then `weir reload` (on b); see `weir nodes b`", OnB(remedy));
         Assert.Equal(
             "fix /a, then `weir reload` (on each writer); see `weir nodes b`",
-            (remedy with { ReloadsWriters = true }).Render("b", "b"));
+            OnB(remedy with { ReloadsWriters = true }));
     }
 
     [Fact]
     public void A_fact_that_looks_like_a_command_stays_text() => Assert.Equal(
         "fix /a of `weir doctor`, then `weir reload` (on b); see `weir nodes b`",
-        RemedyText.Create(Template, Plain.With("owner", "`weir doctor`")).Render("b", "b"));
+        OnB(RemedyText.Create(Template, Plain.With("owner", "`weir doctor`"))));
 
     [Fact]
     public void The_remedy_that_another_node_has_sent_has_commands() => Assert.Equal(
         "run `weir doctor` (on b) {subject}",
-        RemedyText.Create("{remedy}", Plain.With("remedy", "run `weir doctor` {subject}")).Render("b", "b"));
+        OnB(RemedyText.Create("{remedy}", Plain.With("remedy", "run `weir doctor` {subject}"))));
+
+    [Fact]
+    public void A_fact_in_a_command_is_one_word_for_a_shell() => Assert.Equal(
+        @"it's $(x): `mv 'it'\''s $(x)' /a`",
+        FaultText.Render("{path}: `mv {path} {subject}`", Plain.With("path", "it's $(x)")));
+
+    [Fact]
+    public void Only_commands_that_ask_the_answering_node_are_listed()
+    {
+        var remedy = RemedyText.Create(
+            Template + ", @`weir status` there, `weir convert FILE`", Plain.With("owner", "`weir drain`"));
+
+        Assert.Equal(["weir reload", "weir nodes 'a b'"], (remedy with { Node = "a b" }).Commands);
+        Assert.Equal(["weir nodes b"], (remedy with { Node = "b", Place = "b" }).Commands);
+        Assert.DoesNotContain('@', remedy.Render());
+    }
+
+    private static string OnB(RemedyText remedy) => (remedy with { Node = "b", Place = "b" }).Render();
 }

@@ -97,6 +97,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     {
         alert.Labels.Clear();
         alert.Annotations.Clear();
+        alert.Commands.Clear();
         condition.Label(alert);
         if (alert.Labels.TryGetValue(TenantLabel, out var own) && own != alert.Tenant)
             alert.Labels["exported_tenant"] = own;
@@ -205,6 +206,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         alert.Labels.Add(described.Labels);
         alert.Annotations.Clear();
         alert.Annotations.Add(described.Annotations);
+        alert.Commands.Clear();
+        alert.Commands.Add(described.Commands);
         alert.IsLate |= condition.IsLate;
         condition.Annotate?.Invoke(alert);
         return alert;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.HostChecks;
-using Weir.Node.Operations.Requests;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Foundation.Faults;
@@ -118,16 +117,18 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     };
 
     private string LogsCommand => Filter.Length == 0
-        ? $"`docker logs --tail 50 {RemedyOptions.Quote(Cut(reading.Container))}`"
-        : $"`weir logs {RemedyOptions.Quote(Filter)} --limit 50"
-            + $"{(StoredOn.Length > 0 ? $" --node {RemedyOptions.Quote(StoredOn)}" : "")}`";
+        ? $"`docker logs --tail 50 {ShellWord.Quote(Cut(reading.Container))}`"
+        : SearchCommand.ToString();
+
+    private SuggestedCommand SearchCommand =>
+        new SuggestedCommand("weir logs").With(Filter, "--limit", "50").WithOption("--node", StoredOn);
 
     private string Remedy
     {
         get
         {
-            var subject = RemedyOptions.Quote(Subject);
-            var container = RemedyOptions.Quote(Cut(reading.Container));
+            var subject = ShellWord.Quote(Subject);
+            var container = ShellWord.Quote(Cut(reading.Container));
             var isSwarm = reading.Container.Length == 0;
             return reading.Check switch
             {
@@ -181,6 +182,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             alert.Labels[kind.Label] = Subject;
             alert.Annotations["summary"] = Summary;
             alert.Annotations["remedy"] = Remedy;
+            if (Filter.Length > 0) alert.Commands.Add(SearchCommand.Line);
         })
         {
             Annotate = alert =>

@@ -52,7 +52,8 @@ internal static class ProblemAlerts
         (alert.Labels["node"], alert.Labels["subject"]) = (node, FaultText.Cut(problem.Subject, Fault.FactLengthMax));
         var summary = problem.Impact.Length > 0 ? $"{problem.Impact} Cause: {problem.Cause}" : problem.Cause;
         alert.Annotations["summary"] = FaultText.Cut(summary, AlertLimits.TextLengthMax);
-        var remedy = RemedyCommands.Complete(problem with { Node = node, MoreNodes = 0 }, self: "").Remedy;
-        alert.Annotations["remedy"] = FaultText.Cut(remedy, AlertLimits.TextLengthMax);
+        var placed = RemedyCommands.Complete(problem with { Node = node, MoreNodes = 0 }, self: "");
+        alert.Annotations["remedy"] = FaultText.Cut(placed.Remedy, AlertLimits.TextLengthMax);
+        alert.Commands.Add(placed.Commands ?? []);
     }
 }

@@ -118,7 +118,7 @@ internal static class DoctorCommand
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var configuration = await client.GetAsync<ConfigurationAnswer>(ConfigurationPath, cancel);
         var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
-        var problems = overview.Problems.Concat(own.Select(client.Remedies.AddTo))
+        var problems = overview.Problems.Concat(own.Select(client.CompleteRemedy))
             .OrderByDescending(problem => problem.Level).ToList();
         if (problems.Count == 0)
         {

@@ -11,8 +11,8 @@ namespace Weir.Node.Cluster.Commands;
 /// cluster.</summary>
 internal static class ClusterDecisionCommands
 {
-    public const string NotStored =
-        "weir: the change is in effect, but not in the writer's database yet: see `weir status`";
+    public static string DescribeNotStored(Screen screen) =>
+        $"weir: the change is in effect, but not in the writer's database yet: see {screen.Suggest("weir status")}";
 
     public static Command CreateHosts()
     {
@@ -64,7 +64,7 @@ internal static class ClusterDecisionCommands
                 var revoked = await client.PostAsync<HostRevoked>(
                     $"/api/v1/hosts/{Uri.EscapeDataString(parsed.GetValue(host)!)}/revoke", null, cancel);
                 client.Output.WriteLine(Readable.Line($"host {revoked.Name} ({revoked.Id}) is revoked"));
-                if (!revoked.IsStored) client.Errors.WriteLine(NotStored);
+                if (!revoked.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
                 return ExitCodes.Done;
             });
     }
@@ -102,7 +102,7 @@ internal static class ClusterDecisionCommands
             var revoked = await client.PostAsync<TokenRevoked>(
                 $"{Path}/{Uri.EscapeDataString(parsed.GetValue(name)!)}/revoke", null, cancel);
             client.Output.WriteLine(Readable.Line($"token {revoked.Name} is revoked"));
-            if (!revoked.IsStored) client.Errors.WriteLine(NotStored);
+            if (!revoked.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
             foreach (var writer in revoked.UnreachedWriters)
             {
                 client.Errors.WriteLine(Readable.Line(
@@ -129,7 +129,7 @@ internal static class ClusterDecisionCommands
                         + $"{Readable.Bytes(forgotten.BacklogBytes)} at its last report, and any lines read since");
                 }
 
-                if (!forgotten.IsStored) client.Errors.WriteLine(NotStored);
+                if (!forgotten.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
                 return ExitCodes.Done;
             });
     }
@@ -154,7 +154,7 @@ internal static class ClusterDecisionCommands
                 client.Output.WriteLine(Readable.Line(limited.RateBytes > 0
                     ? $"tenant {limited.Tenant} is limited to {Readable.Bytes(limited.RateBytes)} per second"
                     : $"tenant {limited.Tenant} uses the configured limits"));
-                if (!limited.IsStored) client.Errors.WriteLine(NotStored);
+                if (!limited.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
                 return ExitCodes.Done;
             });
     }

@@ -126,7 +126,10 @@ internal sealed class TokenCommand
                 member, "named tokens", (writer, options) => writer.AddTokenAsync(record, options), cancel);
             if (receipt.Problem.Length > 0) throw new EnrolmentException(receipt.Problem);
             if (!receipt.IsStored)
-                await parsed.InvocationConfiguration.Error.WriteLineAsync(ClusterDecisionCommands.NotStored);
+            {
+                var errors = Screen.Of(parsed.InvocationConfiguration.Error);
+                errors.WriteLine(ClusterDecisionCommands.DescribeNotStored(errors));
+            }
         }
 
         await parsed.InvocationConfiguration.Output.WriteLineAsync(token);

@@ -34,17 +34,18 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         if (answer.Kinds > answer.Errors.Count)
             errors.WriteLine($"These are {answer.Errors.Count} of {answer.Kinds} kinds: --limit shows more.");
         var exitCode = answer.Errors.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
-        return PatternPrinter.PrintNotes(errors, answer.Basis, exitCode);
+        return PatternPrinter.PrintNotes(screen, errors, answer.Basis, exitCode);
     }
 
     /// <summary>A mistyped filter must not read as an all-clear.</summary>
-    private static string ExplainNothing(string? id, string filter)
+    private string ExplainNothing(string? id, string filter)
     {
-        if (id is not null) return $"weir: no stored error has the id {id}: `weir errors` lists the ids";
+        if (id is not null)
+            return $"weir: no stored error has the id {id}: {screen.Suggest("weir errors")} lists the ids";
         if (filter == "{}") return "No errors were found.";
         var isCutId = filter.Length >= CutIdLengthMin && filter.All(char.IsAsciiHexDigit);
         return $"No errors match the filter {filter}. {(isCutId ? "An id has 12 lower-case digits. " : "")}"
-            + "Without a filter, `weir errors` lists all of them with their services.";
+            + $"Without a filter, {screen.Suggest("weir errors")} lists all of them with their services.";
     }
 
     private void PrintJson(ErrorsAnswer answer)
@@ -92,8 +93,9 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         }
 
         var folded = answer.Errors.Count - shown.Count;
-        if (folded > 0) screen.WriteLine($"and {Amount.Of(folded, "silenced kind")}: `weir errors | cat` lists all.");
-        if (isTerminal) errors.WriteLine("To see the latest entry of a kind, run `weir errors ID`.");
+        var list = screen.Suggest("weir errors").Line;
+        if (folded > 0) screen.WriteLine($"and {Amount.Of(folded, "silenced kind")}: `{list} | cat` lists all.");
+        if (isTerminal) errors.WriteLine($"To see the latest entry of a kind, run {screen.Suggest("weir errors ID")}.");
     }
 
     private void PrintDetails(ErrorsAnswer answer)
@@ -116,7 +118,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             Field("Hosts", DescribeHosts(kind));
             if (kind.File is not null) Field("File", kind.File);
             if (kind.Silence is not null) Field("Silence", kind.Silence);
-            Field("Entries", $"weir logs {ErrorKindId.Field}={kind.Id} --entries");
+            Field("Entries", screen.Suggest("weir logs", $"{ErrorKindId.Field}={kind.Id}", "--entries").Line);
             if (kind.Entry is not null) PrintEntry(kind.Entry);
         }
     }

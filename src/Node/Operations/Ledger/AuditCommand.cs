@@ -82,8 +82,8 @@ internal static class AuditCommand
         if (lacking > 0)
         {
             screen.WriteLine("Lacking lines include the backlog, dead letters, and lines that were discarded or "
-                + "dropped from the backlog: see `weir ledger` and `weir deadletters`. The endpoint has lost the "
-                + "others after accepting them.");
+                + $"dropped from the backlog: see {screen.Suggest("weir ledger")} and "
+                + $"{screen.Suggest("weir deadletters")}. The endpoint has lost the others after accepting them.");
         }
     }
 

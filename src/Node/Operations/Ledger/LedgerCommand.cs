@@ -11,10 +11,6 @@ namespace Weir.Node.Operations.Ledger;
 /// <summary><c>weir ledger</c> says what became of every line.</summary>
 internal static class LedgerCommand
 {
-    private const string Remedy =
-        "A difference indicates a bug. `weir ledger --by hour` shows when it arose, and `weir audit` checks the "
-        + "endpoint. See docs/runbook.md.";
-
     public static Command Create()
     {
         var options = new AdminClient.Options();
@@ -71,7 +67,7 @@ internal static class LedgerCommand
         if (answer.Total.Unverified > 0)
         {
             screen.WriteLine($"unverified: {Readable.Count(answer.Total.Unverified)} of the delivered lines; "
-                + "`weir audit` compares them with Loki", Tone.Warning);
+                + $"{screen.Suggest("weir audit")} compares them with Loki", Tone.Warning);
         }
 
         PrintDropped(answer.Total, screen);
@@ -85,7 +81,11 @@ internal static class LedgerCommand
             screen.WriteLine($"missed, {reason}: {Readable.Count(lines)}; {meaning}", Tone.Bad);
         }
 
-        if (DifferenceOf(answer) > 0) screen.WriteLine(Remedy);
+        if (DifferenceOf(answer) > 0)
+        {
+            screen.WriteLine($"A difference indicates a bug. {screen.Suggest("weir ledger --by hour")} shows when it "
+                + $"arose, and {screen.Suggest("weir audit")} checks the endpoint. See docs/runbook.md.");
+        }
     }
 
     private static void PrintDropped(LedgerBalance total, Screen screen)

@@ -150,7 +150,7 @@ internal static class LanesCommand
             // A node of release 0.3 would ignore the option, and discard all of an orphaned lane.
             if (onlySetAside && !(await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token)).Lanes
                 .Any(one => one.Id == lane && one.Partition < 0))
-                throw new AdminRefusalException($"lane {lane} has no streams that are set aside: see `weir lanes`");
+                throw CreateRefusal(client, $"lane {lane} has no streams that are set aside");
             if (!parsed.GetValue(yes) && !await IsMeantAsync(lane, onlySetAside, terminal, client, token))
             {
                 client.Errors.WriteLine("weir: nothing was discarded");
@@ -190,7 +190,7 @@ internal static class LanesCommand
                 $"this permanently deletes the backlog of lane {lane}: add --yes to confirm");
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
-        if (held.Count == 0) throw new AdminRefusalException($"lane {lane} not found: see `weir lanes`");
+        if (held.Count == 0) throw CreateRefusal(client, $"lane {lane} not found");
         if (onlySetAside) held = held.FindAll(one => one.Partition < 0);
         return await Confirmation.AskAsync(
             $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
@@ -250,7 +250,7 @@ internal static class LanesCommand
     {
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
-        if (held.Count == 0) throw new AdminRefusalException($"lane {lane} not found: see `weir lanes`");
+        if (held.Count == 0) throw CreateRefusal(client, $"lane {lane} not found");
         var effect = Readable.Line($"{Readable.Bytes(held.Sum(one => one.BacklogBytes))} of tenant "
             + $"\"{held[0].Tenant}\" to tenant \"{tenant}\", at every endpoint that accepts it");
         if (terminal is null) throw new AdminRefusalException($"this delivers {effect}: add --yes to confirm");
@@ -283,6 +283,9 @@ internal static class LanesCommand
         client.Output.WriteLine(result);
         return ExitCodes.Done;
     }
+
+    public static AdminRefusalException CreateRefusal(AdminClient client, string cause) =>
+        new($"{cause}: see {client.Screen.Suggest("weir lanes")}");
 
     private static Command Retrying(AdminClient.Options options)
     {

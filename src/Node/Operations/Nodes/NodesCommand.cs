@@ -4,6 +4,7 @@ using Weir.Node.Features;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Nodes;
 
@@ -73,7 +74,7 @@ internal static class NodesCommand
         if (members.Any(IsLostWriter))
         {
             screen.WriteLine("unreachable: the writer is down, its ports are blocked, or it needs another "
-                + "--cluster.advertise-addr; see `weir status`");
+                + $"--cluster.advertise-addr; see {screen.Suggest("weir status")}");
         }
     }
 
@@ -106,7 +107,7 @@ internal static class NodesCommand
     {
         var names = AdminClient.NamesOf(members);
         var troubles = members.Where(IsLive).OrderBy(member => names.Of(member.Id), StringComparer.Ordinal)
-            .SelectMany(member => TroublesOf(member, names.Of(member.Id))
+            .SelectMany(member => TroublesOf(member, screen.Suggest("weir nodes", names.Of(member.Id)))
             .Select(trouble => new Cell($"{names.Of(member.Id)}: {trouble.Text}", trouble.Tone))).ToList();
         if (troubles.Count == 0) return;
         screen.WriteLine();
@@ -140,7 +141,7 @@ internal static class NodesCommand
     public static Cell HealthOf(MemberView member)
     {
         if (!IsLive(member)) return "unknown";
-        var troubles = TroublesOf(member, member.Name).ToList();
+        var troubles = TroublesOf(member, new SuggestedCommand("weir nodes")).ToList();
         return troubles.Count == 0 ? new Cell("ok", Tone.Good)
             : new Cell(
                 string.Join(", ", troubles.GroupBy(one => one.Tone).OrderByDescending(group => group.Key)
@@ -148,7 +149,7 @@ internal static class NodesCommand
                 troubles.Max(one => one.Tone));
     }
 
-    private static IEnumerable<Cell> TroublesOf(MemberView member, string name)
+    private static IEnumerable<Cell> TroublesOf(MemberView member, SuggestedCommand listAll)
     {
         if (member.Spool is { IsHealthy: false } spool)
         {
@@ -158,7 +159,7 @@ internal static class NodesCommand
 
         foreach (var component in member.Unhealthy) yield return new Cell(component, Tone.Bad);
         if (member.UnhealthyMore > 0)
-            yield return new Cell($"and {member.UnhealthyMore} more: `weir nodes {name}` lists all", Tone.Bad);
+            yield return new Cell($"and {member.UnhealthyMore} more: {listAll} lists all", Tone.Bad);
         foreach (var component in member.Degraded) yield return new Cell(component, Tone.Warning);
     }
 

@@ -24,7 +24,7 @@ internal sealed class StreamDiscard(string lane, string selector, string? node, 
         }
 
         if (found.Streams.Count == 0 && !found.HasMore)
-            throw new AdminRefusalException($"the backlog of lane {lane} has no such streams: see `weir lanes`");
+            throw LanesCommand.CreateRefusal(client, $"the backlog of lane {lane} has no such streams");
         Print(found);
         if (!isConfirmed) await ConfirmAsync(found, terminal, cancel);
 

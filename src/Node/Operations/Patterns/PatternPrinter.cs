@@ -91,15 +91,16 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
                 + "none, put one between their source and loki.write.");
         }
 
-        errors.WriteLine("Nothing was changed. After you edit the configuration, run `weir reload`.");
+        errors.WriteLine(
+            $"Nothing was changed. After you edit the configuration, run {screen.Suggest("weir reload")}.");
     }
 
-    private int PrintNotes(PatternBasis basis, int exitCode) => PrintNotes(errors, basis, exitCode);
+    private int PrintNotes(PatternBasis basis, int exitCode) => PrintNotes(screen, errors, basis, exitCode);
 
     /// <returns>The given exit code, unless the result is partial.</returns>
-    public static int PrintNotes(TextWriter errors, PatternBasis basis, int exitCode)
+    public static int PrintNotes(Screen screen, TextWriter errors, PatternBasis basis, int exitCode)
     {
-        foreach (var note in basis.Notes) errors.WriteLine(Readable.Line(note));
+        foreach (var note in basis.Notes) errors.WriteLine(Readable.Line(screen.Caller.AddToMessage(note)));
         foreach (var missing in basis.Searched?.Missing ?? [])
             errors.WriteLine(Readable.Line($"weir: the result is partial: {missing}"));
         return basis.Searched is { IsPartial: true } ? ExitCodes.Undecided : exitCode;

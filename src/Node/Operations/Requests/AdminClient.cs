@@ -9,6 +9,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Requests;
 
@@ -31,10 +32,11 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
     public TextWriter Errors => errors;
 
-    public RemedyOptions Remedies { get; init; } = new();
-
     /// <summary>The same node, asked for another screen.</summary>
-    public AdminClient For(Screen other) => new(http, other, errors) { Remedies = Remedies };
+    public AdminClient For(Screen other) => new(http, other with { Caller = screen.Caller }, errors);
+
+    public Problem CompleteRemedy(Problem problem) =>
+        problem with { Remedy = screen.CompleteRemedy(problem.Remedy, problem.Commands) };
 
     /// <param name="json">How the answer is written; null: as most are.</param>
     /// <exception cref="AdminRefusalException">The node refused.</exception>
@@ -58,8 +60,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         var overview = await GetAsync<ClusterOverview>(NodeAnswers.OverviewPath, cancel, JsonText.PageAnswers);
         return overview with
         {
-            Problems = [.. overview.Problems.Select(Remedies.AddTo)],
-            Notes = [.. overview.Notes.Select(Remedies.AddTo)],
+            Problems = [.. overview.Problems.Select(CompleteRemedy)],
+            Notes = [.. overview.Notes.Select(CompleteRemedy)],
         };
     }
 
@@ -157,6 +159,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 };
             }
 
+            // The commands in a 403 describe the rights of a token, and are no next step.
+            if (answer.StatusCode != HttpStatusCode.Forbidden) text = screen.Caller.AddToMessage(text);
             throw new AdminRefusalException(ExplainChallenge(answer)
                 ?? $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}")
             {
@@ -249,12 +253,9 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             try
             {
                 using var http = CreateClient(parsed);
-                var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error)
-                {
-                    Remedies = new RemedyOptions(
-                        (address.Name, HasAddress(parsed) ? asked : null),
-                        (_token.Name, parsed.GetValue(_token))),
-                };
+                var caller = new CallerOptions(
+                    HasAddress(parsed) ? asked : null, parsed.GetValue(_token), FindTenant(parsed));
+                var client = new AdminClient(http, Screen.Of(streams.Output) with { Caller = caller }, streams.Error);
                 return parsed.GetValue(_watch) ? await WatchAsync(client, ask, cancel) : await ask(client, cancel);
             }
             catch (AdminRefusalException refused)
@@ -350,6 +351,13 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             if (password is null) headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
             else headers.Add(RequestCredentials.TokenHeader, token);
             return http;
+        }
+
+        private static string? FindTenant(ParseResult parsed)
+        {
+            var options = parsed.CommandResult.Command.Options.OfType<Option<string?>>();
+            var tenant = options.FirstOrDefault(option => option.Name == "--tenant");
+            return tenant is null ? null : parsed.GetValue(tenant);
         }
 
         private static string? ReadToken(string? file)

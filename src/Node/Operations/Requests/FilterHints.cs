@@ -18,9 +18,9 @@ internal static class FilterHints
     public static bool IsInteractive(AdminClient client) =>
         client.Errors == Console.Error && !Console.IsErrorRedirected;
 
-    /// <returns>A term, as one word for a shell.</returns>
+    /// <returns>A term of a filter.</returns>
     public static string CreateArgument(string name, string value) =>
-        IsWord(value) ? $"{name}={value}" : RemedyOptions.Quote($"{name}={LogFilter.Quote(value)}");
+        IsWord(value) ? $"{name}={value}" : $"{name}={LogFilter.Quote(value)}";
 
     /// <param name="command">Such as <c>logs</c>.</param>
     /// <param name="terms">The arguments of the filter.</param>
@@ -31,11 +31,10 @@ internal static class FilterHints
         var corrections = terms.Select(term => Correct(term, services)).ToList();
         var first = corrections.FindIndex(correction => correction is not null);
         if (first < 0) return;
-        var arguments = terms.Zip(corrections, (term, correction) => correction?.Argument
-            ?? (term.Split('=').All(IsWord) ? term : RemedyOptions.Quote(term)));
+        var arguments = terms.Zip(corrections, (term, correction) => correction?.Argument ?? term);
         (client.Screen with { Output = client.Errors }).WriteWrapped(
             $"weir: {terms[first]} is searched as text. To select {corrections[first]!.Subject}, run "
-            + client.Remedies.AddTo($"`weir {command} {string.Join(' ', arguments)}`."));
+            + $"{client.Screen.Suggest($"weir {command}", arguments)}.");
     }
 
     private static bool IsWord(string term) =>

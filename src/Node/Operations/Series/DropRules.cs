@@ -5,6 +5,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Series;
@@ -14,6 +15,8 @@ namespace Weir.Node.Operations.Series;
 /// </remarks>
 internal sealed class DropRules(SeriesQuery query)
 {
+    public static readonly SuggestedCommand Apply = new("weir config apply FOLDER");
+
     /// <summary>Nodes that an instruction names.</summary>
     private const int NodesMax = 5;
 
@@ -128,7 +131,7 @@ internal sealed class DropRules(SeriesQuery query)
         var named = string.Join(", ", nodes.Take(NodesMax))
             + (nodes.Count > NodesMax ? $" and {Amount.Of(nodes.Count - NodesMax, "more node")}" : "");
         var instruction = place.File.Length > 0
-            ? $"In {place.File} of the fleet's configuration (for {named}), {step}. Then run `weir config apply`."
+            ? $"In {place.File} of the fleet's configuration (for {named}), {step}. Then run {Apply}."
             : place.Destination.StartsWith("remotecfg/", StringComparison.Ordinal)
             ? $"In the configuration that the remotecfg server has for {named}, {step}."
             : $"In the configuration of {named}, {step}. Then run `weir reload` there.";

@@ -36,16 +36,17 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
         else if (!isFound) errors.WriteLine(Readable.Line(DescribeNothing(answer)));
         else if (answer.Drop is { } drop) PrintRules(answer, drop);
         else PrintGroups(answer);
-        foreach (var note in answer.Basis.Notes) errors.WriteLine(Readable.Line(note));
+        foreach (var note in answer.Basis.Notes) errors.WriteLine(Readable.Line(screen.Caller.AddToMessage(note)));
         foreach (var missing in answer.Basis.Missing)
             errors.WriteLine(Readable.Line($"weir: the result is partial: {missing}"));
         return answer.Basis.IsPartial ? ExitCodes.Undecided : isFound ? ExitCodes.Done : ExitCodes.Failed;
     }
 
-    private static string DescribeNothing(SeriesAnswer answer) =>
+    private string DescribeNothing(SeriesAnswer answer) =>
         answer.Basis.IsPartial ? "No matching series was seen, but not all were observed."
         : answer.Drop is { } drop ? $"No metric that is sent matches {drop.Regex}. It must match the whole name."
-        : answer.Metric.Length > 0 ? $"No series of {answer.Metric} was sent. `weir series` lists the metrics."
+        : answer.Metric.Length > 0
+            ? $"No series of {answer.Metric} was sent. {screen.Suggest("weir series")} lists the metrics."
         : "No series was sent.";
 
     private static string Format(double number, bool isEstimate) =>
@@ -78,7 +79,10 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
                 + "rate(). Change the application, or drop the whole metric with --drop.");
         }
         else if (screen.Width is not null)
-            errors.WriteLine("For the labels of a metric, run `weir series METRIC`. For a rule, add --drop METRIC.");
+        {
+            errors.WriteLine($"For the labels of a metric, run {screen.Suggest("weir series METRIC")}. "
+                + "For a rule, add --drop METRIC.");
+        }
     }
 
     private static TextTable ListRows(SeriesGroupAnswer group, string by)
@@ -122,7 +126,7 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
         foreach (var rule in drop.Rules)
         {
             screen.WriteLine();
-            Comment(rule.Instruction);
+            Comment(screen.Caller.AddTo(rule.Instruction, [DropRules.Apply.Line]));
             foreach (var line in rule.Text.Split('\n')) screen.WriteLine(line);
         }
 

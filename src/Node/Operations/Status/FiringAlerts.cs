@@ -7,7 +7,7 @@ namespace Weir.Node.Operations.Status;
 
 internal sealed record AlertSummary(
     string Name, string State, string? Check = null, Dictionary<string, string>? Annotations = null,
-    string? Example = null);
+    string? Example = null, IReadOnlyList<string>? Commands = null);
 
 /// <summary>The part of <c>/api/v1/alerts</c> that <c>weir status</c> mentions.</summary>
 internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
@@ -45,7 +45,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     /// <summary>Prints the first findings of the host checks in full.</summary>
     /// <param name="isFirst">Nothing is above them, so each has its empty line below.</param>
     /// <returns>The other alerts.</returns>
-    public FiringAlerts PrintFindings(RemedyOptions remedies, Screen screen, bool isFirst)
+    public FiringAlerts PrintFindings(Screen screen, bool isFirst)
     {
         var findings = Alerts.Where(alert => alert is { State: "firing", Check: not null, Annotations: not null })
             .OrderByDescending(alert => alert.Check == "down").Take(FindingsMax).ToList();
@@ -54,7 +54,8 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
             var texts = finding.Annotations!;
             if (!isFirst) screen.WriteLine();
             screen.WriteWrapped(texts.GetValueOrDefault("summary", finding.Name), Tone.Bad);
-            PrintAdvice(finding.Check, finding.Example, remedies.AddTo(texts.GetValueOrDefault("remedy", "")), screen);
+            var remedy = screen.CompleteRemedy(texts.GetValueOrDefault("remedy", ""), finding.Commands);
+            PrintAdvice(finding.Check, finding.Example, remedy, screen);
             if (isFirst) screen.WriteLine();
         }
 
@@ -71,7 +72,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
             .Select(same => same.Value > 1 ? $"{same.Key} ({same.Value})" : same.Key).ToList();
         var text = $"{Amount.Of(firing.Count, "alert is", "alerts are")} firing: "
             + $"{string.Join(", ", names.Take(NamesMax))}{(names.Count > NamesMax ? " and others" : "")}. "
-            + "See `weir alerts`.";
+            + $"See {screen.Suggest("weir alerts")}.";
         screen.WriteLine();
         foreach (var line in ProblemText.Wrap(Readable.Line(text), screen.Width)) screen.WriteLine(line, Tone.Bad);
     }

@@ -88,10 +88,10 @@ internal static class StatusCommand
             // A dead service must not come after a green headline.
             var firing = await alerts;
             if (isTerminal && overview.Problems.Count == 0)
-                firing = firing.PrintFindings(client.Remedies, client.Screen, isFirst: true);
+                firing = firing.PrintFindings(client.Screen, isFirst: true);
             ProblemText.Print(overview, client.Screen);
             if (isTerminal && overview.Problems.Count > 0)
-                firing = firing.PrintFindings(client.Remedies, client.Screen, isFirst: false);
+                firing = firing.PrintFindings(client.Screen, isFirst: false);
             firing.Print(overview.Problems, client.Screen);
             ProblemText.PrintNotes(overview, client.Screen);
         }
@@ -130,7 +130,7 @@ internal static class StatusCommand
         NodesCommand.Print(cluster.Members, screen);
         if (cluster.LeftOut is not { Nodes: > 0 } more) return;
         var troubled = more.TroubledNodes > 0 ? $", {more.TroubledNodes} of them with problems" : "";
-        screen.WriteLine($"and {more.Nodes} more{troubled}: `weir nodes` lists all");
+        screen.WriteLine($"and {more.Nodes} more{troubled}: {screen.Suggest("weir nodes")} lists all");
     }
 
     private static string Describe(ClusterAnswer cluster)
@@ -215,7 +215,7 @@ internal static class StatusCommand
         screen.WriteLine();
         LanesCommand.Print(troubled.Take(TroubledMax), cluster.Members, screen);
         if (Math.Max(troubled.Count - TroubledMax, 0) + (cluster.LeftOut?.TroubledLanes ?? 0) is > 0 and var more)
-            screen.WriteLine($"and {more} more: `weir lanes` lists all");
+            screen.WriteLine($"and {more} more: {screen.Suggest("weir lanes")} lists all");
     }
 
     private static string Many(int count, string what) =>

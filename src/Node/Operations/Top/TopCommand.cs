@@ -17,7 +17,11 @@ internal static class TopCommand
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             if (Console.IsInputRedirected || client.Screen.Width is null)
-                throw new AdminRefusalException("`weir top` needs a terminal: use `weir status` in scripts");
+            {
+                throw new AdminRefusalException(
+                    $"`weir top` needs a terminal: use {client.Screen.Suggest("weir status")} in scripts");
+            }
+
             await client.GetOverviewAsync(token); // a wrong address or token is said before the screen is taken
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(token);
             await RunAsync(client, stop);

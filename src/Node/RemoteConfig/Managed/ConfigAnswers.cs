@@ -51,7 +51,7 @@ internal sealed record RolloutEntry(
 /// <param name="Revision">"" for the host's local configuration.</param>
 internal sealed record HostRevision(
     string Id, string Name, string State, string Revision, string File, string Detail, string Code = "",
-    string Remedy = "")
+    string Remedy = "", IReadOnlyList<string>? Commands = null)
 {
     public const string Failed = "failed", Trial = "trial", Pending = "pending", Current = "current";
     public const string Declined = "declined";
@@ -79,7 +79,7 @@ internal sealed record HostRevision(
         };
         var fault = state is Failed or Declined ? HostFailure.Read(host) : null;
         return new(host.Id, host.State.Name, state, managed?.Revision ?? "", managed?.File ?? "",
-            fault?.Cause ?? detail, fault?.Code ?? "", fault?.Remedy ?? "");
+            fault?.Cause ?? detail, fault?.Code ?? "", fault?.Remedy ?? "", fault?.RemedyParts.Commands ?? []);
     }
 }
 

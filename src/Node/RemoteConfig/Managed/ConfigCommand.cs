@@ -110,7 +110,7 @@ internal static class ConfigCommand
         var changed = await client.PostAsync<ConfigChanged>(
             $"{ConfigStatus.Path}/{action}",
             change with { User = Environment.GetEnvironmentVariable("SUDO_USER") ?? Environment.UserName }, cancel);
-        foreach (var warning in changed.Warnings) Warn(client, warning);
+        foreach (var warning in changed.Warnings) Warn(client, client.Screen.Caller.AddToMessage(warning));
         return changed.Rollout;
     }
 

@@ -10,12 +10,15 @@ namespace Weir.Node.RemoteConfig.Managed;
 internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
 {
     private const int ListedMax = 20;
-    private const string Continues = "the rollout continues; see `weir config status`";
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the command waits for an unreachable node, or for the last hosts after the outcome.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private Screen Screen => client.Screen;
+
+    private string Continues => $"the rollout continues; see {Screen.Suggest("weir config status")}";
 
     public static string DescribeOutcome(RolloutEntry rollout) =>
         rollout.State == RolloutEntry.RolledBack
@@ -54,7 +57,7 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            client.Errors.WriteLine($"weir: {Continues}, or cancel it with `weir config rollback`");
+            client.Errors.WriteLine($"weir: {Continues}, or cancel it with {Screen.Suggest("weir config rollback")}");
             return ExitCodes.Undecided;
         }
         catch (TimeoutException unreachable)
@@ -75,18 +78,25 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
 
         if (status.Hosts.Count > 0) table.Print(client.Screen);
         foreach (var host in status.Hosts.Where(one => one.Remedy.Length > 0).DistinctBy(one => one.Remedy))
-            PrintWithRemedy($"{host.Name}: {host.Detail}; {host.Remedy} [{host.Code}]");
+        {
+            var remedy = Screen.CompleteRemedy(host.Remedy, host.Commands);
+            Screen.WriteLine($"{host.Name}: {host.Detail}; {remedy} [{host.Code}]");
+        }
+
         client.Output.WriteLine(FormatCounts(status));
+        var plan = Screen.Suggest("weir config plan FOLDER");
         if (status.Rollout is { } rollout) PrintRollout(rollout);
-        else client.Output.WriteLine("No revision has been applied yet. Start with `weir config plan FOLDER`.");
+        else Screen.WriteLine($"No revision has been applied yet. Start with {plan}.");
     }
 
-    public void PrintRollout(RolloutEntry rollout) => PrintWithRemedy(
-        $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "
-        + $"{Revision.Shorten(rollout.Revision)}): {DescribeOutcome(rollout)}"
-        + (rollout.IsPaused ? $"; {RolloutFaults.Paused.Remedy}" : ""));
-
-    private void PrintWithRemedy(string text) => client.Output.WriteLine(Readable.Line(client.Remedies.AddTo(text)));
+    public void PrintRollout(RolloutEntry rollout)
+    {
+        var paused = RolloutFaults.Paused.Create().RemedyParts;
+        Screen.WriteLine(
+            $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "
+            + $"{Revision.Shorten(rollout.Revision)}): {DescribeOutcome(rollout)}"
+            + (rollout.IsPaused ? $"; {Screen.CompleteRemedy(paused.Render(), paused.Commands)}" : ""));
+    }
 
     private static bool IsLeftOut(string state) => state is HostRevision.Failed or HostRevision.Declined;
 

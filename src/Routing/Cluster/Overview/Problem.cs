@@ -30,6 +30,10 @@ public sealed record Problem(
     /// </summary>
     public string? Title { get; init; }
 
+    /// <summary>The commands in the remedy that ask the node that has answered, so a client adds its address to them.
+    /// Null from a node of 0.7.0 or earlier.</summary>
+    public IReadOnlyList<string>? Commands { get; init; }
+
     /// <summary>Further nodes that have the same.</summary>
     public int MoreNodes { get; init; }
 
@@ -44,17 +48,17 @@ public sealed record Problem(
     internal bool NamesStorm { get; init; }
 
     internal static Problem Create(Fault fault, string node, string subject, string link, DateTimeOffset? since) =>
-        new((ProblemLevel)fault.Level, node, subject, link, fault.Cause, fault.Remedy, since)
+        new Problem((ProblemLevel)fault.Level, node, subject, link, fault.Cause, Remedy: "", since)
         {
             Code = fault.Code,
             Fault = fault,
-            RemedyParts = RemedyText.Create(fault.RemedyTemplate, fault),
-        };
+        }.WithRemedy(fault.RemedyParts);
 
     /// <summary>The source of <see cref="Remedy"/>; null after the problem was read from JSON.</summary>
     internal RemedyText? RemedyParts { get; private init; }
 
-    internal Problem WithRemedy(RemedyText remedy) => this with { Remedy = remedy.Render(), RemedyParts = remedy };
+    internal Problem WithRemedy(RemedyText remedy) =>
+        this with { Remedy = remedy.Render(), Commands = remedy.Commands, RemedyParts = remedy };
 
     /// <summary>Names of all affected nodes; null if <see cref="Node"/> is the only one.</summary>
     internal IReadOnlyList<string>? Nodes { get; init; }

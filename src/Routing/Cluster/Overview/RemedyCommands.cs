@@ -8,6 +8,6 @@ internal static class RemedyCommands
     {
         if (problem.Node.Length == 0 || problem.RemedyParts is null) return problem;
         var place = problem.MoreNodes > 0 ? "each of these nodes" : problem.Node;
-        return problem with { Remedy = problem.RemedyParts.Render(problem.Node, place == self ? "" : place) };
+        return problem.WithRemedy(problem.RemedyParts with { Node = problem.Node, Place = place == self ? "" : place });
     }
 }

@@ -3,6 +3,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
@@ -40,7 +41,7 @@ internal static class StormAdvice
 
         var (lane, storm) = List(facts.Lanes.Where(one => one.Id == parts[0].Id)).First();
         var fault = Create(facts, lane, storm, EstimateSeconds(facts, lane.Id));
-        if (IsRise(lane, storm)) problem = problem.WithRemedy(problem.RemedyParts!.Append($"; {fault.Remedy}"));
+        if (IsRise(lane, storm)) problem = problem.WithRemedy(problem.RemedyParts!.Append(fault.RemedyParts));
         return problem with { Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true };
     }
 
@@ -73,8 +74,8 @@ internal static class StormAdvice
         List<Fact> commands = [];
         if (IsPrintable(storm.Selector) && IsPrintable(node))
         {
-            var selector = $"{QuoteWord(storm.Selector)} --node {QuoteWord(node)}";
-            var tenant = IsPrintable(lane.Key.Tenant) ? $" --tenant {QuoteWord(lane.Key.Tenant)}" : "";
+            var selector = $"{ShellWord.Quote(storm.Selector)} --node {ShellWord.Quote(node)}";
+            var tenant = IsPrintable(lane.Key.Tenant) ? $" --tenant {ShellWord.Quote(lane.Key.Tenant)}" : "";
             commands.Add(new Fact("selector", selector));
             commands.Add(new Fact("lines", selector + tenant + (lane.LagSeconds > RecentSeconds ? " --since 7d" : "")));
         }
@@ -117,9 +118,6 @@ internal static class StormAdvice
     /// <summary>The text comes from another node, and must not end the command that it is printed in.</summary>
     private static bool IsPrintable(string? text) =>
         text?.Length is > 0 and <= StormSelector.LengthMax && !text.Contains('`') && !text.Any(char.IsControl);
-
-    private static string QuoteWord(string word) => word.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '-')
-        ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     private sealed record LaneStorm(LaneView Lane, StormView Storm);
 }

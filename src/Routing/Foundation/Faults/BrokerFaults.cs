@@ -116,6 +116,6 @@ internal static class BrokerFaults
         Meaning = "The node used RabbitMQ before, and was started without it.",
         Cause = "undelivered lines may remain in RabbitMQ",
         Remedy = "run a writer with the former broker until `rabbitmqctl list_queues` shows empty queues, then on this "
-            + "node `cd '{subject}' && rm -f {files}`",
+            + "node `cd {subject} && rm -f {files:words}`",
     };
 }

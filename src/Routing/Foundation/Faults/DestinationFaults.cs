@@ -7,7 +7,7 @@ internal static class DestinationFaults
         + "grown]][[{is_spread:if}, spread over many metrics]]";
 
     private const string SeriesRemedy = "raise max_series, or [[fix the exporter, or add the rule that `weir series "
-        + "--drop '{pattern}'` prints]][[{is_spread:if}drop the metrics of a job that `weir series --by job` shows]]; "
+        + "--drop {pattern}` prints]][[{is_spread:if}drop the metrics of a job that `weir series --by job` shows]]; "
         + "a series frees its place 20 minutes after its last sample";
 
     public static readonly FaultKind NoWriter = new("destination.no_writer", FaultLevel.Error)

@@ -39,6 +39,8 @@ internal sealed record Fault(FaultKind Kind, string Subject)
 
     public string Remedy => FaultText.Render(RemedyTemplate, this);
 
+    public RemedyText RemedyParts => RemedyText.Create(RemedyTemplate, this);
+
     public string RemedyTemplate => this[Promtail].Length > 0 ? Kind.PromtailRemedy ?? Kind.Remedy : Kind.Remedy;
 
     /// <summary>For logs and health messages. Nodes of 0.3.0 split it at the first semicolon.</summary>

@@ -9,7 +9,9 @@ namespace Weir.Routing.Foundation.Faults;
 /// <c>{subject}</c> and <c>{name}</c> insert the subject and a fact. Numbers take a format: <c>{name:bytes}</c>,
 /// <c>{name:time}</c>, or a noun as in <c>{name:file}</c> and <c>{name:entry|entries}</c>. A part in <c>[[ ]]</c> is
 /// left out if one of its facts is missing. <c>{name:if}</c> prints nothing, and only selects such a part.
-/// <c>{name:unless}</c> selects it if the fact is missing.
+/// <c>{name:unless}</c> selects it if the fact is missing. Backticks enclose a command, in which each fact is quoted as
+/// one word for a shell, except for <c>{name:words}</c>. An <c>@</c> before a command keeps the reader's address out of
+/// it, because the sentence names another node to run it on.
 /// </remarks>
 internal static partial class FaultText
 {
@@ -36,8 +38,16 @@ internal static partial class FaultText
         + $"[[{{in_container:if}}if you need these metrics, run Weir's container with {compose}]]";
 
     /// <param name="find">Gives the value of a name, or "".</param>
-    public static string Render(string template, Func<string, string> find) => Placeholder().Replace(
-        SelectParts(template, find), fact => Format(find(fact.Groups[1].Value), fact.Groups[2].Value));
+    public static string Render(string template, Func<string, string> find) =>
+        string.Concat(Command().Split(SelectParts(template, find)).Select(piece => Fill(piece, find)));
+
+    private static string Fill(string piece, Func<string, string> find) => Placeholder().Replace(piece, fact =>
+    {
+        var format = fact.Groups[2].Value;
+        var value = find(fact.Groups[1].Value);
+        var isArgument = piece.StartsWith('`') && format.Length == 0 && value.Length > 0;
+        return isArgument ? ShellWord.Quote(value) : Format(value, format);
+    });
 
     private static string Find(Fault fault, string name) => name == "subject" ? fault.Subject : fault[name];
 
@@ -53,12 +63,16 @@ internal static partial class FaultText
         if (format.Length == 0 || !long.TryParse(value, CultureInfo.InvariantCulture, out var number)) return value;
         return format.Split('|') switch
         {
+            ["words"] => value,
             ["bytes"] => Amount.Bytes(number),
             ["time"] => Amount.Time(TimeSpan.FromSeconds(Math.Clamp(number, 0, int.MaxValue))),
             [var one, var many] => Amount.Of(number, one, many),
             _ => Amount.Of(number, format),
         };
     }
+
+    [GeneratedRegex("@?(`[^`]*`)")]
+    private static partial Regex Command();
 
     [GeneratedRegex(@"\[\[(.*?)\]\]")]
     private static partial Regex OptionalPart();

@@ -21,7 +21,7 @@ internal static class FleetFaults
             + "is running.",
         Cause = "the state of the host is unknown, because the writer {subject} is unreachable; it may still be "
             + "delivering",
-        Remedy = "restore the connection to {subject} first, or run `weir status` on that writer or on the host",
+        Remedy = "restore the connection to {subject} first, or run @`weir status` on that writer or on the host",
         Runbook = "WeirWritersSplit",
     };
 

@@ -11,7 +11,7 @@ internal static class LaneFaults
     /// <summary>Follows the remedy of any problem of a lane.</summary>
     public const string Alternatives = "[[{can_drop:if}; to keep other endpoints current, give this one backlog { "
         + "when_full = \"drop_oldest\" }]][[{can_discard:if}; to discard the backlog instead: `weir lanes discard "
-        + "{subject} --force`]][[{withheld:if}; the endpoint is configured on the writers: " + AskAWriter + "]]";
+        + "{subject} --force`]][[{withheld:if}; the endpoint is configured on the writers: @" + AskAWriter + "]]";
 
     /// <summary>Writers of 0.3.0 look for these words in the last error of a host's lane.</summary>
     public const string AskAWriter = "`weir status` on a writer says more";
@@ -20,6 +20,9 @@ internal static class LaneFaults
 
     private const string Retarget = "[[{can_retarget:if}; if the tenant is mistyped, correct the pipeline and run "
         + "`weir lanes move {subject} --tenant ID`]]";
+
+    private const string StormSteps = "other streams are delivered first[[; to see what it logs: `weir patterns "
+        + "{lines:words}`]][[; to delete its backlog: `weir lanes discard {subject} --streams {selector:words}`]]";
 
     private const string GetRid =
         "run [[{can_move:if}`weir lanes move {subject} ENDPOINT` or ]]`weir lanes discard {subject} --force`";
@@ -103,13 +106,11 @@ internal static class LaneFaults
             + "backlog waits in a side lane, so that it does not delay other services.",
         Cause = "{service} on {node} has {bytes:bytes} (compressed) waiting in {streams:stream}[[, and the lane "
             + "catches up in about {left:time}]]",
-        Remedy = "other streams are delivered first[[; to see what it logs: `weir patterns {lines}`]][[; to delete "
-            + "its backlog: `weir lanes discard {subject} --streams {selector}`]][[; to drop its excess lines from now "
-            + "on, add this at the end of {process}: {stage}]][[; to drop its excess lines from now on, let {sender} "
-            + "forward to a new loki.process that forwards to {destination}, with: {stage}]]",
-        PromtailRemedy = "other streams are delivered first[[; to see what it logs: `weir patterns {lines}`]][[; to "
-            + "delete its backlog: `weir lanes discard {subject} --streams {selector}`]][[; to drop its "
-            + "excess lines from now on, add this at the end of its job's pipeline_stages: {stage}]]",
+        Remedy = StormSteps + "[[; to drop its excess lines from now on, add this at the end of {process}: {stage}]]"
+            + "[[; to drop its excess lines from now on, let {sender} forward to a new loki.process that forwards to "
+            + "{destination}, with: {stage}]]",
+        PromtailRemedy = StormSteps
+            + "[[; to drop its excess lines from now on, add this at the end of its job's pipeline_stages: {stage}]]",
         Runbook = Late,
     };
 

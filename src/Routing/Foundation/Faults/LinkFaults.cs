@@ -40,7 +40,7 @@ internal static class LinkFaults
         Meaning = "Writers are reachable, but none accepts the lane yet. This is normal for a short time after a "
             + "writer has started or failed.",
         Cause = "no writer accepts the lane[[{is_leased:if} until the lease of its last offer expires]]",
-        Remedy = "if this lasts, see `weir nodes` on a writer",
+        Remedy = "if this lasts, see @`weir nodes` on a writer",
         Runbook = CutOff,
     };
 

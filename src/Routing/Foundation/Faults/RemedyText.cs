@@ -10,64 +10,72 @@ internal sealed partial record RemedyText
 {
     private const string QuotedRemedy = "{remedy}";
 
-    private static readonly Dictionary<string, PartKind> Commands = new(StringComparer.Ordinal)
-    {
-        ["`weir nodes NODE`"] = PartKind.ShowNode,
-        ["`weir reload`"] = PartKind.Reload,
-        ["`weir doctor`"] = PartKind.Inspect,
-        ["`weir status --tree`"] = PartKind.Inspect,
-        ["`weir support`"] = PartKind.Inspect,
-    };
+    private static readonly SuggestedCommand ShowNode = new("weir nodes NODE");
+    private static readonly SuggestedCommand Reload = new("weir reload");
 
     private readonly Part[] _parts;
 
     private RemedyText(Part[] parts) => _parts = parts;
 
-    private enum PartKind : byte
-    {
-        Text,
-
-        /// <summary>Runs anywhere, with the affected node as its argument.</summary>
-        ShowNode,
-
-        /// <summary>Runs where the configuration is.</summary>
-        Reload,
-
-        /// <summary>Runs on the affected node.</summary>
-        Inspect,
-    }
-
     /// <summary>The configuration to correct is that of the writers, not of the affected node.</summary>
     public bool ReloadsWriters { get; init; }
+
+    /// <summary>The name of the affected node; "" if there is none.</summary>
+    public string Node { get; init; } = "";
+
+    /// <summary>Where commands that act on one node have to run; "" for the node that answers.</summary>
+    public string Place { get; init; } = "";
+
+    /// <summary>The lines of the commands that ask the node that answers.</summary>
+    public IReadOnlyList<string> Commands =>
+    [
+        .. _parts.Select(GetCommand).OfType<SuggestedCommand>()
+            .Where(command => command.Scope != CommandScope.Machine && GetPlace(command).Length == 0)
+            .Select(command => command.Line).Distinct(),
+    ];
 
     /// <param name="template">Of <see cref="FaultText"/>.</param>
     public static RemedyText Create(string template, Fault fault) => new(
     [
         .. Boundary().Split(FaultText.SelectParts(template, fault)).SelectMany(piece => piece == QuotedRemedy
-            ? Boundary().Split(fault["remedy"]).Select(quoted => new Part(Commands.GetValueOrDefault(quoted), quoted))
-            : [new Part(Commands.GetValueOrDefault(piece), FaultText.Render(piece, fault))]),
+            ? Boundary().Split(fault["remedy"]).Select(quoted => CreatePart(quoted, quoted))
+            : [CreatePart(piece, FaultText.Render(piece, fault))]),
     ]);
 
-    public RemedyText Append(string text) =>
-        new([.. _parts, new Part(PartKind.Text, text)]) { ReloadsWriters = ReloadsWriters };
+    /// <summary>Adds the steps of another remedy.</summary>
+    public RemedyText Append(RemedyText steps) =>
+        new([.. _parts, new Part("; ", null), .. steps._parts]) { ReloadsWriters = ReloadsWriters };
 
-    /// <param name="node">The name of the affected node; "" if there is none.</param>
-    /// <param name="place">Where local commands have to run; "" for the node that answers.</param>
-    public string Render(string node = "", string place = "") => string.Concat(_parts.Select(part => part.Kind switch
+    public string Render() => string.Concat(_parts.Select(part =>
     {
-        PartKind.ShowNode when node.Length > 0 => $"`weir nodes {node}`",
-        PartKind.Reload when ReloadsWriters => $"{part.Text} (on each writer)",
-        PartKind.Reload or PartKind.Inspect when place.Length > 0 => $"{part.Text} (on {place})",
-        _ => part.Text,
+        var command = GetCommand(part);
+        if (command is null) return part.Text;
+        var place = GetPlace(command);
+        return place.Length > 0 ? $"{command} (on {place})" : command.ToString();
     }));
 
-    public bool Equals(RemedyText? other) =>
-        other is not null && ReloadsWriters == other.ReloadsWriters && _parts.SequenceEqual(other._parts);
+    public bool Equals(RemedyText? other) => other is not null && ReloadsWriters == other.ReloadsWriters
+        && Node == other.Node && Place == other.Place && _parts.SequenceEqual(other._parts);
 
     public override int GetHashCode() => _parts.Length;
 
-    [GeneratedRegex(@"(`weir [^`{]*`|\{remedy\})")]
+    private static Part CreatePart(string piece, string text)
+    {
+        var isCommand = piece.StartsWith("`weir ", StringComparison.Ordinal) && piece.EndsWith('`');
+        return new Part(text, isCommand ? new SuggestedCommand(text[1..^1]) : null);
+    }
+
+    private SuggestedCommand? GetCommand(Part part) =>
+        part.Command == ShowNode && Node.Length > 0 ? new SuggestedCommand("weir nodes").With(Node) : part.Command;
+
+    private string GetPlace(SuggestedCommand command)
+    {
+        if (command == Reload && ReloadsWriters) return "each writer";
+        return command.Scope == CommandScope.Node ? Place : "";
+    }
+
+    [GeneratedRegex(@"(@?`weir [^`]*`|\{remedy\})")]
     private static partial Regex Boundary();
 
-    private sealed record Part(PartKind Kind, string Text);
+    private sealed record Part(string Text, SuggestedCommand? Command);
 }

@@ -1,7 +1,5 @@
 using System.Text.RegularExpressions;
-using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
@@ -26,33 +24,35 @@ public sealed partial class RemedyTests
     [Fact]
     public void Commands_reach_the_node_that_was_asked()
     {
-        var options = new RemedyOptions(("--addr", "web-1:9"), ("--token-file", "/a b"), ("--unset", null));
-        var problem = new Problem(
-            ProblemLevel.Error, "", "", "", "", "`weir lanes resume 1f`, `weir reload` (on b), `timedatectl`", null);
+        var screen = Screen.Of(TextWriter.Null) with { Caller = new CallerOptions("web-1:9", "/a b", "shop") };
+        const string Options = "--addr web-1:9 --token-file '/a b'";
+        const string Remedy = "`weir lanes resume 1f`, `weir reload` (on b), `weir status` on a writer, `timedatectl`";
+        var completed = Remedy.Replace("1f", $"1f {Options}");
 
-        Assert.Equal(
-            "`weir lanes resume 1f --addr web-1:9 --token-file '/a b'`, `weir reload` (on b), `timedatectl`",
-            options.AddTo(problem).Remedy);
-        Assert.Equal(
-            "`weir cluster forget w2 --addr web-1:9 --token-file '/a b'`, `weir cluster create`",
-            options.AddTo(problem with { Remedy = "`weir cluster forget w2`, `weir cluster create`" }).Remedy);
-        Assert.Equal("`weir config resume --addr web-1:9 --token-file '/a b'`", options.AddTo("`weir config resume`"));
-        Assert.Equal(
-            "`weir status` on a writer", options.AddTo(problem with { Remedy = "`weir status` on a writer" }).Remedy);
+        Assert.Equal(completed, screen.CompleteRemedy(Remedy, ["weir lanes resume 1f"]));
+        Assert.Equal(completed, screen.CompleteRemedy(Remedy, commands: null)); // from an older node
+        Assert.Equal(Remedy, screen.CompleteRemedy(Remedy, []));
+        Assert.Equal($"weir logs 'a --addr' --tenant shop {Options}", screen.Suggest("weir logs", "a --addr").Line);
+        Assert.Equal($"weir logs --tenant b {Options}", screen.Suggest("weir logs --tenant", "b").Line);
+        Assert.Equal($"weir lanes move 1f {Options}", screen.Suggest("weir lanes move", "1f").Line);
     }
 
     [Fact]
-    public void Every_command_of_the_catalogue_that_asks_a_node_gets_its_address_and_no_other_does()
+    public void Every_command_that_asks_a_node_gets_its_address_and_no_other_does()
     {
-        var options = new RemedyOptions(("--addr", "web-1:9"), ("--token-file", "/t"));
-        var commands = FaultCatalogue.All.SelectMany(kind => Command().Matches(FaultText.Render(kind.Remedy, _ => "1")))
-            .Select(match => match.Groups[1].Value).Distinct()
-            .Where(command => command != "rollout").ToList(); // asks the configuration server, at another address
+        // `weir rollout` asks the configuration server, at another address.
+        foreach (var command in WeirCommand.Create().Subcommands.Where(command => command.Name != "rollout"))
+            Check("weir", command, asksNode: false);
 
-        Assert.Contains(commands, command => command.StartsWith("series", StringComparison.Ordinal));
-        Assert.All(commands, command => Assert.Equal(
-            WeirCommand.Create().Parse($"{command} --addr web-1:9 --token-file /t").Errors.Count == 0,
-            options.AddTo($"`weir {command}`").Contains("--addr", StringComparison.Ordinal)));
+        static void Check(string parent, System.CommandLine.Command command, bool asksNode)
+        {
+            var line = $"{parent} {command.Name}";
+            var scope = new SuggestedCommand(line).Scope;
+            asksNode |= command.Options.Any(option => option.Name == "--addr");
+            if (command.Action is not null) Assert.True(asksNode == (scope != CommandScope.Machine), line);
+            if (scope == CommandScope.Tenant) Assert.Contains(command.Options, option => option.Name == "--tenant");
+            foreach (var below in command.Subcommands) Check(line, below, asksNode);
+        }
     }
 
     [Fact]
