@@ -6,6 +6,7 @@ using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;
 
@@ -82,10 +83,10 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
         RemoteText server, HttpTargetsOptions options, CancellationToken cancel)
     {
         var text = await server.AskAsync(RequestFor(options), MediaType, cancel);
-        var shown = UserInfo.Without(HttpAddress.Parse(options.Url)).ToString();
+        var label = UserInfo.Without(HttpAddress.Parse(options.Url)).ToString();
         return TargetGroups.TryRead(
-            text, isYaml: false, ("__meta_url", shown), out var targets, out var problem, out var warning)
-            ? (targets, warning.Length > 0 ? $"{shown}: {warning}" : "")
+            text, isYaml: false, ("__meta_url", label), out var targets, out var problem, out var warning)
+            ? (targets, warning.Length > 0 ? $"{new DisplayUrl(label)}: {warning}" : "")
             : throw new ComponentException($"invalid response: {problem}");
     }
 

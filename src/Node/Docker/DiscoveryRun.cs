@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Docker.DotNet.Models;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
@@ -55,7 +56,7 @@ internal sealed class DiscoveryRun
             _filters[filter.Name] = [.. _filters.GetValueOrDefault(filter.Name, []), .. filter.Values];
     }
 
-    public DiscoveryStatus Status => new(_options.Host, _containers.Count, _eventsFollowed);
+    public DiscoveryStatus Status => new(new DisplayUrl(_options.Host).ToString(), _containers.Count, _eventsFollowed);
 
     /// <summary>Nobody named this engine, and it has never answered.</summary>
     public bool IsOptional { get; set; }

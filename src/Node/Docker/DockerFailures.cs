@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Docker;
 
@@ -14,7 +15,7 @@ internal static class DockerFailures
             { InnerException: TimeoutException } => DockerFaults.Unresponsive,
             { InnerException: HttpRequestException } => DockerFaults.Unreachable,
             _ => DockerFaults.RequestFailed,
-        }).Create(host).With("error", failure.Message);
+        }).Create(new DisplayUrl(host).ToString()).With("error", failure.Message);
 
     /// <param name="isOptional">Nobody asked for this engine, so a socket that cannot be opened is a note.</param>
     public static Fault Classify(IOException failure, string host, bool isOptional) =>

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Weir.Node.Platform.Sockets;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
@@ -19,7 +20,7 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
 
     /// <returns>What is wrong with a configured host; null: nothing.</returns>
     public static string? ProblemOf(string host) =>
-        TryParse(host, secure: false) is null ? $"{host} is not a valid Docker engine address" : null;
+        TryParse(host, secure: false) is null ? $"{new DisplayUrl(host)} is not a valid Docker engine address" : null;
 
     /// <param name="host">As configured.</param>
     /// <param name="secure">TLS is configured, which makes <c>tcp://</c> mean HTTPS, as Docker's own clients

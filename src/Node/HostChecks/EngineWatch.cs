@@ -3,6 +3,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
@@ -67,7 +68,7 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
                 || time.GetElapsedTime(_connectedAt.Value) < HostCheckLimits.RestartDelayMax)
                 report.Unsettled.Add(HostCheck.Crashes);
             if (_error is not null)
-                report.Gaps.Add(new HostGap { Subject = ProbeCheck.HideSecrets(address), Reason = _error });
+                report.Gaps.Add(new HostGap { Subject = new DisplayUrl(address).Bare, Reason = _error });
             return report;
         }
     }

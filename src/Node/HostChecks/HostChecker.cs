@@ -7,6 +7,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
@@ -140,7 +141,7 @@ internal sealed class HostChecker
         {
             var watch = new EngineWatch(address, http, _changed, _time);
             var stop = new CancellationTokenSource();
-            var loop = supervisor.CreateChild(ProbeCheck.HideSecrets(address), "stream", "host checks/engine")
+            var loop = supervisor.CreateChild(new DisplayUrl(address).Bare, "stream", "host checks/engine")
                 .RunAsync(watch.RunAsync, RestartPolicy.Forever, stop.Token);
             _engines[address] = new RunningWatch(watch, stop, loop);
         }

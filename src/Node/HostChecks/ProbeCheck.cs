@@ -1,5 +1,6 @@
 using Weir.Node.Metrics.Exporters.Blackbox;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
@@ -19,7 +20,7 @@ internal static class ProbeCheck
     {
         var report = new HostReport();
         var results = components.Select(one => one.Status).OfType<IReadOnlyList<ProbeStatus>>().SelectMany(all => all)
-            .Where(result => IsCurrent(result, now)).ToLookup(result => HideSecrets(result.Target));
+            .Where(result => IsCurrent(result, now)).ToLookup(result => result.Label);
         foreach (var target in results)
         {
             var failed = target.Where(result => result.Problem is not null).MinBy(result => result.FailingSince);
@@ -45,26 +46,11 @@ internal static class ProbeCheck
 
         if (uptime >= FirstProbeWithin) return report;
         var awaited = components.Select(one => one.Options).OfType<BlackboxOptions>()
-            .SelectMany(options => options.AllTargets()).Select(target => HideSecrets(target.Address))
+            .SelectMany(options => options.AllTargets()).Select(target => new DisplayUrl(target.Address).Bare)
             .Where(target => !results.Contains(target)).Distinct();
         foreach (var target in awaited)
             report.Readings.Add([Unknown(HostCheck.Probe, target), Unknown(HostCheck.Certificate, target)]);
         return report;
-    }
-
-    /// <returns>The address without its user, password and query.</returns>
-    public static string HideSecrets(string address)
-    {
-        var scheme = address.IndexOf("://", StringComparison.Ordinal);
-        var start = scheme < 0 ? 0 : scheme + "://".Length;
-        var isValid = Uri.TryCreate(scheme < 0 ? $"http://{address}" : address, UriKind.Absolute, out _);
-        // An unescaped / ? or # in a password makes the address invalid, and hides where the password ends.
-        if (!isValid && address.LastIndexOf('@') >= start)
-            return address[..start] + address[(address.LastIndexOf('@') + 1)..].Split('/', '?', '#', '&')[0];
-        var plain = address.Split('?', '#')[0];
-        if (plain.Length < start) return plain;
-        var authority = plain[start..].Split('/')[0];
-        return plain.Remove(start, authority.LastIndexOf('@') + 1);
     }
 
     private static HostReading Unknown(HostCheck check, string target) =>

@@ -23,10 +23,12 @@ public sealed record ClusterBlockOptions : IValidated
     /// <summary>URL of the broker: <c>amqp://user:password@host:5672</c>, or <c>amqps://</c> for TLS.
     /// Set this or <c>brokers</c>.</summary>
     [Argument("broker")]
+    [ShownAs(OptionKind.Url)]
     public Secret? Broker { get; init; }
 
     /// <summary>URLs of several nodes of one RabbitMQ cluster. When one is unreachable, the next one is used.</summary>
     [Argument("brokers")]
+    [ShownAs(OptionKind.Url)]
     public IReadOnlyList<Secret> Brokers { get; init; } = [];
 
     /// <summary>What the node does: an <c>agent</c> collects, a <c>writer</c> pushes what

@@ -231,18 +231,6 @@ public sealed class HostCheckTests : AlertTrial
     }
 
     [Theory]
-    [InlineData("https://me:secret@web:8443/health?key=secret", "https://web:8443/health")]
-    [InlineData("https://me:sec/ret@web/health", "https://web")]
-    [InlineData("https://me:sec#ret@web", "https://web")]
-    [InlineData("me:sec?ret@web:80", "web:80")]
-    [InlineData("https://web:8443/@ann", "https://web:8443/@ann")]
-    [InlineData("web/login?next=https://secret", "web/login")]
-    [InlineData("unix:///run/user/1000/docker.sock", "unix:///run/user/1000/docker.sock")]
-    [InlineData("::1", "::1")]
-    public void An_address_is_shown_without_its_secrets(string address, string shown) =>
-        Assert.Equal(shown, ProbeCheck.HideSecrets(address));
-
-    [Theory]
     [InlineData(0, false)]
     [InlineData(600, true)]
     public void A_failing_probe_states_no_duration_just_after_a_restart(int seconds, bool hasDuration)

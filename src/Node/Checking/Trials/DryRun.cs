@@ -4,6 +4,7 @@ using Weir.Node.Settings;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Checking.Trials;
 
@@ -24,10 +25,8 @@ internal sealed class DryRun(NodeSettings settings, ProcessLog log, TextWriter o
     private PrintingPushClient Open(string component, IEndpointOptions endpoint, StopSignals stop)
     {
         var url = HttpAddress.Parse(endpoint.Url);
-        var where = url.GetComponents(
-            UriComponents.SchemeAndServer | UriComponents.PathAndQuery, UriFormat.UriEscaped);
         log.Write(LogSeverity.Info, Part, "would push to", new LogField("destination", component),
-            new LogField("url", where));
+            new LogField("url", new DisplayUrl(endpoint.Url).ToString()));
         var name = endpoint.Name.Length > 0 ? endpoint.Name : url.Authority;
         return new PrintingPushClient(component, name, output, stop.Stop);
     }

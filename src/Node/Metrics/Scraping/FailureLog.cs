@@ -22,7 +22,7 @@ internal static class FailureLog
             ["level"] = "ERROR",
             ["msg"] = problem,
             ["job_name"] = target.Labels.TryGet("job", out var job) ? job : "",
-            ["target"] = target.MaskedUrl,
+            ["target"] = target.Shown.ToString(),
         }.ToJsonString(JsonText.Foreign);
         try
         {

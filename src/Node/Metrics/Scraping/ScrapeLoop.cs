@@ -53,7 +53,11 @@ internal sealed class ScrapeLoop(
 
     public SourceProgress ReadProgress() => new([], _scrapers.Max(scraper => scraper.LastSuccess))
     {
-        Faults = [.. _scrapers.Where(one => one.IsHung).Select(one => ScrapeFaults.Hung.Create(one.Target.MaskedUrl))],
+        Faults =
+        [
+            .. _scrapers.Where(scraper => scraper.IsHung)
+                .Select(scraper => ScrapeFaults.Hung.Create(scraper.Target.Shown.ToString())),
+        ],
     };
 
     /// <summary>Takes over other jobs, and their clients. Calls must not overlap.</summary>

@@ -83,7 +83,7 @@ internal sealed class TargetScraper(
             foreach (var label in Target.Labels.Labels) labels[label.Name] = label.Value;
             var health = last.At is null ? "unknown" : last.Problem.Length > 0 ? "down" : "up";
             return new TargetStatus(
-                labels["job"], Target.MaskedUrl, health, labels, last.Problem.Length > 0 ? last.Problem : null,
+                labels["job"], Target.Shown.ToString(), health, labels, last.Problem.Length > 0 ? last.Problem : null,
                 last.Warning.Length > 0 ? last.Warning : null, last.At, last.At is null ? null : last.Took,
                 last.Samples, Interlocked.Read(ref _skipped));
         }
@@ -279,7 +279,7 @@ internal sealed class TargetScraper(
             ScrapeFailure.TargetLimit => ScrapeFaults.TooManyTargets,
             _ => ScrapeFaults.Unreachable,
         };
-        return kind?.Create(target.MaskedUrl).With("error", error);
+        return kind?.Create(target.Shown.ToString()).With("error", error);
     }
 
     private static string WarningOf(in ScrapeCounts counts)

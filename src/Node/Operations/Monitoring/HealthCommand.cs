@@ -2,6 +2,7 @@ using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Monitoring;
 
@@ -17,7 +18,7 @@ internal static class HealthCommand
         var command = new Command("health", "Check whether a running node is ready.") { address };
         command.SetAction(async (parsed, cancel) =>
         {
-            var given = AdminAddress.Redact(parsed.GetValue(address)!);
+            var given = new DisplayUrl(parsed.GetValue(address)!).Bare;
             try
             {
                 var url = AdminAddress.Url(given, "/-/ready");

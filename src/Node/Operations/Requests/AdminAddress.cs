@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.RegularExpressions;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Requests;
 
@@ -19,16 +20,15 @@ internal static partial class AdminAddress
 
     /// <summary>The text for a missing address.</summary>
     public static string ProblemOf(string address) =>
-        $"weir: --addr {Redact(address)}: expected an address such as 127.0.0.1:12345";
+        $"weir: --addr {new DisplayUrl(address).Bare}: expected an address such as 127.0.0.1:12345";
 
-    /// <summary>Without a user name and password, for messages.</summary>
-    public static string Redact(string address) => UserInfo().Replace(address, "$1");
+    public static string Redact(string address) => new DisplayUrl(address).Bare;
 
     /// <param name="path">Appended to the path of the address.</param>
     /// <exception cref="UriFormatException">It is no address.</exception>
     public static Uri Url(string address, string path)
     {
-        var node = Parse(Redact(address));
+        var node = Parse(new DisplayUrl(address).Bare);
         var prefix = OwnRoute().Replace(node.AbsolutePath.TrimEnd('/'), "");
         return new Uri(node.GetLeftPart(UriPartial.Authority) + prefix + path);
     }
@@ -43,9 +43,6 @@ internal static partial class AdminAddress
 
     private static Uri Parse(string address) =>
         new(address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}");
-
-    [GeneratedRegex(@"^(\w+://)?.*@")]
-    private static partial Regex UserInfo();
 
     /// <summary>The URL of a probe or of the store names the node too. Any other path is a proxy's prefix.</summary>
     [GeneratedRegex("(/-/(ready|healthy|reload)|/ready|/loki/api/v1/push)$")]

@@ -9,6 +9,7 @@ public sealed record SigV4Options : IValidated
 {
     /// <summary>The AWS access key ID.</summary>
     [Argument("access_key")]
+    [ShownAs(OptionKind.Secret)]
     public string AccessKey { get; init; } = "";
 
     /// <summary>The AWS secret access key.</summary>
@@ -29,6 +30,7 @@ public sealed record SigV4Options : IValidated
 
     /// <summary>The external ID that the trust policy of <c>role_arn</c> requires.</summary>
     [Argument("external_id")]
+    [ShownAs(OptionKind.Secret)]
     public string ExternalId { get; init; } = "";
 
     /// <summary>Whether roles are assumed at the region's FIPS endpoint of AWS STS.</summary>

@@ -90,6 +90,7 @@ internal sealed record ImportStringOptions
 {
     /// <summary>The declarations.</summary>
     [Argument("content", Required = true)]
+    [ShownAs(OptionKind.Alloy)]
     public Secret Content { get; init; } = new("");
 }
 

@@ -1,6 +1,7 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -91,7 +92,7 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
                 "use HOST:4317; if it comes from an environment variable, check that it is set");
         }
         else if (!HttpAddress.TryParse(Url, out _, out var problem))
-            problems.Add("endpoint", $"\"{Endpoint}\" is not an endpoint: {problem}", "use HOST:4317");
+            problems.Add("endpoint", $"\"{new DisplayUrl(Endpoint)}\" is not an endpoint: {problem}", "use HOST:4317");
         if (Authority.Length > 0 && !Uri.TryCreate($"http://{Authority}", UriKind.Absolute, out _))
             problems.Add("authority", $"\"{Authority}\" is not a host", "use HOST or HOST:PORT");
         if (Tls is { IsInsecure: true } && Tls.CaFile.Length + Tls.CaPem.Length > 0

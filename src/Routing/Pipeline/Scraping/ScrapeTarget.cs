@@ -1,8 +1,8 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Expressions.Time;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
@@ -36,10 +36,8 @@ public sealed record ScrapeTarget(
 {
     private const string ParameterPrefix = "__param_";
 
-    /// <summary>The URL for logs and the status. A probe's parameter can be a URL with a password.</summary>
-    internal string MaskedUrl => Url.Query.Contains("%40", StringComparison.Ordinal)
-        ? Url.GetLeftPart(UriPartial.Path) + string.Join('&', Url.Query.Split('&').Select(MaskParameter))
-        : Url.ToString();
+    /// <summary>The URL for logs and the status.</summary>
+    internal DisplayUrl Shown => new(Url.AbsoluteUri);
 
     /// <summary>Reads a target's labels as Prometheus does.</summary>
     /// <returns>Null when it cannot be scraped.</returns>
@@ -47,23 +45,24 @@ public sealed record ScrapeTarget(
         IReadOnlyDictionary<string, string> labels, TargetDefaults defaults, LabelSets sets, out string problem)
     {
         var address = labels.GetValueOrDefault("__address__", "");
+        var shown = new DisplayUrl(address);
         var path = ValueOr(labels, "__metrics_path__", defaults.MetricsPath);
         problem = address.Length == 0 ? "a target has no __address__"
             : address.Contains('/', StringComparison.Ordinal)
-                ? $"__address__ is \"{address}\", not a host and a port: the rest belongs in metrics_path and scheme"
+                ? $"__address__ is \"{shown}\", not a host and a port: the rest belongs in metrics_path and scheme"
             : "";
         var interval = ReadTime(labels, "__scrape_interval__", defaults.Interval, ref problem);
         var timeoutMax = interval < defaults.Timeout ? interval : defaults.Timeout;
         var timeout = ReadTime(labels, "__scrape_timeout__", timeoutMax, ref problem);
         if (problem.Length == 0 && timeout > interval)
-            problem = $"{address}: __scrape_timeout__ is longer than __scrape_interval__";
+            problem = $"{shown}: __scrape_timeout__ is longer than __scrape_interval__";
         if (timeout > WaitAttribute.Max) timeout = WaitAttribute.Max;
         var scheme = ValueOr(labels, "__scheme__", defaults.Scheme);
         if (problem.Length == 0 && scheme.ToLowerInvariant() is not ("http" or "https"))
-            problem = $"{address}: __scheme__ is \"{scheme}\", not \"http\" or \"https\"";
+            problem = $"{shown}: __scheme__ is \"{scheme}\", not \"http\" or \"https\"";
         var text = $"{scheme}://{address}{Escape(path)}{QueryOf(labels, defaults)}";
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) && problem.Length == 0)
-            problem = $"{text} is not an address";
+            problem = $"{new DisplayUrl(text)} is not an address: check the host and the port in __address__";
         if (problem.Length > 0) return null;
         return new ScrapeTarget(
             address, path, url!, PublicLabels(labels, address, defaults, sets), interval, timeout);
@@ -96,13 +95,6 @@ public sealed record ScrapeTarget(
     private static string Escape(string path) =>
         (path.StartsWith('/') ? path : "/" + path).Replace("%", "%25", StringComparison.Ordinal)
         .Replace("?", "%3F", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal);
-
-    private static string MaskParameter(string parameter)
-    {
-        var start = parameter.IndexOf('=', StringComparison.Ordinal) + 1;
-        var masked = Uri.EscapeDataString(SecretMask.MaskAddress(Uri.UnescapeDataString(parameter[start..])));
-        return parameter[..start] + masked.Replace("%2A", "*", StringComparison.Ordinal);
-    }
 
     /// <summary>The arguments' parameters; <c>__param_x</c> replaces the first value of <c>x</c>.</summary>
     private static string QueryOf(IReadOnlyDictionary<string, string> labels, TargetDefaults defaults)

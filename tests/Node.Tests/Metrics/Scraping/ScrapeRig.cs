@@ -72,7 +72,7 @@ internal sealed class ScrapeRig : IAsyncDisposable
             {
                 ["__address__"] = $"127.0.0.1:{_server.Port}",
                 ["__metrics_path__"] = path.Split('?')[0],
-                ["__param_x"] = path.Split('?')[^1],
+                ["__param_module"] = path.Split('?')[^1],
                 ["instance"] = path.Split('?')[0],
             })],
             ForwardTo = [Samples],

@@ -13,11 +13,11 @@ public sealed class ScrapeTargetTests
     };
 
     [Theory]
-    [InlineData("http://u:pass@shop/", "http%3A%2F%2Fu%3A****%40shop%2F")]
-    [InlineData("u:pass@shop", "u%3A****%40shop")]
+    [InlineData("http://u:pass@shop/", "http%3A%2F%2F***%40shop%2F")]
+    [InlineData("u:pass@shop", "***%40shop")]
     [InlineData("http://shop/@me", "http%3A%2F%2Fshop%2F%40me")]
     public void The_password_of_a_probed_address_is_not_shown(string address, string shown) => Assert.Contains(
-        $"target={shown}", Create(("__address__", "h:1"), ("__param_target", address)).MaskedUrl);
+        $"target={shown}", Create(("__address__", "h:1"), ("__param_target", address)).Shown.ToString());
 
     [Fact]
     public void A_target_has_the_labels_and_the_address_that_Prometheus_gives_it()

@@ -15,6 +15,7 @@ public sealed record BlackboxOptions : IValidated
 
     /// <summary>Inline module configuration, as YAML.</summary>
     [Argument("config")]
+    [ShownAs(OptionKind.Yaml)]
     public Secret? Configuration { get; init; }
 
     /// <summary>Offset subtracted from the scrape timeout to get the probe timeout. Default 0.5 s.</summary>

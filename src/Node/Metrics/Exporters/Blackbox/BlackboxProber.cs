@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Weir.Node.Platform.Http.Clients;
-using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
 
@@ -12,6 +12,9 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 /// <param name="Problem">Null where the probe succeeded.</param>
 public sealed record ProbeStatus(string Target, string Module, string? Problem, DateTimeOffset At)
 {
+    /// <summary>The <c>target</c> label of findings. A copy with a masked target keeps it.</summary>
+    internal string Label { get; } = new DisplayUrl(Target).Bare;
+
     /// <summary>With a problem: the first of the consecutive failures.</summary>
     internal DateTimeOffset FailingSince { get; init; }
 
@@ -94,7 +97,7 @@ internal sealed class BlackboxProber(
 
     private static ProbeStatus MaskSecrets(ProbeStatus status)
     {
-        var masked = SecretMask.MaskAddress(status.Target);
+        var masked = new DisplayUrl(status.Target).ToString();
         return status with
         {
             Target = masked, Problem = status.Problem?.Replace(status.Target, masked, StringComparison.Ordinal),

@@ -170,6 +170,7 @@ public sealed record HttpProbeOptions : IValidated
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     [Argument("body")]
+    [ShownAs(OptionKind.Secret)]
     public string Body { get; init; } = "";
 
     /// <summary>Holds the body instead; read for each probe.</summary>
@@ -228,6 +229,7 @@ public sealed record TalkStep : IValidated
 
     /// <summary>A line; <c>${1}</c> is a group of what was expected.</summary>
     [Argument("send")]
+    [ShownAs(OptionKind.Secret)]
     public string Answer { get; init; } = "";
 
     /// <summary>Labels of <c>probe_expect_info</c>.</summary>

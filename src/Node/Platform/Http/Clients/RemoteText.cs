@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using Weir.Node.Platform.Polling;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -28,7 +29,7 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
         RemoteOptions options, string? accepts, string tag, CancellationToken cancel)
     {
         var url = HttpAddress.Parse(options.Url);
-        var shown = url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
+        var shown = new DisplayUrl(url.AbsoluteUri).Bare;
         using var timeout = new CancellationTokenSource(options.PollTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try
