@@ -101,6 +101,13 @@ internal sealed class RequestAttempts
         else Send();
     }
 
+    /// <summary>The wait has ended early, so the next attempt does not count as a retry.</summary>
+    public void OnWoken()
+    {
+        if (_decision.Verdict == Verdict.Failed) _failures--;
+        else if (_decision.Verdict == Verdict.Misconfigured) _refusals--;
+    }
+
     public void OnLookup(Lookup lookup, TimeSpan now)
     {
         _steps.Dequeue();

@@ -96,7 +96,7 @@ internal sealed class PushDriver : IPushPort
     public async ValueTask WaitAsync(PushStep.Wait wait, CancellationToken cancel)
     {
         _writer.Progress.Troubled(wait.State, AnswerFaults.Create(_queue.Key, wait.Cause), wait.Duration);
-        await _writer.DelayAsync(wait.Duration, cancel, wait.Least);
+        await _requests.Backoff.WaitAsync(wait, cancel);
         if (wait.Retried is null) return;
         Metrics.Retries.Increment();
         Metrics.RetriedEntries?.Add((long)wait.Retried.Facts.Entries);
@@ -192,6 +192,7 @@ internal sealed class PushDriver : IPushPort
                 break;
             case PushStep.Wait wait:
                 await WaitAsync(wait, cancel);
+                if (_requests.Backoff.WasWoken) attempts.OnWoken();
                 break;
             case PushStep.SetAside setAside:
                 _isTakenBack = _queue.TryReturnSetAside();

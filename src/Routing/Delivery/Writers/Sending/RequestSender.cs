@@ -31,6 +31,8 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
     public LaneMetrics Metrics { get; } =
         lane.Writer.LaneEvents.MetricsOf(lane.Lane.Destination, lane.Endpoint.Host, lane.Tenant);
 
+    public LaneBackoff Backoff { get; } = new(lane, writer);
+
     public int BytesMax => _sizeLimit.Bytes;
 
     public int ParallelMax => _window.Room;
@@ -109,6 +111,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         var isStored = settled.Verdict is Verdict.Accepted or Verdict.Invalid;
         writer.Progress.Settled(isStored ? body.Bytes : 0);
         if (!isStored) return;
+        Backoff.NoteStored();
 
         // It takes pushes and knows no queries: that is no gateway that is still starting.
         if (lookup.IsNotFound) backend.Lookup!.TurnOff(lookup);

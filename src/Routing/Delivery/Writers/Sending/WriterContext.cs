@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Sending;
 
@@ -9,6 +11,8 @@ namespace Weir.Routing.Delivery.Writers.Sending;
 /// <param name="Supervisor">The parent of what they run.</param>
 internal record WriterContext(Supervisor Supervisor, NodeEvents Events, TimeProvider Time)
 {
+    private readonly ConditionalWeakTable<IPushClient, PathRecord> _paths = [];
+
     public LaneEvents LaneEvents { get; } = new(Events);
 
     public LookupEvents LookupEvents { get; } = new(Events);
@@ -20,4 +24,7 @@ internal record WriterContext(Supervisor Supervisor, NodeEvents Events, TimeProv
 
     /// <summary>Lanes that operators have paused.</summary>
     public LanePauses Pauses { get; init; } = new(Time);
+
+    /// <summary>The record lasts as long as the endpoint's client, so a reconfigured endpoint starts anew.</summary>
+    public PathRecord GetPath(EndpointSettings endpoint) => _paths.GetValue(endpoint.Client, _ => new PathRecord(Time));
 }

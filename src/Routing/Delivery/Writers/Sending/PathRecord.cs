@@ -1,0 +1,124 @@
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Delivery.Writers.Sending;
+
+/// <summary>What all lanes and tests have shown about the path from this node to one endpoint. Any thread.</summary>
+internal sealed class PathRecord(TimeProvider time)
+{
+    private static readonly TimeSpan WakeWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>Shorter than the gap between two checks, so only tests of the same round share a proof.</summary>
+    private static readonly TimeSpan SizeProvenFor = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<Sleeper> _sleepers = [];
+    private readonly Dictionary<string, Deadline> _timingOut = []; // by tenant
+    private Outage? _current;
+    private Outage? _last;
+    private long? _sizeProvenAt;
+
+    /// <summary>A request of several packets has just been answered.</summary>
+    public bool IsSizeProven
+    {
+        get
+        {
+            lock (_gate) return _sizeProvenAt is { } at && time.GetElapsedTime(at) < SizeProvenFor;
+        }
+    }
+
+    public void NoteSizeProven()
+    {
+        lock (_gate) _sizeProvenAt = time.GetTimestamp();
+    }
+
+    public bool IsTimingOut(string tenant)
+    {
+        lock (_gate) return _timingOut.TryGetValue(tenant, out var until) && until.Left > TimeSpan.Zero;
+    }
+
+    /// <param name="validFor">The evidence expires, because the lane may be rerouted or discarded.</param>
+    public void NoteTimingOut(string tenant, TimeSpan validFor)
+    {
+        lock (_gate)
+        {
+            if (!_timingOut.ContainsKey(tenant)) RemoveExpired();
+            _timingOut[tenant] = new Deadline(time, validFor);
+        }
+    }
+
+    public void NoteFailure()
+    {
+        var now = time.GetTimestamp();
+        lock (_gate)
+        {
+            var since = _current?.Since ?? now;
+            _current = new Outage(since, time.GetElapsedTime(since, now), EndedAt: 0);
+        }
+    }
+
+    /// <summary>The first success after an outage wakes the lanes that are backing off.</summary>
+    public void NoteSuccess(string tenant)
+    {
+        lock (_gate)
+        {
+            _timingOut.Remove(tenant);
+            var ended = _current;
+            _current = null;
+            if (ended is null || ended.Length < Sleeper.OutageMin) return;
+
+            _last = ended with { EndedAt = time.GetTimestamp() };
+            var woken = _sleepers.Where(sleeper => sleeper.IsWokenBy(ended.Length)).ToList();
+            for (var i = 0; i < woken.Count; i++) woken[i].WakeAfter(WakeWithin * i / woken.Count);
+        }
+    }
+
+    /// <summary>Has the lanes of a tenant try again now, for new evidence.</summary>
+    public void Wake(string tenant)
+    {
+        lock (_gate)
+            foreach (var sleeper in _sleepers.Where(sleeper => sleeper.Tenant == tenant))
+                sleeper.WakeAfter(TimeSpan.Zero);
+    }
+
+    /// <param name="attemptedAt">When its failed attempt began; null if that was its first.</param>
+    public void Add(Sleeper sleeper, long? attemptedAt)
+    {
+        lock (_gate)
+        {
+            _sleepers.Add(sleeper);
+            // The attempt was still waiting for its timeout when the outage ended.
+            if (_last is not null && attemptedAt < _last.EndedAt && sleeper.IsWokenBy(_last.Length))
+                sleeper.WakeAfter(TimeSpan.Zero);
+        }
+    }
+
+    public void Remove(Sleeper sleeper)
+    {
+        lock (_gate) _sleepers.Remove(sleeper);
+    }
+
+    private void RemoveExpired()
+    {
+        foreach (var (tenant, until) in _timingOut)
+            if (until.Left <= TimeSpan.Zero) _timingOut.Remove(tenant);
+    }
+
+    /// <summary>A lane in its backoff.</summary>
+    /// <param name="Alarm">Is cancelled to wake it.</param>
+    /// <param name="Wakes">How often it has been woken since its last success.</param>
+    public sealed record Sleeper(string Tenant, CancellationTokenSource Alarm, Deadline NotBefore, int Wakes)
+    {
+        public static readonly TimeSpan OutageMin = TimeSpan.FromSeconds(15);
+
+        /// <summary>A lane that was woken in vain may fail for its own reasons. Otherwise, each push of a quiet
+        /// neighbour would end an "outage" and wake it again.</summary>
+        public bool IsWokenBy(TimeSpan outage) => outage.TotalSeconds >= OutageMin.TotalSeconds * Math.Pow(4, Wakes);
+
+        public void WakeAfter(TimeSpan delay) =>
+            Alarm.CancelAfter(TimeSpan.FromTicks(Math.Max(delay.Ticks, NotBefore.Left.Ticks)));
+    }
+
+    /// <summary>Failures without a success between them.</summary>
+    /// <param name="Length">From the first failure to the last.</param>
+    private sealed record Outage(long Since, TimeSpan Length, long EndedAt);
+}
