@@ -19,9 +19,20 @@ internal static class FleetFaults
     {
         Meaning = "This writer cannot reach the writer that the host reports to, so it cannot tell whether the host "
             + "is running.",
-        Cause = "the state of the host is unknown, because the writer {subject} is unreachable; it may still be "
-            + "delivering",
-        Remedy = "restore the connection to {subject} first, or run @`weir status` on that writer or on the host",
+        Cause = "the state of the host is unknown, because [[the writer {subject} is unreachable]][[a copy of this "
+            + "writer runs at {copy}]]; it may still be delivering",
+        Remedy = "[[restore the connection to {subject}]][[{copy:if}stop the copy]] first, or run @`weir status` on "
+            + "that writer or on the host",
+        Runbook = "WeirWritersSplit",
+    };
+
+    public static readonly FaultKind WriterCopied = new("fleet.writer_copied", FaultLevel.Error)
+    {
+        Meaning = "Two running writers have the same id, because a machine or a storage folder was copied. Both keep "
+            + "delivering, but neither is a spare for the other.",
+        Cause = "another writer, at {subject}, has the id of this one, so one is a copy of the other",
+        Remedy = "on the copy, stop Weir, run `weir cluster leave --force`, then `weir cluster join TOKEN` with a "
+            + "writer token of the original",
         Runbook = "WeirWritersSplit",
     };
 

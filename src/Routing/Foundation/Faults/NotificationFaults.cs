@@ -12,6 +12,14 @@ internal static class NotificationFaults
             + "with the match and tenants of a receiver]]",
     };
 
+    public static readonly FaultKind Rerouted = new("alert.rerouted", FaultLevel.Warning)
+    {
+        Meaning = "The writer that evaluates alerts gets no response from a receiver, so another writer sends its "
+            + "messages. That ends by itself when the evaluator can connect again.",
+        Cause = "the evaluating writer cannot reach the receiver {subject} ({error}), so {writer} sends its messages",
+        Remedy = "check this writer's network path to the receiver; `weir cluster check` tests it",
+    };
+
     public static readonly FaultKind UnknownLevel = new("alert.unknown_level", FaultLevel.Warning)
     {
         Meaning = "A rule tests for a level that Weir does not know. It still runs. This is only a note if the word "
