@@ -66,4 +66,5 @@ internal sealed record SilenceView(
 internal sealed record UncountedNode(string Name, string Reason);
 
 /// <param name="Error">"" if the receiver has accepted the message.</param>
-internal sealed record ReceiverTest(string Receiver, string Error);
+/// <param name="Note">How the message got there, unless the evaluator sent it. Null from a node of 0.7.0.</param>
+internal sealed record ReceiverTest(string Receiver, string Error, string? Note = null);

@@ -46,7 +46,7 @@ internal sealed record AlertContext(
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
     AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication,
-    HostCoverage hosts)
+    HostCoverage hosts, ReceiverPaths paths)
 {
     /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
@@ -128,7 +128,7 @@ internal sealed class AlertLoop(
         if (!isElected || state.IsEvaluating) return;
         if (node.IsWriter && Math.Abs(node.Now - _electedAt) < HandoverMs) return;
         state.StartTerm();
-        _notifier = new Notifier(state, node.Events, node.Time);
+        _notifier = new Notifier(state, paths, node.Events, node.Time);
     }
 
     private List<(Member, CountReport)> TakeReports()

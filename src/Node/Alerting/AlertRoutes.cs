@@ -84,23 +84,9 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
 
     private static async Task TestAsync(HttpContext context, AlertService service)
     {
-        var (node, settings) = (service.Context, service.Settings);
-        var alert = new AlertRecord
-        {
-            Name = "WeirTest", ActiveAt = node.Now, FiredAt = node.Now,
-            Labels = { [AlertTracker.NameLabel] = "WeirTest", ["node"] = node.Cluster.Self.Name },
-            Annotations = { ["summary"] = "This is a test message from Weir." },
-        };
-        var message = new Notification([alert], settings.Options.ExternalUrl, node.Now);
-        var results = await Task.WhenAll(settings.Receivers.Select(async receiver =>
-        {
-            using var client = new ReceiverClient(node.Time);
-            var outcome = await client.SendAsync(receiver, message, context.RequestAborted);
-            return new ReceiverTest(receiver.Name, outcome.Failure?.Cause ?? "");
-        }));
-        await AdminServer.JsonAsync(context, results
-            .Concat(settings.InvalidReceivers.Select(fault => new ReceiverTest(fault.Subject, fault.Message)))
-            .ToList());
+        var results = await service.Receivers.TestAsync(context.RequestAborted);
+        await AdminServer.JsonAsync(
+            context, results.ConvertAll(result => new ReceiverTest(result.Name, result.Error, result.Note)));
     }
 
     /// <summary>Takes query parameters, because the history of operator actions records those.</summary>

@@ -52,7 +52,9 @@ internal sealed class AlertService : IAsyncDisposable
         _reporter = new CountReporter(node.Delivery.Taps.Counting, countsFile, node.Time, node.Cluster.SendAsync);
         if (node.IsHost || node.IsWriter) _reporter.ExpectCounters();
         Hosts = new HostCoverage(node, State, machine);
-        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication, Hosts);
+        Receivers = new FleetReceivers(node, State);
+        node.Cluster.TestReceivers = Receivers.ConnectAsync;
+        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication, Hosts, Receivers.Paths);
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
@@ -66,6 +68,8 @@ internal sealed class AlertService : IAsyncDisposable
     public AlertState State { get; }
 
     public HostCoverage Hosts { get; }
+
+    public FleetReceivers Receivers { get; }
 
     public AlertSettings Settings => State.Settings;
 
@@ -188,6 +192,7 @@ internal sealed class AlertService : IAsyncDisposable
             HostReport = Hosts.Report,
             IsCounting = isCounting,
             IsEvaluating = State.IsEvaluating,
+            Relays = Context.IsWriter,
             SettingsDigest = Context.IsWriter ? Settings.Digest : "",
         };
     }
@@ -208,6 +213,13 @@ internal sealed class AlertService : IAsyncDisposable
         if (message.HasAlertCounts)
         {
             _loop.Receive(message.From, message.AlertCounts);
+            return;
+        }
+
+        if (message.HasAlertRelay)
+        {
+            var relayed = RelayMessage.Parser.ParseFrom(message.AlertRelay);
+            if (Context.IsWriter) _ = Receivers.Relay.ReceiveAsync(message.From, relayed, _stop);
             return;
         }
 

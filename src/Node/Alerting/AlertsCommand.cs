@@ -116,10 +116,11 @@ internal static class AlertsCommand
     {
         var results = await client.PostAsync<List<ReceiverTest>>($"{AlertRoutes.Path}/test", null, cancel);
         if (results.Count == 0) client.Screen.WriteLine($"There is no receiver. {SetupHint}");
-        foreach (var (name, error) in results)
+        foreach (var (name, error, note) in results)
         {
             if (error.Length == 0) client.Screen.WriteLine($"Sent to {name}.");
             else client.Screen.WriteLine($"Failed: {error}.", Tone.Bad);
+            if (note?.Length > 0) client.Screen.WriteLine($"Note: {note}.", Tone.Warning);
         }
 
         return results.Count > 0 && results.TrueForAll(one => one.Error.Length == 0)

@@ -74,6 +74,10 @@ public sealed class Participation
 
     internal Func<AlertingState>? DescribeAlerts { get; set; }
 
+    /// <summary>Connects to this node's alert receivers, for <c>weir cluster check</c>.</summary>
+    internal Func<CancellationToken, Task<PathResult[]>> TestReceivers { get; set; } =
+        _ => Task.FromResult<PathResult[]>([]);
+
     /// <returns>False when the message surely does not arrive.</returns>
     internal ValueTask<bool> SendAsync(string node, NodeMessage message) => _link.SendAsync(node, message, default);
 
@@ -156,6 +160,7 @@ public sealed class Participation
                 Tails.Take(message.From, message.TailLines, bytes);
                 break;
             case NodeMessage.BodyOneofCase.AlertCounts or NodeMessage.BodyOneofCase.AlertControl:
+            case NodeMessage.BodyOneofCase.AlertRelay:
                 if (message.HasAlertCounts || MayAsk(message.From)) ReceiveAlerts?.Invoke(message);
                 break;
             default:

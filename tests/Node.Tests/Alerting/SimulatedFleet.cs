@@ -147,10 +147,16 @@ internal sealed class SimulatedFleet : IHostInventory
         for (; seconds > 0; seconds -= StepSeconds, Time.Advance(TimeSpan.FromSeconds(StepSeconds)))
         {
             each?.Invoke();
-            foreach (var host in Hosts) host.Report();
-            if (State.IsEvaluating) RunRound();
-            foreach (var host in Hosts) host.Outbox.Clear();
+            Step();
         }
+    }
+
+    /// <summary>Runs one round, and leaves the clock alone.</summary>
+    public void Step()
+    {
+        foreach (var host in Hosts) host.Report();
+        if (State.IsEvaluating) RunRound();
+        foreach (var host in Hosts) host.Outbox.Clear();
     }
 
     public void Save(bool isLast)
@@ -161,6 +167,10 @@ internal sealed class SimulatedFleet : IHostInventory
         _offsetAtSave = Clock.Offset;
         Saved();
     }
+
+    public bool IsLoaded => true;
+
+    public IEnumerable<InventoryHost> ListNodes() => [];
 
     public bool IsUnreachable(string writer) => false;
 

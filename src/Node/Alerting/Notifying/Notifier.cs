@@ -10,16 +10,22 @@ namespace Weir.Node.Alerting.Notifying;
 
 /// <summary>Sends the due messages. Each receiver has its own task while it has some, so a failing one delays no
 /// other.</summary>
-internal sealed class Notifier(AlertState state, NodeEvents events, TimeProvider time) : IAsyncDisposable
+internal sealed class Notifier(AlertState state, ReceiverPaths paths, NodeEvents events, TimeProvider time)
+    : IAsyncDisposable
 {
     private static readonly Backoff Retry = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
     private static readonly TimeSpan RetryAfterMax = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(10);
+
+    /// <summary>In a fleet, the path of any writer may open, and a retry only connects until one has.</summary>
+    private static readonly Backoff UnreachableRetry = Retry with { Max = TimeSpan.FromSeconds(10) };
 
     private readonly Dictionary<string, Task> _sending = [];
     private readonly ConcurrentDictionary<string, Fault> _failures = [];
     private readonly CancellationTokenSource _stop = new();
+    private Task _review = Task.CompletedTask;
 
-    public IEnumerable<Fault> Faults => _failures.Values;
+    public IEnumerable<Fault> Faults => _failures.Values.Concat(paths.Faults);
 
     /// <summary>Starts the tasks without waiting for them, and rethrows the exception of an earlier one.</summary>
     public async Task DispatchAsync()
@@ -32,19 +38,30 @@ internal sealed class Notifier(AlertState state, NodeEvents events, TimeProvider
 
         foreach (var receiver in state.Settings.Receivers.Where(receiver => !_sending.ContainsKey(receiver.Name)))
             _sending[receiver.Name] = SendDueAsync(receiver.Name);
+
+        if (!_review.IsCompleted || !paths.NeedsReview) return;
+        var previous = _review;
+        _review = ReviewAsync();
+        await previous;
     }
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Task.WhenAll(_sending.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_sending.Values.Append(_review)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
+    }
+
+    private async Task ReviewAsync()
+    {
+        await Task.Delay(ReviewEvery, time, _stop.Token);
+        await paths.ReviewAsync(state.Settings.Receivers, _stop.Token);
     }
 
     /// <summary>Each retry reads the settings, and so uses a URL that was corrected in the meantime.</summary>
     private async Task SendDueAsync(string name)
     {
-        using var client = new ReceiverClient(time);
+        using var client = paths.OpenClient();
         for (var failures = 0; state.Settings.Receivers.Find(one => one.Name == name) is { } receiver;)
         {
             if (state.FindDue(receiver, skipped: failures) is not { } due) break;
@@ -54,7 +71,8 @@ internal sealed class Notifier(AlertState state, NodeEvents events, TimeProvider
                 if (requests++ > 0) await Task.Delay(receiver.Pause, time, _stop.Token);
                 return await PostAsync(client, receiver, message);
             });
-            var (failure, retryAfter) = await sender.SendAsync(due);
+            var outcome = await sender.SendAsync(due);
+            var (failure, retryAfter) = outcome;
             var pause = receiver.Pause;
             if (failure is null)
             {
@@ -64,7 +82,8 @@ internal sealed class Notifier(AlertState state, NodeEvents events, TimeProvider
             else
             {
                 _failures[name] = failure;
-                pause = new(Math.Clamp(retryAfter.Ticks, Retry.Delay(++failures).Ticks, RetryAfterMax.Ticks));
+                var backoff = outcome.IsUnreachable && paths.HasOtherWriters ? UnreachableRetry : Retry;
+                pause = new(Math.Clamp(retryAfter.Ticks, backoff.Delay(++failures).Ticks, RetryAfterMax.Ticks));
             }
 
             state.Wake.Set();
@@ -74,9 +93,9 @@ internal sealed class Notifier(AlertState state, NodeEvents events, TimeProvider
         _failures.TryRemove(name, out _);
     }
 
-    private async Task<SendOutcome> PostAsync(ReceiverClient client, AlertReceiver receiver, Notification message)
+    private async Task<SendOutcome> PostAsync(IReceiverClient client, AlertReceiver receiver, Notification message)
     {
-        var outcome = await client.SendAsync(receiver, message, _stop.Token);
+        var outcome = await paths.SendAsync(client, receiver, message, _stop.Token);
         events.Metrics
             .Counter("weir_alert_notifications_total", "Attempts to notify a receiver.", "receiver", "outcome")
             .With(receiver.Name, outcome.Failure is null ? "sent" : "failed").Increment();

@@ -10,20 +10,22 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Alerting.Notifying;
 
 /// <param name="Failure">Null if the receiver has accepted the message.</param>
-internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter = default);
+internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter = default)
+{
+    /// <summary>There was no response, so another writer may have more success.</summary>
+    public bool IsUnreachable => Failure?.Kind == AlertFaults.ReceiverFailing && Failure["status"].Length == 0;
+}
 
 /// <summary>Posts messages to a receiver. A failure contains neither its URL nor its response, which may echo it.
 /// </summary>
-internal sealed partial class ReceiverClient(TimeProvider time) : IDisposable
+internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClient
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
     private readonly KeptHttpClient _http = new(time);
 
     public async Task<SendOutcome> SendAsync(AlertReceiver receiver, Notification message, CancellationToken cancel)
     {
         var fault = AlertFaults.ReceiverFailing.Create(receiver.Name);
-        using var late = new CancellationTokenSource(Timeout, time);
+        using var late = new CancellationTokenSource(IReceiverClient.SendWithin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         try
         {
@@ -42,19 +44,39 @@ internal sealed partial class ReceiverClient(TimeProvider time) : IDisposable
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return new(fault.With("timeout", Timeout));
+            return new(fault.With("timeout", IReceiverClient.SendWithin));
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or ComponentException)
         {
-            var text = FailureText.Of(failure)
-                .Replace(receiver.Url.IdnHost, "HOST", StringComparison.OrdinalIgnoreCase);
-            if (receiver.Url.AbsolutePath is { Length: > 1 } path)
-                text = text.Replace(path, "/PATH", StringComparison.Ordinal);
-            return new(fault.With("error", text));
+            return new(fault.With("error", Describe(receiver, failure)));
+        }
+    }
+
+    public async Task<string?> ConnectAsync(AlertReceiver receiver, TimeSpan within, CancellationToken cancel)
+    {
+        using var late = new CancellationTokenSource(within, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+        try
+        {
+            await ConnectionTest.RunAsync(UserInfo.Without(receiver.Url), receiver.Options.Http, either.Token);
+            return null;
+        }
+        catch (Exception failure)
+            when (failure is OperationCanceledException or HttpRequestException or IOException or ComponentException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return late.IsCancellationRequested ? "timeout" : Describe(receiver, failure);
         }
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static string Describe(AlertReceiver receiver, Exception failure)
+    {
+        var text = FailureText.Of(failure).Replace(receiver.Url.IdnHost, "HOST", StringComparison.OrdinalIgnoreCase);
+        var path = receiver.Url.AbsolutePath;
+        return path.Length > 1 ? text.Replace(path, "/PATH", StringComparison.Ordinal) : text;
+    }
 
     /// <summary>Reads seconds or a date. Discord's API gives milliseconds before version 8, and so does an address
     /// without a version; its own header is always in seconds.</summary>

@@ -22,6 +22,14 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     /// <summary>A secret.</summary>
     public Uri Url => url;
 
+    /// <summary>Equal on two writers if a message through either reaches the same people in the same form. A header or
+    /// a username can select a tenant, while passwords, certificates and proxies may differ.</summary>
+    public string Identity => AlertRule.Hash([
+        Name, $"{type}", url.AbsoluteUri, options.Body.Reveal(), options.Http.BasicAuth?.Username ?? "",
+        .. options.Http.HttpHeaders.OrderBy(header => header.Key, StringComparer.Ordinal)
+            .SelectMany(header => header.Value.Select(value => $"{header.Key}: {value.Reveal()}")),
+    ]);
+
     /// <summary>Null unless it is a webhook with a template.</summary>
     public BodyTemplate? Body { get; private init; }
 

@@ -1,0 +1,16 @@
+using Weir.Node.Alerting.Rules;
+
+namespace Weir.Node.Alerting.Notifying;
+
+/// <summary>This node's own path to a receiver.</summary>
+internal interface IReceiverClient : IDisposable
+{
+    static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan SendWithin = TimeSpan.FromSeconds(30);
+
+    Task<SendOutcome> SendAsync(AlertReceiver receiver, Notification message, CancellationToken cancel);
+
+    /// <summary>Opens a connection, and sends no request.</summary>
+    /// <returns>Why that has failed; null if it has not.</returns>
+    Task<string?> ConnectAsync(AlertReceiver receiver, TimeSpan within, CancellationToken cancel);
+}

@@ -1,0 +1,118 @@
+using System.Collections.Concurrent;
+using Weir.Node.Alerting.Rules;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Alerting.Notifying;
+
+/// <summary>A writer that can be asked to send notifications.</summary>
+internal sealed record RelayWriter(string Id, string Name);
+
+/// <summary>Chooses the path of each notification: from this node, or through another writer while this one gets no
+/// response from the receiver. A message is on one path at a time. Any thread.</summary>
+internal sealed class ReceiverPaths(
+    NotificationRelay relay, Func<IReadOnlyList<RelayWriter>> listWriters, Func<IReceiverClient> openClient)
+{
+    private static readonly RelayWriter Self = new("", "");
+
+    private readonly ConcurrentDictionary<string, Detour> _detours = []; // by the receiver's identity
+
+    public bool HasOtherWriters => listWriters().Count > 0;
+
+    public bool NeedsReview => !_detours.IsEmpty;
+
+    public IEnumerable<Fault> Faults => _detours.Values.Select(Describe).OfType<Fault>();
+
+    public IReceiverClient OpenClient() => openClient();
+
+    /// <returns>Null unless another writer sends to the receiver.</returns>
+    public Fault? FindDetour(AlertReceiver receiver) => Describe(_detours.GetValueOrDefault(receiver.Identity));
+
+    /// <summary>Tries the path that has worked last, and then one other. The caller retries.</summary>
+    public async Task<SendOutcome> SendAsync(
+        IReceiverClient client, AlertReceiver receiver, Notification message, CancellationToken cancel)
+    {
+        List<RelayWriter> writers = [Self, .. listWriters()];
+        if (writers.Count == 1)
+        {
+            _detours.TryRemove(receiver.Identity, out _);
+            return await client.SendAsync(receiver, message, cancel);
+        }
+
+        var detour = _detours.GetValueOrDefault(receiver.Identity);
+        var last = detour?.Writer ?? Self;
+        // Paths take turns, because one that connects can still lose every message. After an outage of the receiver
+        // itself, this node comes first.
+        var candidates = writers.Skip(last == Self ? 0 : writers.IndexOf(last) + 1).Union(writers).ToList();
+        if (detour?.IsWorking != false)
+        {
+            if (await TryAsync(last) is { } usual) return usual;
+            candidates.Remove(last);
+        }
+
+        var next = await FindConnectingAsync(candidates, receiver, cancel);
+        var outcome = next is null ? null : await TryAsync(next);
+        return outcome ?? new SendOutcome(detour!.OwnFailure);
+
+        // Returns null after a failure that could be that writer's own.
+        async Task<SendOutcome?> TryAsync(RelayWriter writer)
+        {
+            if (writer == Self)
+            {
+                var own = await client.SendAsync(receiver, message, cancel);
+                if (own.IsUnreachable) _detours[receiver.Identity] = detour = new(own.Failure!, Self, IsWorking: false);
+                else _detours.TryRemove(receiver.Identity, out _);
+                return own.IsUnreachable ? null : own;
+            }
+
+            var relayed = await relay.PostAsync(writer.Id, receiver, message, cancel);
+            var isDenied = relayed?.Failure?["status"] is "401" or "403" or "407";
+            var isWorking = relayed?.IsUnreachable == false && !isDenied;
+            // A review may have ended the detour meanwhile.
+            if (_detours.TryGetValue(receiver.Identity, out var current))
+                _detours.TryUpdate(receiver.Identity, current with { Writer = writer, IsWorking = isWorking }, current);
+            return isWorking ? relayed : null;
+        }
+    }
+
+    /// <summary>Ends the detours of the receivers that are gone, or to which this node can connect again. It waits as
+    /// long as a message would, so that a slow path is not given up for good.</summary>
+    public async Task ReviewAsync(IReadOnlyList<AlertReceiver> receivers, CancellationToken cancel)
+    {
+        foreach (var identity in _detours.Keys)
+        {
+            using var client = openClient();
+            var receiver = receivers.FirstOrDefault(configured => configured.Identity == identity);
+            var error = receiver is null
+                ? null : await client.ConnectAsync(receiver, IReceiverClient.SendWithin, cancel);
+            if (error is null) _detours.TryRemove(identity, out _);
+        }
+    }
+
+    private static Fault? Describe(Detour? detour)
+    {
+        if (detour?.IsWorking != true) return null;
+        var error = detour.OwnFailure["error"];
+        return NotificationFaults.Rerouted.Create(detour.OwnFailure.Subject)
+            .With("error", error.Length > 0 ? error : "timeout").With("writer", detour.Writer.Name);
+    }
+
+    /// <summary>All connect at once, so that the timeouts of several cut-off writers do not add up.</summary>
+    private async Task<RelayWriter?> FindConnectingAsync(
+        List<RelayWriter> writers, AlertReceiver receiver, CancellationToken cancel)
+    {
+        foreach (var (writer, connects) in writers.Zip(writers.ConvertAll(ConnectsAsync)))
+            if (await connects) return writer;
+        return null;
+
+        async Task<bool> ConnectsAsync(RelayWriter writer)
+        {
+            if (writer != Self) return await relay.ConnectAsync(writer.Id, receiver, cancel) is not null;
+            using var client = openClient();
+            return await client.ConnectAsync(receiver, IReceiverClient.ConnectWithin, cancel) is null;
+        }
+    }
+
+    /// <summary>A receiver from which this node has got no response.</summary>
+    /// <param name="Writer">The one that was tried last.</param>
+    private sealed record Detour(Fault OwnFailure, RelayWriter Writer, bool IsWorking);
+}
