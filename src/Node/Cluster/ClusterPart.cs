@@ -91,6 +91,7 @@ internal sealed class ClusterPart
             (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
             state.ListsServices = Service.Extensions.ContainsKey(Protocol.Cluster.Request.WhatOneofCase.ListServices);
             state.UncleanRestarts = Exits?.Count ?? 0;
+            state.HasStore = searches?.HasStore ?? false;
             return state;
         }
     }

@@ -78,6 +78,17 @@ internal sealed class NodeDescription(
         var state = new NodeState();
         AddLanes(state, ListedLanesMax);
         foreach (var lane in state.Lanes) lane.Fault?.Facts.Remove("error"); // it is also in the last error
+        var configured =
+            from destination in delivery.Destinations
+            where !destination.Settings.IsLocal
+            from endpoint in destination.Settings.Endpoints
+            from tenant in endpoint.Tenants?.Current.Entries.Keys ?? []
+            select new Protocol.Cluster.LaneState
+            {
+                Destination = destination.Id, Endpoint = endpoint.Name, Tenant = tenant, PushedAs = tenant,
+                State = LaneStates.GetName(Routing.Delivery.Lanes.LaneState.Idle),
+            };
+        state.ConfiguredLanes.Add(configured.Take(ListedLanesMax));
         return state;
     }
 

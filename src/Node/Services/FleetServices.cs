@@ -8,6 +8,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
@@ -16,29 +17,27 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Services;
 
 /// <summary>Asks all nodes for their services, for one request.</summary>
-internal sealed class FleetServices(Participation cluster, ListServices wanted, TimeProvider time)
+/// <param name="isLimited">The caller may see only the wanted tenants.</param>
+internal sealed class FleetServices(
+    Participation cluster, ListServices wanted, TimeProvider time, bool isLimited = false)
 {
-    private readonly NodeNames _names = cluster.Members.Names;
+    private readonly Roster _roster = Roster.Read(cluster.Members, wanted.Tenants, isLimited);
     private readonly ConcurrentQueue<NodeServices> _answers = new();
     private readonly ConcurrentQueue<string> _missing = new();
     private int _olderNodes;
 
     public async Task<ServiceList> ListAsync(IReadOnlyList<ServiceFinding> findings, CancellationToken cancel)
     {
-        var members = cluster.Members.All.Where(node => wanted.Tenants.Count == 0
+        var live = _roster.Running.Where(node => wanted.Tenants.Count == 0
             || wanted.Tenants.Any(tenant => HostRights.IsEnrolledFor(node.State, tenant))).ToList();
-        var live = members.FindAll(node => node.IsLive);
         using var timeUp = new CancellationTokenSource(ServiceLimits.GetFleetTimeMax(live.Count), time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
         await Parallel.ForEachAsync(
             live, new ParallelOptions { MaxDegreeOfParallelism = ServiceLimits.NodesAtOnceMax },
             (node, _) => AskAsync(node, node.Id == cluster.Self.Id ? cancel : late.Token));
 
-        var expected = wanted.Tenants.Count == 0 ? cluster.Members.Inventory?.FindAbsent() : null;
-        var absent = members.Where(node => node.Condition != MemberCondition.Left).Select(node => node.State.Name)
-            .Concat(expected?.Select(host => host.Name) ?? []).Except(live.Select(node => node.State.Name));
-        var missing = _missing.Concat(absent.Select(name => $"node {name} is unreachable"))
-            .Order(StringComparer.Ordinal).ToList();
+        var absent = _roster.Absences.Where(absence => absence.IsUnexpected).Select(absence => absence.Describe());
+        var missing = _missing.Union(absent).Concat(_roster.Gaps).Order(StringComparer.Ordinal).ToList();
         if (missing.Count > ServiceLimits.NamesMax)
             missing = [.. missing.Take(ServiceLimits.NamesMax), $"and {missing.Count - ServiceLimits.NamesMax} more"];
         var rows = ServiceRows.Merge(_answers, findings, showsDetails: wanted.Name.Length > 0)
@@ -52,6 +51,10 @@ internal sealed class FleetServices(Participation cluster, ListServices wanted, 
     {
         if (cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer))
             yield return "Only this host is included. Ask a writer to see the fleet.";
+        var stopped = _roster.Absences.Where(absence => absence.Status == HostStatus.Stopped)
+            .Select(absence => absence.Name).Distinct().Order(StringComparer.Ordinal).ToList();
+        if (stopped.Count > 0)
+            yield return $"The services of stopped nodes are not listed: {PathGroups.Abbreviate(stopped)}.";
         if (_olderNodes > 0)
         {
             yield return $"{Amount.Of(_olderNodes, "node runs", "nodes run")} a release before 0.7.0, which reports "
@@ -66,7 +69,7 @@ internal sealed class FleetServices(Participation cluster, ListServices wanted, 
 
     private async ValueTask AskAsync(Member node, CancellationToken late)
     {
-        var name = _names.Of(node.Id);
+        var name = _roster.Names.Of(node.Id);
         try
         {
             late.ThrowIfCancellationRequested();

@@ -30,7 +30,8 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
             var tenant = $"{query["tenant"]}";
             if (context.Features.Get<TenantScope>() is { } scope) wanted.Tenants.Add(scope.Tenants);
             else if (tenant.Length > 0) wanted.Tenants.Add(tenant);
-            var list = await new FleetServices(fleet.Cluster, wanted, fleet.Time)
+            var isLimited = context.Features.Get<TenantScope>() is not null;
+            var list = await new FleetServices(fleet.Cluster, wanted, fleet.Time, isLimited)
                 .ListAsync(wanted.Tenants.Count == 0 ? ListFindings() : [], context.RequestAborted);
             await AdminServer.JsonAsync(context, list);
         }

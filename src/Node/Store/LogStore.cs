@@ -75,6 +75,9 @@ internal sealed class LogStore : IDisposable
 
     public ShortHistory ShortHistory { get; } = new();
 
+    /// <summary>Without the lock, so that a slow disk does not hold up the node's reports.</summary>
+    public bool IsEmpty => _table.Bytes == 0;
+
     public IReadOnlyList<string> Tenants
     {
         get

@@ -10,6 +10,8 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 {
     public long Oldest => store.FindOldest(includesReserve: false);
 
+    public bool IsEmpty => store.IsEmpty;
+
     public long FindOldest(string? tenant) => tenant is null ? store.FindOldest(includesReserve: true)
         : store.List(tenant, store.Streams(tenant), 0, long.MaxValue)
             .Select(push => push.Oldest).DefaultIfEmpty(long.MaxValue).Min();

@@ -132,6 +132,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         new(spool, delivery, OpenStore(), Copy is not null, Time)
         {
             ListComponents = list,
+            CopyAge = Copy?.Age,
             Coverage = Store is null ? null : new StoreCoverage(Store, Copy is not null, delivery, Address, list),
         };
 

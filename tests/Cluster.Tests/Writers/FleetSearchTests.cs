@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
@@ -16,7 +17,7 @@ public sealed class FleetSearchTests(ITestOutputHelper output)
     {
         await fleet.GrowAsync(writers: 1, hosts: 3);
         var (writer, keeper, other) = (fleet.Writers[0], fleet.Hosts[0], fleet.Hosts[1]);
-        keeper.Flags.Add("--store.copy=3d");
+        foreach (var host in fleet.Hosts.Except([other])) host.Flags.Add("--store.copy=3d");
         await fleet.StartAsync(writers: 1, hosts: 3);
         var token = (await writer.ClusterAsync("token", "--operator")).Expect(0);
         await fleet.Hosts[2].StopAsync();
@@ -26,12 +27,12 @@ public sealed class FleetSearchTests(ITestOutputHelper output)
 
         var found = await Eventually.SeeAsync(
             "two lines", () => writer.AskAsync("logs", "timeout"),
-            result => result.Output.Split("[waiting]").Length == 3 && result.Errors.Contains("h2 is unreachable"));
+            result => result.Output.Split("[waiting]").Length == 3 && result.Errors.Contains("h2 is stopped"));
 
         var lines = found.Expect(
             2, "h0 unknown_service [waiting]: Gateway timeout on h0",
             "h1 unknown_service [waiting]: Gateway timeout on h1",
-            "the result is partial: node h2 is unreachable");
+            "the result is partial: node h2 is stopped");
         Assert.Equal(2, lines.Split('\n').Length);
         (await Machine.RunAsync(other.Asking(token, "logs", "timeout"))).Expect(2, "on h0", "on h1");
         var alone = (await other.AskAsync("logs", "timeout")).Expect(0, "on h1", "only this host was searched");
@@ -41,5 +42,11 @@ public sealed class FleetSearchTests(ITestOutputHelper output)
             "what was delivered, in the copy", () =>
                 writer.AskAsync("logs", "served", "--node", "h0", "--tenant", "t2"),
             result => result.Output.Contains("h0 unknown_service: h0 0 the request is served"));
+
+        // The writer has no sources, so it needs no live sample.
+        await other.Process.KillAsync();
+        var errors = await writer.GetAsync("/api/v1/logs/errors");
+        Assert.Equal("store", $"{JsonNode.Parse(errors.Text)!["basis"]!["source"]}");
+        (await keeper.AskAsync("logs", "--since", "45d", "--until", "30d")).Expect(1, "does not cover");
     }
 }

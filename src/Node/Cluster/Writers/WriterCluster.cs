@@ -30,6 +30,7 @@ internal sealed class WriterCluster(
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(30);
 
     private readonly Signal _changed = new();
+    private readonly ulong _incarnation = (ulong)Random.Shared.NextInt64() | 1;
     private volatile IReadOnlyList<WriterMember> _members = [];
     private volatile string _actorAddress = "";
     private volatile IActorRef? _journal;
@@ -51,10 +52,12 @@ internal sealed class WriterCluster(
 
     public IReadOnlyList<WriterMember> Members => _members;
 
+    public CopyWatch Copies { get; } = new(time);
+
     public Introduction Self => new()
     {
         Protocol = OfferLimits.Protocol, Id = settings.Id, Address = settings.Address.Advertised,
-        ActorAddress = _actorAddress, Members = { _members.Select(member => member.Id) },
+        ActorAddress = _actorAddress, Members = { _members.Select(member => member.Id) }, Incarnation = _incarnation,
         Key = new() { Stage = settings.Keys.Authority.Stage, Fingerprint = settings.Keys.Authority.Trust.Fingerprint },
     };
 
@@ -72,6 +75,7 @@ internal sealed class WriterCluster(
     /// <summary>Another writer has introduced itself.</summary>
     public void Meet(Introduction other)
     {
+        Copies.Compare(Self, other);
         if (other.Id == settings.Id) return;
         Note(other);
         if (_members.Count > 0 && ClusterChoice.Choose(Self, [other]) is not null) _changed.Set();
@@ -85,6 +89,7 @@ internal sealed class WriterCluster(
         {
             var other = await new Links.LinksClient(calls.ChannelTo(address).Grpc).IntroduceAsync(
                 Self, deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime, cancellationToken: cancel);
+            Copies.Compare(Self, other);
             if (other.Id != settings.Id) Note(other);
             return other;
         }

@@ -61,8 +61,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
         var wanted = context.Request.Query["node"].ToString();
         var ofBroker = wanted is "" or Broker ? letters : null;
         List<string> nodes = [];
-        if (wanted.Length == 0)
-            nodes.AddRange(cluster.Members.All.Where(member => member.IsLive).Select(member => member.Id));
+        var roster = Roster.Read(cluster.Members);
+        if (wanted.Length == 0) nodes.AddRange(roster.Running.Select(member => member.Id));
         else if (NodeAnswers.TryFind(cluster, wanted, out var id, out var problem)) nodes.Add(id);
         else if (ofBroker is null)
         {
@@ -75,6 +75,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
             ListDeadLetters = new ListDeadLetters { After = after, Limit = limit },
         }, context.RequestAborted).AsTask()));
         var missing = answers.Where(answer => answer.IsError).Select(answer => answer.Error).ToList();
+        if (wanted.Length == 0) missing.AddRange(roster.DescribeGaps(absence => absence.HidesBacklog));
         var found = answers.Where(answer => !answer.IsError).SelectMany(answer =>
             NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).ToList();
         try

@@ -34,8 +34,8 @@ internal sealed class ErrorRoutes(
         var historyFrom = id.Length > 0 ? 0 : ErrorGrouping.GetComparisonStart(order.From, order.To);
         order.Errors = new GroupErrors { HistoryFrom = historyFrom };
         var silences = new ErrorSilences(listSilences(), time.GetUtcNow().ToUnixTimeMilliseconds());
-        var attribution = new NodeAttribution(cluster.Members.All, request.Nodes);
-        return await new FleetErrors(cluster, request, time, attribution, cluster.Members.Names)
+        var attribution = new NodeAttribution(request.Roster.Nodes, request.Nodes);
+        return await new FleetErrors(cluster, request, time, attribution, request.Roster.Names)
             .GroupAsync(limit, showsDetails: id.Length > 0, silences, cancel);
     }
 

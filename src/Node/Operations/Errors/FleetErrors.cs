@@ -165,11 +165,11 @@ internal sealed class FleetErrors(
                 ? $"The oldest stored line is from {Format(Oldest)}, so an error can be older than its first time."
                 : $"Lines before {Format(Order.Errors.HistoryFrom)} were not read. "
                     + "`weir errors ID` finds the first time in all stored lines.");
-            Notes.AddRange(basis.Searched?.History ?? []);
             if (_latestStart - Math.Max(Oldest, Order.From) > ErrorGrouping.GetStep(Order.From, Order.To))
                 Notes.Add($"The stored lines of some nodes begin as late as {Format(_latestStart)}.");
         }
-        else if (basis.Source == "store") Notes.Add("No lines are stored. To keep a copy, start with --store.copy 3d.");
+        else if (basis.Source == "store" && basis.Searched?.History is not [_, ..])
+            Notes.Add("No lines are stored. To keep a copy, start with --store.copy 3d.");
 
         if (_unlisted > 0)
         {

@@ -8,6 +8,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Tailing;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Expressions.Entries;
@@ -77,9 +78,13 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         context.Response.Headers["X-Accel-Buffering"] = "no";
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
         var refused = new HashSet<string>(StringComparer.Ordinal);
-        var names = cluster.Members.Names;
+        var roster = Roster.Read(
+            cluster.Members, context.Features.Get<TenantScope>()?.Tenants,
+            isLimited: context.Features.Get<TenantScope>() is not null);
+        var names = roster.Names;
         var older = feed.ReadsEntries ? new OlderNodeEntries(LogFilter.Parse(feed.Query)) : null;
         buffer.Write(": lines follow\n\n"u8);
+        WriteAbsences(buffer, roster);
         while (true)
         {
             await context.Response.Body.WriteAsync(buffer.WrittenMemory, cancel);
@@ -89,6 +94,21 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             if (piece is null) buffer.Write(": no lines\n\n"u8);
             else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
                 Write(buffer, piece, names.Of(piece.Node), older);
+        }
+    }
+
+    private static void WriteAbsences(ArrayBufferWriter<byte> buffer, Roster roster)
+    {
+        const int NamedMax = 20;
+        var absent = roster.Nodes.Where(node => node.Absence?.IsUnexpected == true);
+        foreach (var node in absent.DistinctBy(node => node.Absence!.Name).Take(NamedMax))
+        {
+            WriteEvent(buffer, "refused", json =>
+            {
+                json.WriteString("node", node.Id);
+                json.WriteString("reason", "it was unreachable when the tail began");
+                json.WriteString("node_name", node.Absence!.Name);
+            });
         }
     }
 

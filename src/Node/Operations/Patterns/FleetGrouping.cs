@@ -66,8 +66,9 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     protected async Task<PatternBasis> CollectAsync(CancellationToken cancel)
     {
         SearchReach? reach = null;
-        if (request.Source == PatternSource.Live) _unstored.AddRange(request.Nodes);
-        else reach = await new FleetSearch(cluster, request.Nodes, time).AskAllAsync(Order, TryAddStored, cancel);
+        var expected = request.Nodes.Where(node => node.Absence?.IsUnexpected != false);
+        if (request.Source == PatternSource.Live) _unstored.AddRange(expected);
+        else reach = await CreateSearch(request.Nodes).AskAllAsync(Order, TryAddStored, cancel);
         HasAllStores = reach is { IsPartial: false };
 
         var samples = request.Source == PatternSource.Live
@@ -84,6 +85,8 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
         return basis;
     }
 
+    private FleetSearch CreateSearch(IReadOnlyList<Member> nodes) => new(cluster, request.Roster, nodes, time);
+
     private Task<SearchReach> SampleAsync(CancellationToken cancel)
     {
         var order = Order.Clone();
@@ -91,7 +94,7 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
         order.Errors?.SampleSeconds = request.SampleSeconds;
         var scale = HasStored && Extrapolates ? StoredSeconds / request.SampleSeconds : 1;
         var nodes = Sampled;
-        return new FleetSearch(cluster, nodes, time).AskAllAsync(order, (node, part) =>
+        return CreateSearch(nodes).AskAllAsync(order, (node, part) =>
         {
             if (FindCoverage(part, isSample: true) is not { } coverage) return part.Problem is { Length: > 0 };
             if (!nodes.Exists(one => one.Id == node.Id)) return true;
@@ -116,7 +119,7 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
             _hasCentralStore |= node.IsWriter && isEndpoint;
             _hasCopies |= coverage.IsCopy && !isEndpoint;
         }
-        else if (!coverage.IsCopy && isSelected) _unstored.Add(node);
+        else if (!coverage.IsCopy && isSelected && !part.HasNoSources) _unstored.Add(node);
 
         return true;
     }
@@ -145,5 +148,6 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
         if (_hasCentralStore && _hasCopies)
             Notes.Add("Lines that are both in a host's copy and in a writer's store are counted twice.");
         if (basis.Searched!.IsHostAlone) Notes.Add("Only this host is included. Ask a writer to see the fleet.");
+        Notes.AddRange(basis.Searched.History ?? []);
     }
 }

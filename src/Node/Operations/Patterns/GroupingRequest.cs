@@ -12,7 +12,7 @@ internal enum PatternSource { Auto, Store, Live }
 /// <summary>Which lines are grouped, into patterns or into kinds of errors.</summary>
 /// <param name="Order">Its period has both ends.</param>
 internal sealed record GroupingRequest(
-    SearchLines Order, IReadOnlyList<Member> Nodes, PatternSource Source, int SampleSeconds)
+    SearchLines Order, Roster Roster, IReadOnlyList<Member> Nodes, PatternSource Source, int SampleSeconds)
 {
     private const int SampleSecondsDefault = 5;
 
@@ -22,7 +22,7 @@ internal sealed record GroupingRequest(
     {
         try
         {
-            var asked = new SearchParameters(context.Request.Query, time.GetUtcNow());
+            var asked = new SearchParameters(context, time.GetUtcNow());
             await AdminServer.JsonAsync(context, await answer(asked, context.RequestAborted));
         }
         catch (Exception mistake) when (mistake is InvalidDataException or LogQlException)
@@ -52,15 +52,16 @@ internal sealed record GroupingRequest(
         if (order.To == long.MaxValue) order.To = Math.Max(asked.Now, order.From);
         if (asked["since"].Length == 0) order.From = Math.Max(0, order.To - periodDefault);
         var seconds = asked.ReadNumber("seconds", SampleSecondsDefault, PatternScan.SampleSecondsMax);
-        var nodes = asked.ReadNodes(cluster.Members);
+        var roster = asked.ReadRoster(cluster.Members);
+        var nodes = asked.ReadNodes(roster);
         if (order.From == 0)
         {
             // For all that is kept, the trend begins at the oldest line.
             var first = new SearchLines { To = order.To, Tenant = order.Tenant, Limit = 1, IsForward = true };
-            if ((await new FleetSearch(cluster, nodes, time).FindAsync(first, cancel)).Lines is [var oldest])
+            if ((await new FleetSearch(cluster, roster, nodes, time).FindAsync(first, cancel)).Lines is [var oldest])
                 order.From = Math.Min(oldest.ReadTime(), order.To);
         }
 
-        return new GroupingRequest(order, nodes, source, seconds);
+        return new GroupingRequest(order, roster, nodes, source, seconds);
     }
 }

@@ -44,7 +44,7 @@ internal static class NodeAnswers
     public static async Task<IReadOnlyList<(string Node, NodeAnswer Answer)>> AskAllAsync(
         Participation cluster, Func<Request> make, CancellationToken cancel)
     {
-        var nodes = cluster.Members.All.Where(member => member.IsLive).Select(member => member.Id).ToArray();
+        var nodes = Roster.Read(cluster.Members).Running.Select(member => member.Id).ToArray();
         var answers = new (string Node, NodeAnswer Answer)[nodes.Length];
         await Parallel.ForAsync(
             0, nodes.Length, new ParallelOptions { MaxDegreeOfParallelism = AskedMax, CancellationToken = cancel },
@@ -76,12 +76,11 @@ internal static class NodeAnswers
     public static IEnumerable<string> DescribeAbsent(
         Participation cluster, IReadOnlyDictionary<string, string>? reported = null)
     {
-        var names = cluster.Members.Names;
-        return cluster.Members.All.Where(member => member.Condition == MemberCondition.Gone)
-            .Select(member => (member.Id, Name: names.Of(member.Id)))
-            .UnionBy((cluster.Members.Inventory?.FindAbsent() ?? []).Select(one => (one.Id, one.Name)), one => one.Id)
-            .Select(node => $"node {node.Name} is unreachable: its lines are "
-                + (reported?.ContainsKey(node.Id) == true ? "counted as of its last report" : "not counted"));
+        var roster = Roster.Read(cluster.Members);
+        return roster.Gaps.Concat(roster.Nodes.Where(node => node.Absence?.HidesBacklog == true)
+            .Select(node => $"node {node.Absence!.Name} is unreachable: its lines are "
+                + (reported?.ContainsKey(node.Id) == true ? "counted as of its last report" : "not counted"))
+            .Order(StringComparer.Ordinal));
     }
 
     public static T Read<T>(in NodeAnswer answer) =>

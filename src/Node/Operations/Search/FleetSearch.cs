@@ -12,18 +12,16 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>Asks nodes for their lines, and merges what they answer. A node alone is a fleet of one.</summary>
-/// <param name="nodes">Those that are meant, also when they are gone.</param>
-internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> nodes, TimeProvider time)
+/// <param name="nodes">Those of the roster that are meant, also when they are gone.</param>
+internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnlyList<Member> nodes, TimeProvider time)
 {
     /// <summary>Nodes that an answer names as missing.</summary>
     private const int MissingMax = 100;
 
-    private const int HistoriesMax = 5;
-
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(50);
 
-    private readonly NodeNames _names = cluster.Members.Names;
-    private readonly NodeAttribution _attribution = new(cluster.Members.All, nodes);
+    private readonly NodeNames _names = roster.Names;
+    private readonly NodeAttribution _attribution = new(roster.Nodes, nodes);
 
     /// <summary>The nodes that have answered a search for lines, by id.</summary>
     public Dictionary<string, (Member Node, bool HasStore, bool HasEntries)> Answered { get; } = [];
@@ -113,9 +111,12 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
     public async Task<SearchReach> AskAllAsync(
         SearchLines order, Func<Member, SearchPart, bool> take, CancellationToken cancel)
     {
-        var (gate, missing, answered, stores) = (new Lock(), new List<string>(), 0, 0);
+        var (gate, missing, answered, stores) = (new Lock(), roster.Gaps.ToList(), 0, 0);
         var (silentWriters, ownStores) = (new List<string>(), 0);
-        var history = new List<string>();
+        var history = new HistoryNotes(hasStart: order.From > 0, time.GetUtcNow());
+        var withoutSources = 0;
+        var isSample = (order.Group?.SampleSeconds ?? order.Errors?.SampleSeconds) > 0;
+        var since = isSample ? DateTimeOffset.MaxValue : UnixNanoseconds.ToTime(order.From);
         var filter = LogFilter.ParseSearch(order.Filter);
         using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
@@ -125,6 +126,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
         };
         await Parallel.ForEachAsync(nodes.Concat(_attribution.OtherWriters), atOnce, async (node, _) =>
         {
+            if (node.Absence?.HidesLines(since) == false) return;
             var (part, error) = await AskAsync(node, order, late.Token);
             var isSelected = _attribution.IsSelected(node);
             if (!isSelected && part is { HasStore: false, HasOperators: false }) return;
@@ -138,21 +140,22 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
                     if (isSelected || part.HasStore) answered++;
                     if (part.HasStore && part.Feed?.IsIdle != true)
                         (stores, ownStores) = (stores + 1, ownStores + (isSelected ? 1 : 0));
+                    else if (part.HasNoSources && isSelected && nodes.Count > 1) withoutSources++;
                     if (part.Problem is { Length: > 0 }) missing.Add($"node {_names.Of(node.Id)} {part.Problem}");
-                    if (part.History?.IsValid() == true) history.Add(part.History.Describe(_names.Of(node.Id)));
+                    if (!isSample) history.Add(_names.Of(node.Id), part);
                 }
                 else (isSelected ? missing : silentWriters).Add(error);
             }
         });
         // A node with a store of its own does not depend on a writer for its delivered lines.
         if (ownStores < nodes.Count) missing.AddRange(silentWriters);
-        missing.Sort(StringComparer.Ordinal);
+        missing = [.. missing.Distinct().Order(StringComparer.Ordinal)];
         return new SearchReach(
             answered, stores, cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer),
             missing.Count <= MissingMax
                 ? missing : [.. missing.Take(MissingMax), $"and {missing.Count - MissingMax} more nodes"])
         {
-            History = [.. history.Order(StringComparer.Ordinal).Take(HistoriesMax)],
+            History = history.List(), NodesWithoutSources = withoutSources,
         };
     }
 
@@ -161,7 +164,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
         Member node, SearchLines wanted, CancellationToken late)
     {
         var (name, order) = (_names.Of(node.Id), _attribution.CreateRequest(wanted, node));
-        if (!node.IsLive) return (null, $"node {name} is unreachable: its lines were not searched");
+        if (node.Absence is { } absence) return (null, $"{absence.Describe()}: its lines were not searched");
         var malformed = $"node {name} returned an invalid response";
         order.Search = (ulong)Random.Shared.NextInt64();
         try

@@ -93,9 +93,10 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
 
         if (isForward || !answer.HasMore)
             foreach (var history in reach.History ?? []) Say(history);
-        if (answer.Lines.Count == 0 && reach.Stores < reach.Nodes)
+        var unstored = reach.Nodes - reach.Stores - reach.NodesWithoutSources;
+        if (answer.Lines.Count == 0 && unstored > 0)
         {
-            Say($"{reach.Nodes - reach.Stores} of {reach.Nodes} nodes keep no copy of delivered lines. "
+            Say($"{unstored} of {reach.Nodes} nodes keep no copy of delivered lines. "
                 + "To keep one, start them with --store.copy 3d.");
         }
     }

@@ -1,7 +1,10 @@
+using Weir.Node.Operations.Monitoring;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Foundation.Ports;
@@ -25,6 +28,12 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     /// <summary>Null without a store.</summary>
     public StoreCoverage? Coverage { get; init; }
 
+    /// <summary>How long the local copy keeps lines; null without one.</summary>
+    public TimeSpan? CopyAge { get; init; }
+
+    /// <summary>It keeps delivered lines. A store that nothing is pushed to does not count.</summary>
+    public bool HasStore => isCopy || store?.IsEmpty == false;
+
     /// <summary>What a search has when its time was over before its turn came.</summary>
     public SearchPart Unstarted => new(true, store is not null, "is busy with other searches: try again");
 
@@ -32,6 +41,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     public async Task<SearchPart> FindAsync(LineQuery query, SearchLines order, CancellationToken late)
     {
         var (lines, labelSets) = (new NearestLines(order.Limit, order.IsForward), new LabelSets());
+        var oldest = long.MaxValue;
         StoreHistory? history = null;
         var problem = await ReadAsync(
             cancel =>
@@ -50,11 +60,12 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
             {
                 if (query.Neighbours is null) history = store!.FindHistory(query);
                 store!.Find(query, lines, late);
+                if (query.Neighbours is null && query.To < long.MaxValue) oldest = store.FindOldest(null);
             }, late);
         query.Neighbours?.Flush(lines);
         return new SearchPart(
             true, store is not null, problem, [.. lines.Lines.Select(line => LineAnswer.Of(line))], lines.IsFull,
-            History: history);
+            History: history, BeginsLater: oldest >= query.To && oldest < long.MaxValue);
     }
 
     /// <inheritdoc cref="FindAsync"/>
@@ -136,6 +147,20 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
             history = store.FindHistory(grouping.Query);
             store.VisitErrors(grouping.Query, grouping.Add, late);
         }
+    }
+
+    /// <summary>Adds to a result which lines this node can have at all.</summary>
+    public SearchPart AddCoverage(SearchPart part, LineQuery query)
+    {
+        var components = ListComponents();
+        var hasSources = components.Count == 0 || delivery.Taps.Sources.List().Count > 0
+            || ComponentEdges.List(components).Any(edge => edge.Signal == SignalNames.Lines);
+        var hasExpired = UnixNanoseconds.ToTime(query.From) < time.GetUtcNow() - CopyAge;
+        return part with
+        {
+            Feed = Coverage?.Read(), HasNoSources = !hasSources,
+            ExpiresAfterSeconds = hasExpired ? (uint)CopyAge!.Value.TotalSeconds : 0,
+        };
     }
 
     /// <summary>Oldest first, so that entries can be joined across fragments.</summary>

@@ -22,6 +22,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
     private readonly SemaphoreSlim _finding = new(SearchLimits.RunningMax);
     private readonly SemaphoreSlim _counting = new(SearchLimits.RunningMax);
 
+    public bool HasStore => search.HasStore;
+
     /// <param name="node">The name of this node.</param>
     /// <exception cref="Weir.Routing.Expressions.LogQl.LogQlException">The filter cannot be understood.</exception>
     public async ValueTask<NodeAnswer> AnswerAsync(string node, SearchLines order, CancellationToken cancel)
@@ -113,7 +115,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         }
 
         Count(unasked.IsCancellationRequested ? "abandoned" : part.Problem.Length > 0 ? "partial" : "done");
-        return part with { Feed = search.Coverage?.Read() };
+        return search.AddCoverage(part, query);
     }
 
     private async Task ForgetAsync(ulong id, Open open)

@@ -88,12 +88,15 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 /// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
 /// <param name="Feed">Null without a store, and from an older node.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
+/// <param name="ExpiresAfterSeconds">The age limit of its copy, if the period begins before that; otherwise 0.</param>
+/// <param name="BeginsLater">All its stored lines are newer than the period.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
     IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null,
     bool HasEntries = false, ErrorPart? Errors = null, bool HasErrorKinds = false, StoreFeed? Feed = null,
-    long[]? TraceLines = null, StoreHistory? History = null);
+    long[]? TraceLines = null, StoreHistory? History = null, bool HasNoSources = false,
+    uint ExpiresAfterSeconds = 0, bool BeginsLater = false);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>
@@ -104,8 +107,11 @@ internal sealed record SearchReach(int Nodes, int Stores, bool IsHostAlone, IRea
 {
     public bool IsPartial => Missing.Count > 0;
 
-    /// <summary>How far back the stores reach that have evicted lines of the period. Null from 0.5.0.</summary>
+    /// <summary>How far back the stores reach that do not cover the period. Null from 0.5.0.</summary>
     public IReadOnlyList<string>? History { get; init; }
+
+    /// <summary>The nodes without a store that need none, because they read no logs.</summary>
+    public int NodesWithoutSources { get; init; }
 }
 
 /// <param name="HasMore">There may be lines beyond the last one.</param>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Membership;
@@ -9,11 +10,11 @@ namespace Weir.Node.Operations.Search;
 
 /// <summary>Reads the parameters of a search.</summary>
 /// <remarks>A mistake is an <see cref="InvalidDataException"/>, whose message is for who asked.</remarks>
-internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset now)
+internal sealed class SearchParameters(HttpContext context, DateTimeOffset now)
 {
     public long Now => UnixNanoseconds.Of(now);
 
-    public string this[string name] => query[name].ToString();
+    public string this[string name] => context.Request.Query[name].ToString();
 
     /// <summary>Which lines, without how many.</summary>
     public SearchLines ReadOrder()
@@ -64,15 +65,21 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
         var text => throw new InvalidDataException($"direction={text}: expected forward or backward"),
     };
 
-    /// <summary>The nodes that are meant. One that is gone counts, unless another one has its name now.</summary>
-    public IReadOnlyList<Member> ReadNodes(Members members)
+    public Roster ReadRoster(Members members)
     {
-        var (all, names, wanted) = (members.All, members.Names, this["node"]);
-        var living = all.Where(one => one.IsLive).Select(one => one.State.Name).ToHashSet(StringComparer.Ordinal);
+        if (context.Features.Get<TenantScope>() is { } scope)
+            return Roster.Read(members, scope.Tenants, isLimited: true);
+        return Roster.Read(members, this["tenant"].Length > 0 ? [this["tenant"]] : null);
+    }
+
+    /// <summary>The nodes that are meant, including absent ones.</summary>
+    public IReadOnlyList<Member> ReadNodes(Roster roster)
+    {
+        var wanted = this["node"];
         Member[] meant =
         [
-            .. all.Where(one => (one.IsLive || !living.Contains(one.State.Name))
-                && (wanted.Length == 0 || wanted == one.Id || wanted == one.State.Name || wanted == names.Of(one.Id))),
+            .. roster.Nodes.Where(node => wanted.Length == 0 || wanted == node.Id || wanted == node.State.Name
+                || wanted == roster.Names.Of(node.Id)),
         ];
         return meant.Length > 0 || wanted.Length == 0
             ? meant : throw new InvalidDataException($"node {wanted} not found: see `weir nodes`");

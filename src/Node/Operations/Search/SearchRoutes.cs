@@ -31,8 +31,9 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
     {
         try
         {
-            var asked = new SearchParameters(context.Request.Query, time.GetUtcNow());
-            var fleet = new FleetSearch(cluster, asked.ReadNodes(cluster.Members), time);
+            var asked = new SearchParameters(context, time.GetUtcNow());
+            var roster = asked.ReadRoster(cluster.Members);
+            var fleet = new FleetSearch(cluster, roster, asked.ReadNodes(roster), time);
             await AdminServer.JsonAsync(context, await search(asked, fleet, context.RequestAborted));
         }
         catch (Exception mistake) when (mistake is InvalidDataException or LogQlException)

@@ -9,11 +9,11 @@ namespace Weir.Node.Operations.Series;
 
 /// <summary>Has all nodes observe their series at the same time, and asks them in rounds until each is done.</summary>
 internal sealed class FleetObservation(
-    Participation cluster, IReadOnlyList<Member> members, SeriesQuery query, TimeProvider time)
+    Participation cluster, Roster roster, IReadOnlyList<Member> members, SeriesQuery query, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly ObserveSeries _order = query.CreateOrder((ulong)Random.Shared.NextInt64());
-    private readonly List<Observer> _nodes = CreateObservers(members, cluster.Members.Names);
+    private readonly List<Observer> _nodes = CreateObservers(members, roster.Names);
     private readonly long _started = time.GetTimestamp();
 
     private double Seconds => Math.Round(time.GetElapsedTime(_started).TotalSeconds, 1);
@@ -50,11 +50,12 @@ internal sealed class FleetObservation(
     /// <summary>A node that has left on purpose sends no series, so it is not missing.</summary>
     private static List<Observer> CreateObservers(IReadOnlyList<Member> members, NodeNames names) =>
     [
-        .. members.Where(one => one.Condition != MemberCondition.Left).Select(one => new Observer(one, names.Of(one.Id))
+        .. from member in members
+        where member.Absence?.IsUnexpected != false
+        select new Observer(member, member.Absence?.Name ?? names.Of(member.Id))
         {
-            Failures = one.IsLive ? 0 : SeriesLimits.AttemptsMax,
-            Error = one.IsLive ? "" : $"node {names.Of(one.Id)} is unreachable",
-        }),
+            Failures = member.IsLive ? 0 : SeriesLimits.AttemptsMax, Error = member.Absence?.Describe() ?? "",
+        },
     ];
 
     private List<Observer> ListPending() =>
@@ -103,6 +104,7 @@ internal sealed class FleetObservation(
             .Take(SeriesLimits.NamedMax).ToList();
         var unnamed = _nodes.Count - done.Count - missing.Count;
         if (unnamed > 0) missing.Add($"and {Amount.Of(unnamed, "more node")}");
+        missing.AddRange(roster.Gaps);
         var unseen = done.Sum(node => (long)node.Last.Targets - node.Last.TargetsSeen);
         if (unseen > 0 && query.IsConfined) missing.Add("some targets were not scraped during the observation");
         else if (unseen > 0)

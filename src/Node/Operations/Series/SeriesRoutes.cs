@@ -5,7 +5,6 @@ using Weir.Node.Features;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
-using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Series;
 
@@ -23,7 +22,7 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
     {
         try
         {
-            var asked = new SearchParameters(context.Request.Query, fleet.Time.GetUtcNow());
+            var asked = new SearchParameters(context, fleet.Time.GetUtcNow());
             var query = SeriesQuery.Read(asked, context.Features.Get<TenantScope>()?.Tenants);
             if (query is { IsConfined: true, Drop: not null })
             {
@@ -32,7 +31,9 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
                 return;
             }
 
-            await ReportAsync(context, query, asked.ReadNodes(fleet.Cluster.Members), asked.ReadFlag("progress"));
+            var roster = asked.ReadRoster(fleet.Cluster.Members);
+            var observation = new FleetObservation(fleet.Cluster, roster, asked.ReadNodes(roster), query, fleet.Time);
+            await ReportAsync(context, query, observation, asked.ReadFlag("progress"));
         }
         catch (InvalidDataException mistake)
         {
@@ -45,10 +46,10 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
         }
     }
 
-    private async Task ReportAsync(HttpContext context, SeriesQuery query, IReadOnlyList<Member> nodes, bool streams)
+    private async Task ReportAsync(HttpContext context, SeriesQuery query, FleetObservation observation, bool streams)
     {
         var report = new SeriesReport(query, fleet);
-        var basis = await new FleetObservation(fleet.Cluster, nodes, query, fleet.Time).RunAsync(
+        var basis = await observation.RunAsync(
             report.Add, progress => streams ? SendEventAsync(context, ProgressEvent, progress) : Task.CompletedTask,
             context.RequestAborted);
         var answer = report.Complete(basis);

@@ -37,7 +37,8 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         }
         if (await PlanRequest.ReadAsync(context) is not { } request) return;
         var candidate = new Revision(request.Files);
-        var hosts = fleet.Cluster.Members.ExpectedHosts.ToList();
+        var roster = Roster.Read(fleet.Cluster.Members);
+        var hosts = roster.Nodes.Where(node => !node.IsWriter && node.Absence?.Status != HostStatus.Retired).ToList();
         string[] errors =
         [
             .. RevisionCheck.FindErrors(candidate, directories.Defines),
@@ -45,19 +46,15 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         ];
         await AdminServer.JsonAsync(context, errors.Length > 0
             ? new PlanSummary().CreateReport("", 0) with { Errors = errors }
-            : await PlanAsync(request, candidate, hosts, context.RequestAborted));
+            : await PlanAsync(request, candidate, hosts, roster.Names, context.RequestAborted));
     });
 
     private async Task<PlanReport> PlanAsync(
-        PlanRequest request, Revision candidate, List<Member> members, CancellationToken cancel)
+        PlanRequest request, Revision candidate, List<Member> members, NodeNames names, CancellationToken cancel)
     {
         var (current, summary) = (fleet.FindCurrentRevision() ?? Revision.Empty, new PlanSummary());
-        var names = fleet.Cluster.Members.Names;
         var hosts = members.ConvertAll(one => (Member: one, Row: Classify(one, names.Of(one.Id), current, candidate)));
         foreach (var (_, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes)) summary.Add(row);
-        var missing = fleet.Cluster.Members.Inventory?.FindAbsent().Where(one => !one.IsWriter) ?? [];
-        foreach (var host in missing.ExceptBy(members.Select(member => member.Id), host => host.Id))
-            summary.Add(new PlannedHost(host.Name, PlanOutcome.Offline));
 
         // The files take turns, so that the sample covers each of them.
         var affected = hosts.Where(host => host.Row.Outcome == PlanOutcome.Changes).Shuffle()

@@ -43,6 +43,9 @@ internal interface ILineStore
     /// </summary>
     long Oldest { get; }
 
+    /// <summary>It does not block.</summary>
+    bool IsEmpty => false;
+
     /// <summary>As <see cref="Oldest"/>, for one tenant and including the reserve.</summary>
     /// <param name="tenant">Null: all.</param>
     long FindOldest(string? tenant);

@@ -21,8 +21,16 @@ internal sealed record InventoryHost(
     /// <summary>Null unless it has departed, and left more than its backlog.</summary>
     public HostRemainder? Remainder { get; init; }
 
-    /// <summary>It is a writer that crashed.</summary>
+    /// <summary>The <see cref="LostWriter"/> is a copy of this one, and is named by its address.</summary>
+    public bool IsBehindCopy { get; init; }
+
     public bool IsWriter { get; init; }
+
+    /// <summary>Null if its release does not say.</summary>
+    public bool? HasStore { get; init; }
+
+    /// <summary>Those that it may send for; empty for all.</summary>
+    public IReadOnlyList<string> Tenants { get; init; } = [];
 }
 
 /// <summary>The ledger totals that a host reported before it stopped, went missing or was revoked.</summary>
@@ -31,6 +39,12 @@ internal sealed record DepartedLedger(InventoryHost Host, LedgerSummary Summary)
 /// <summary>The durable list of hosts, which outlasts what <see cref="Members"/> has in memory.</summary>
 internal interface IHostInventory
 {
+    /// <summary>False while the writer is reading the cluster's decisions.</summary>
+    bool IsLoaded { get; }
+
+    /// <summary>The hosts and writers that have reported at some time, and are not retired.</summary>
+    IEnumerable<InventoryHost> ListNodes();
+
     /// <summary>The hosts that are missing or stopped with undelivered data, and the missing writers.</summary>
     IReadOnlyList<InventoryHost> FindProblems();
 

@@ -38,6 +38,9 @@ public sealed record Member(
     /// <summary>The id of the unreachable writer because of which its condition is unknown; otherwise "".</summary>
     internal string LostWriter { get; init; } = "";
 
+    /// <summary>Set by the <see cref="Roster"/> for each node that is not live.</summary>
+    internal Absence? Absence { get; init; }
+
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
 
     /// <summary>Whether it uses the queues of version 0.1. Later builds have that version number too, but they tell

@@ -69,6 +69,11 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         }
     }
 
+    internal DateTimeOffset Now => time.GetUtcNow();
+
+    /// <summary>A host hears of the hosts with which it shares work, but may ask only itself.</summary>
+    internal bool CanAsk(string id) => !AreLinked || id == self.Id || self.Roles.Contains(NodeSelf.Writer);
+
     public Member? Find(string id)
     {
         lock (_gate) return _known.TryGetValue(id, out var known) ? Describe(known) : null;

@@ -9,7 +9,8 @@ namespace Weir.Routing.Cluster.Overview;
 internal sealed class HostProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => Problem.Create(
-        GetKind(host).Create(host.LostWriter ?? "").With("address", facts.FindWriterAddress(host.Id))
+        GetKind(host).Create(host.IsBehindCopy ? "" : host.LostWriter ?? "")
+            .With("copy", host.IsBehindCopy ? host.LostWriter : null).With("address", facts.FindWriterAddress(host.Id))
             .WithPositive("backlog", host.BacklogBytes).With("id", host.Id)
             .WithPositive("dead_letters", host.Remainder?.DeadLetters ?? 0)
             .WithPositive("held_lines", host.Remainder?.HeldLines ?? 0)
@@ -19,6 +20,8 @@ internal sealed class HostProblems : IProblemKind
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
+        if (facts.AbsentHosts.Any(host => host.IsBehindCopy))
+            return $"a writer was copied, and {Amount.Of(found.Count, "node is", "nodes are")} not heard";
         if (facts.AbsentHosts.Any(host => host.LostWriter is not null))
             return $"a writer is unreachable, and {Amount.Of(found.Count, "node is", "nodes are")} not heard";
         var stopped = facts.AbsentHosts.Count(host => host.Status == HostStatus.Stopped);

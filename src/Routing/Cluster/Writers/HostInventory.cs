@@ -28,6 +28,9 @@ internal sealed class HostInventory : IHostInventory
     /// <summary>When each of those was last connected after an absence.</summary>
     private readonly ConcurrentDictionary<string, long> _returnedAt = new(StringComparer.Ordinal);
 
+    /// <summary>Ids of the writers that are not forgotten.</summary>
+    private readonly ConcurrentDictionary<string, bool> _writers = new(StringComparer.Ordinal);
+
     private volatile Members? _members;
     private long _readyAt; // 0: hosts cannot connect yet
 
@@ -51,6 +54,11 @@ internal sealed class HostInventory : IHostInventory
 
     public RejectedHosts Rejected { get; }
 
+    /// <summary>Gives the address of another process with this writer's id; null if there is none.</summary>
+    public Func<string?> FindCopy { get; init; } = () => null;
+
+    public bool IsLoaded => Volatile.Read(ref _readyAt) != 0;
+
     /// <summary>The hosts that have reported at some time and are not retired.</summary>
     public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}"))
         .OfType<ClusterDecision>().Select(Describe).Where(host => host.Status != HostStatus.Retired);
@@ -66,6 +74,10 @@ internal sealed class HostInventory : IHostInventory
 
     public static string GetName(HostStatus status) => status.ToString().ToLowerInvariant();
 
+    /// <summary>Whether a search would miss lines of a node that stops now.</summary>
+    public static bool HasLines(Member node) => node.State.HasStore || node.State.Spool?.DeadLetters > 0
+        || SumBacklog(node with { Condition = MemberCondition.Left }) > 0;
+
     public void Follow(Members members)
     {
         _members = members;
@@ -80,6 +92,8 @@ internal sealed class HostInventory : IHostInventory
         foreach (var member in _members?.All ?? [])
             if (member is { IsWriter: false, IsLive: true }) Record(member);
     }
+
+    public IEnumerable<InventoryHost> ListNodes() => Current.Concat(_writers.Keys.Select(DescribeWriter));
 
     public IReadOnlyList<InventoryHost> FindProblems() =>
         [.. Current.Where(host => host.IsProblem).Concat(MissingWriters).OrderBy(host => (host.Name, host.Id))];
@@ -99,8 +113,9 @@ internal sealed class HostInventory : IHostInventory
 
     public string? FindWriterAddress(string id) => _decisions.Find($"writer/{id}")?.Writer.Address;
 
-    public bool IsRetired(string id) =>
-        _decisions.Find($"host/{id}") is { } decision && Describe(decision).Status == HostStatus.Retired;
+    public bool IsRetired(string id) => _decisions.Find($"host/{id}") is { } decision
+        ? Describe(decision).Status == HostStatus.Retired
+        : _decisions.Find($"writer/{id}")?.Writer.IsForgotten == true;
 
     public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since) => _ledgers.LatestFirst
         // A stopping host still commits after it was last seen, perhaps in the next hour.
@@ -132,7 +147,7 @@ internal sealed class HostInventory : IHostInventory
             var backlog = member is null ? 0 : SumBacklog(member);
             return new(record.Id, record.Name, HostStatus.Unknown, member?.LastSeen ?? seen, backlog)
             {
-                LostWriter = writer,
+                LostWriter = writer, IsBehindCopy = FindCopy() is not null, Tenants = record.GrantedTenants,
             };
         }
 
@@ -141,7 +156,11 @@ internal sealed class HostInventory : IHostInventory
             : HasHeardAll ? HostStatus.Missing : HostStatus.Unknown;
         if (IsRetiring(record, status)) status = HostStatus.Retired;
         else if (status != HostStatus.Retired && Rejected.Contains(record.Id)) status = HostStatus.Rejected;
-        return new(record.Id, record.Name, status, seen, record.BacklogBytes) { Remainder = record.Remainder };
+        return new(record.Id, record.Name, status, seen, record.BacklogBytes)
+        {
+            Remainder = record.Remainder, HasStore = record.HasHasStore ? record.HasStore : null,
+            Tenants = record.GrantedTenants,
+        };
     }
 
     /// <summary>Records an enrolment. A host that joins again keeps its status.</summary>
@@ -179,6 +198,10 @@ internal sealed class HostInventory : IHostInventory
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
                 Remainder = member.IsLive ? null : HostRemainders.Find(member.State, last),
             };
+            record.ClearHasStore();
+            if (member.State.HasHasStore) record.HasStore = member.State.HasStore;
+            record.GrantedTenants.Clear();
+            record.GrantedTenants.Add(member.State.GrantedTenants);
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
             if (IsNews(record, before, isLastWord: last is not null)) Decide(record, decision);
             else if (before.Status is HostStatus.Stopped or HostStatus.Retired) _members?.Dismiss(member.Id);
@@ -218,6 +241,10 @@ internal sealed class HostInventory : IHostInventory
     {
         if (record.StartedAtMs != before.StartedAtMs)
             return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
+        // A writer of 0.7.0, which was first, records neither of these.
+        var isMoreComplete = record.HasHasStore != before.HasHasStore
+            || !record.GrantedTenants.Equals(before.GrantedTenants);
+        if (isMoreComplete && record.Status == HostStatus.Alive) return true;
         if (isLastWord)
             return (record.Status, record.BacklogBytes, record.Ledger)
                 != (before.Status, before.BacklogBytes, before.Ledger) || !Equals(record.Remainder, before.Remainder);
@@ -255,14 +282,34 @@ internal sealed class HostInventory : IHostInventory
     private string? FindLostWriter(HostRecord record, Member? member)
     {
         if (record.Status is HostStatus.Stopped or HostStatus.Retired || Rejected.Contains(record.Id)) return null;
+        if (FindCopy() is { } copy) return copy;
         if (member is not null) return _expectedWriters.GetValueOrDefault(member.LostWriter);
 
         // This writer has started during the partition.
         return record.Status == HostStatus.Alive ? MissingWriters.FirstOrDefault()?.Name : null;
     }
 
+    private InventoryHost DescribeWriter(string id)
+    {
+        var decision = _decisions.Find($"writer/{id}")!;
+        var writer = decision.Writer;
+        var status = _members?.Find(id)?.Condition switch
+        {
+            MemberCondition.Alive or MemberCondition.Late => HostStatus.Alive,
+            MemberCondition.Left => HostStatus.Stopped,
+            _ => writer.IsExpected ? HostStatus.Missing : HostStatus.Stopped,
+        };
+        DateTimeOffset? stoppedAt = writer.IsExpected ? null : DateTimeOffset.FromUnixTimeMilliseconds(decision.AtMs);
+        return new InventoryHost(id, writer.Name, status, stoppedAt, 0)
+        {
+            IsWriter = true, HasStore = writer.HasHasLines ? writer.HasLines : null,
+        };
+    }
+
     private void NoteWriter(KnownWriter writer)
     {
+        if (writer.IsForgotten) _writers.TryRemove(writer.Id, out _);
+        else _writers[writer.Id] = true;
         if (writer.IsExpected) _expectedWriters[writer.Id] = writer.Name;
         else _expectedWriters.TryRemove(writer.Id, out _);
         if (!writer.IsExpected) _returnedAt.TryRemove(writer.Id, out _);

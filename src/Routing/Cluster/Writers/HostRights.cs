@@ -53,6 +53,7 @@ internal static class HostRights
         state.GrantedTenants.Add(host.Tenants);
         state.Pauses.Clear();
         state.Shards.Clear();
+        state.ConfiguredLanes.Clear();
         foreach (var destination in state.Destinations)
         {
             destination.PushedTo = directories.Reveal(destination.Endpoints.FirstOrDefault(""))?.Destination ?? "";

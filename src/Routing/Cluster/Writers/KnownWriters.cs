@@ -79,11 +79,12 @@ internal sealed class KnownWriters
     /// <summary>Records that this writer stops cleanly, so that no other one reports it as missing. Its endpoints
     /// still count.</summary>
     /// <returns>Null when it has not announced itself.</returns>
-    public ClusterDecision? Leave()
+    public ClusterDecision? Leave(bool hasLines = false)
     {
         Self.IsExpected = false;
-        return _decisions.Find($"writer/{Self.Id}")?.Writer is { IsExpected: true } own
-            ? _decisions.Decide(new ClusterDecision { Writer = new KnownWriter(own) { IsExpected = false } }) : null;
+        Self.HasLines = hasLines;
+        if (_decisions.Find($"writer/{Self.Id}")?.Writer is not { IsExpected: true } own) return null;
+        return _decisions.Decide(new() { Writer = new KnownWriter(own) { IsExpected = false, HasLines = hasLines } });
     }
 
     /// <summary>Its endpoints stop counting. If it starts again, it announces them again.</summary>

@@ -54,12 +54,13 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
 }
 
 /** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted, advice: unknown }} props */
-const NoLines = ({ searched: { nodes, stores }, wanted, advice }) => html`
+const NoLines = ({ searched: { nodes, stores, history, nodes_without_sources: idle = 0 }, wanted, advice }) => html`
   <${Empty} title=${`${parametersOf({ ...wanted, contains: '' })}` ? 'No line matches' : 'No stored lines yet'}>
+    ${history?.length > 0 && 'The stored lines do not cover the whole period. '}
     ${advice}
     ${wanted.filter && !wanted.contains && 'Turn off "Whole words" to also match parts of words. '}
-    ${stores < nodes && html`
-      ${nodes === 1 ? 'This node keeps' : `${nodes - stores} of ${nodes} nodes keep`} a line only until it is
+    ${stores + idle < nodes && html`
+      ${nodes === 1 ? 'This node keeps' : `${nodes - stores - idle} of ${nodes} nodes keep`} a line only until it is
       ${' '}delivered. With <code>--store.copy 3d</code> a node keeps it for three days.`}<//>`;
 
 /**

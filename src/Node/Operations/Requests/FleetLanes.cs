@@ -1,0 +1,45 @@
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Operations.Requests;
+
+/// <summary>Collects the tenants of a fleet: the lanes of all nodes, and the entries of all writers.</summary>
+internal static class FleetLanes
+{
+    /// <summary>Nodes that are asked for all their lanes. Each answer can have megabytes.</summary>
+    private const int AskedMax = 64;
+
+    /// <param name="directories">Null unless this node is a writer of a fleet.</param>
+    public static Task<NodeState[]> ListAsync(
+        Participation cluster, Roster roster, Directories? directories, CancellationToken cancel)
+    {
+        var members = roster.Nodes.Where(member => member.IsShown)
+            .OrderByDescending(IsOtherWriter).ThenByDescending(member => member.State.LanesOmitted);
+        return Task.WhenAll(members.Select(ReadAsync));
+
+        bool IsOtherWriter(Member member) => member.IsWriter && member.Id != cluster.Self.Id;
+
+        // A node's regular state has only its largest lanes. They are used if it does not answer.
+        async Task<NodeState> ReadAsync(Member member, int rank)
+        {
+            var hasMore = member.State.LanesOmitted > 0 || IsOtherWriter(member);
+            if (!hasMore || !member.IsLive || rank >= AskedMax) return member.State;
+            var answer = await cluster.Requests.AskAsync(member.Id, new Request { ListLanes = new() }, cancel);
+            if (answer.IsError) return member.State;
+            try
+            {
+                var state = NodeState.Parser.ParseFrom(answer.Json.Span);
+                if (!member.IsWriter) state.ConfiguredLanes.Clear();
+                if (directories is not null) HostRights.Reveal(state, directories);
+                return state;
+            }
+            catch (InvalidProtocolBufferException)
+            {
+                return member.State;
+            }
+        }
+    }
+}

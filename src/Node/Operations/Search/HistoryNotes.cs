@@ -1,0 +1,46 @@
+using System.Globalization;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>Says which part of a search's period the stores do not cover. For one thread at a time.</summary>
+/// <param name="hasStart">The search has asked for a start time.</param>
+internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
+{
+    private const int NotesMax = 5;
+
+    private readonly List<string> _evicted = [];
+    private readonly SortedDictionary<uint, int> _expired = []; // nodes, by the age limit of their copy
+    private int _nodes;
+    private int _younger;
+    private bool _hasMatches;
+
+    public void Add(string node, SearchPart part)
+    {
+        _nodes++;
+        _hasMatches |= part.Lines?.Count > 0;
+        var seconds = part.ExpiresAfterSeconds;
+        if (part.History?.IsValid() == true) _evicted.Add(part.History.Describe(node));
+        else if (seconds > 0) _expired[seconds] = _expired.GetValueOrDefault(seconds) + 1;
+        else if (part.BeginsLater) _younger++;
+    }
+
+    public List<string> List()
+    {
+        List<string> notes = [.. _evicted.Order(StringComparer.Ordinal).Take(NotesMax)];
+        // A search without a start asks for whatever is kept, so its matches need no explanation.
+        if (hasStart || !_hasMatches) notes.AddRange(_expired.Take(NotesMax).Select(DescribeExpiry));
+        if (_younger > 0 && !_hasMatches) notes.Add($"All stored lines{Locate(_younger)} are newer than this period.");
+        return notes;
+    }
+
+    private string DescribeExpiry(KeyValuePair<uint, int> copies)
+    {
+        var age = TimeSpan.FromSeconds(copies.Key);
+        var from = (now - age).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+        return $"The local copy{Locate(copies.Value)} keeps lines for {Amount.Time(age)} (--store.copy), so it does "
+            + $"not cover the time before {from}. Search your endpoint for older lines.";
+    }
+
+    private string Locate(int nodes) => _nodes > 1 ? $" on {Amount.Of(nodes, "node")}" : "";
+}

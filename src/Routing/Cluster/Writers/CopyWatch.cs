@@ -1,0 +1,54 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Notices another process with this writer's id. A copy has the original's address among its own present or
+/// former ones, so it calls those. A writer that was only moved or restored gets no answer there. Any thread.</summary>
+internal sealed class CopyWatch(TimeProvider time)
+{
+    private const int UptimePerPause = 10;
+
+    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ShownFor = TimeSpan.FromSeconds(20);
+
+    private readonly Signal _met = new();
+    private volatile Sighting? _last;
+
+    /// <summary>The address that the other process advertises; null if none has been heard lately.</summary>
+    public string? Address => Fault?.Subject;
+
+    public Fault? Fault => _last is { } last && last.Until.Left > TimeSpan.Zero ? last.Fault : null;
+
+    /// <summary>Takes an introduction, whichever of the two has called.</summary>
+    public void Compare(Introduction self, Introduction other)
+    {
+        if (other.Id != self.Id || other.Incarnation == self.Incarnation) return;
+        var before = Fault;
+        var fault = FleetFaults.WriterCopied.Create(other.Address) with { Since = before?.Since ?? time.GetUtcNow() };
+        _last = new Sighting(fault, new Deadline(time, ShownFor));
+        if (before is null) _met.Set();
+    }
+
+    /// <param name="introduce">Calls an address, and passes the answer to <see cref="Compare"/>.</param>
+    public async Task RunAsync(
+        KnownWriters known, Func<string, CancellationToken, Task> introduce, CancellationToken cancel)
+    {
+        var startedAt = time.GetTimestamp();
+        while (true)
+        {
+            // The original is often switched off for the copy, and returns some time after it.
+            var pause = Fault is null ? time.GetElapsedTime(startedAt) / UptimePerPause : PauseMin;
+            await _met.WaitAsync(new(Math.Clamp(pause.Ticks, PauseMin.Ticks, PauseMax.Ticks)), time, cancel);
+
+            var writers = known.All.ToLookup(writer => writer.Id == known.Self.Id);
+            var addresses = writers[true].SelectMany(own => own.FormerAddresses.Append(own.Address)).Append(Address)
+                .OfType<string>().Except(writers[false].Select(other => other.Address).Append(""));
+            foreach (var call in addresses.Select(address => introduce(address, cancel)).ToList()) await call;
+        }
+    }
+
+    private sealed record Sighting(Fault Fault, Deadline Until);
+}

@@ -1,0 +1,112 @@
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Weir.Node.Operations.Requests;
+using Weir.Node.RemoteConfig.Planning;
+using Weir.Routing.Cluster.Paths;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Operations.Rosters;
+
+/// <summary>Crosses each fleet-wide answer with each state of a node.</summary>
+public sealed class RosterTests
+{
+    private const string AwayHosts = "missing foreign shared unknown rejected";
+    private const string Away = $"{AwayHosts} lostwriter";
+    private const string WithLines = $"{Away} stored backlogged olderstopped storedwriter";
+
+    private static readonly Row[] Table =
+    [
+        new("logs", "searched.missing", WithLines, IsForReaders: true),
+        new("logs?since=10s", "searched.missing", Away, IsForReaders: true),
+        new("logs?node=n-missing", "searched.missing", "missing lostwriter storedwriter"),
+        new("logs/counts", "searched.missing", WithLines, IsForReaders: true),
+        new("logs/context?at=1d&stream={a=\"b\"}", "searched.missing", WithLines, IsForReaders: true),
+        new("logs/errors?source=store", "basis.searched.missing", WithLines, IsForReaders: true),
+        new("logs/patterns?source=store&since=1d", "basis.searched.missing", WithLines, IsForReaders: true),
+        new("series", "basis.missing", Away, IsForReaders: true),
+        new("tail", "", Away, IsForReaders: true),
+        new("services/status", "missing", Away, IsForReaders: true),
+        new("ledger", "missing", $"{Away} backlogged"),
+        new("audit", "problems", $"{Away} backlogged"),
+        new("deadletters", "", $"{Away} backlogged"),
+        new("tenants/endpoints", "missing", $"{Away} backlogged"),
+        new("overview", "problems", $"{Away} backlogged"),
+        new("config/plan", "", $"alive older {AwayHosts} stopped stored backlogged olderstopped"),
+    ];
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(false, 2)]
+    public async Task Every_answer_names_the_nodes_that_it_lacks_and_asks_none_of_them(bool isRestarted, int hours)
+    {
+        await using var before = await RosterFleet.StartAsync();
+        await using var after = isRestarted ? await before.RestartAsync() : null;
+        var fleet = after ?? before;
+        fleet.Pass(hours * 3600);
+
+        await Assert.AllAsync(Table, async row =>
+        {
+            var wanted = row.Named.Split(' ').ToList();
+            if (hours > 0 && row.Named == WithLines) wanted.Remove("olderstopped");
+            AssertNames(wanted, Select(await AskAsync(fleet, $"/api/v1/{row.Path}"), row.Field));
+            if (!row.IsForReaders) return;
+
+            var seen = await AskAsync(fleet, $"/reader/api/v1/{row.Path}");
+            AssertNames(wanted.Except(["foreign", "shared"]), Select(seen, row.Field));
+            Assert.Contains("withheld", Select(seen, row.Field), StringComparison.Ordinal);
+            Assert.DoesNotMatch(@"foreign|n-shared|\bads\b", seen);
+        });
+
+        // These two name only the first three nodes.
+        var services = await AskAsync(fleet, "/api/v1/services/status");
+        Assert.Contains("n-backlogged, n-olderstopped, n-stopped and 3 more", services, StringComparison.Ordinal);
+        Assert.Matches(@"n-lostwriter, \S+ \S+ and 3 more", Select(await CheckAsync(fleet), "notes"));
+        Assert.Equal(["alive", "older"], fleet.Asked.Distinct().Order());
+    }
+
+    private static void AssertNames(IEnumerable<string> wanted, string text) => Assert.Equal(
+        string.Join(' ', wanted.Order()),
+        string.Join(' ', RosterFleet.Names.Where(name => Regex.IsMatch(text, $@"\bn-{name}\b")).Order()));
+
+    private static string Select(string answer, string field) => field.Length == 0
+        ? answer : $"{field.Split('.').Aggregate(JsonNode.Parse(answer), (node, name) => node![name])}";
+
+    private static async Task<string> AskAsync(RosterFleet fleet, string path)
+    {
+        using var plan = new StringContent(
+            """{"files": {"default.alloy": "loki.echo \"a\" {}"}}""", Encoding.UTF8, "application/json");
+        using var response = path == FleetPlanRoutes.Route
+            ? await fleet.Api.Client.PostAsync(path, plan)
+            : await fleet.Api.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
+        if (response.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing)) return string.Concat(missing);
+        if (path.EndsWith("tail", StringComparison.Ordinal))
+        {
+            var first = new byte[4096];
+            await using var tail = await response.Content.ReadAsStreamAsync();
+            return Encoding.UTF8.GetString(first, 0, await tail.ReadAsync(first));
+        }
+
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == HttpStatusCode.OK, text);
+        return text;
+    }
+
+    private static async Task<string> CheckAsync(RosterFleet fleet)
+    {
+        using var started = await fleet.Api.Client.PostAsync(CheckReport.FleetRoute, null);
+        using var patience = new CancellationTokenSource(Signals.Patience);
+        while (true)
+        {
+            var report = await AskAsync(fleet, CheckReport.FleetRoute);
+            if (Select(report, "is_running") == "false") return report;
+            fleet.Time.Advance(TimeSpan.FromMilliseconds(20));
+            await Task.Delay(20, patience.Token);
+        }
+    }
+
+    /// <param name="Field">Of the answer; "" for all of it.</param>
+    private sealed record Row(string Path, string Field, string Named, bool IsForReaders = false);
+}

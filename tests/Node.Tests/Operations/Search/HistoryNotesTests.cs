@@ -1,0 +1,43 @@
+using Weir.Node.Operations.Search;
+using Weir.Node.Store;
+using Weir.Node.Store.Search;
+using Weir.Node.Tests.Cluster;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Filters;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Operations.Search;
+
+public sealed class HistoryNotesTests : SearchTrial
+{
+    private const long Day = 24 * 3600 * Second;
+
+    /// <summary>The copy keeps three days, and has one line, which is a day old.</summary>
+    [Theory]
+    [InlineData("invoice", 45, 30, "before 2023-11-12 22:13")]
+    [InlineData("invoice", 7, 0, "before 2023-11-12 22:13")]
+    [InlineData("nothing", null, 0, "before 2023-11-12 22:13")]
+    [InlineData("invoice", 3, 2, "newer")]
+    [InlineData("invoice", null, 0, "^$")]
+    [InlineData("nothing", 2, 0, "^$")]
+    public async Task An_answer_says_what_is_not_covered(string word, int? sinceDays, int untilDays, string note)
+    {
+        var time = new ManualTime(UnixNanoseconds.ToTime(Sent + Day));
+        var store = OpenStore();
+        Push(store, """{"job":"shop"}""", (0, "invoice"));
+        await using var rig = await ClusterRig.StartAsync();
+        var search = new NodeSearch(rig.Spool, rig.Delivery, new StoreSearch(store, Labels), isCopy: true, time)
+        {
+            CopyAge = TimeSpan.FromDays(3),
+        };
+        var query = new LineQuery(
+            LogFilter.ParseSearch(word), Sent + (1 - sinceDays) * Day ?? 0, Sent + (1 - untilDays) * Day);
+        var notes = new HistoryNotes(hasStart: query.From > 0, time.GetUtcNow());
+
+        var part = await search.FindAsync(query, new SearchLines { Limit = 9 }, default);
+        notes.Add("a", search.AddCoverage(part, query));
+
+        Assert.Matches(note, string.Concat(notes.List()));
+    }
+}
