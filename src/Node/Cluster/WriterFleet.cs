@@ -4,6 +4,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Cluster.Writers;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
@@ -54,6 +55,7 @@ internal sealed class WriterFleet : IFleet
     private readonly CancellationTokenSource _leave = new();
     private Attached? _attached;
     private Members? _members;
+    private Participation? _participation;
     private WriterServer? _server;
     private Task _clustering = Task.CompletedTask;
     private Task _goodbye = Task.CompletedTask;
@@ -71,7 +73,7 @@ internal sealed class WriterFleet : IFleet
         _keys = new WriterKeys(member, _side.Calls, events.Log, time);
         var database = JournalDatabase.Of(settings.Database, member);
         _decisions = new Decisions(time);
-        _hosts = new HostInventory(_decisions, time);
+        _hosts = new HostInventory(_decisions, time) { FindCopy = () => _cluster!.Copies.Address };
         _journal = new JournalHealth(database.Location, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(
@@ -94,7 +96,7 @@ internal sealed class WriterFleet : IFleet
         _access = new TokenAccess(_keys, _tokens, _door, _history, _sync.Ready, Refusals, time);
         _revisions = new WriterRevisions(
             member.Folder, _decisions, _sync, _known, _cluster, _side.Calls, events.Log, time);
-        _check = new CheckRoutes(_known, _hosts, _side.Calls.ProbeAsync, time);
+        _check = new CheckRoutes(_known, _side.Calls.ProbeAsync, time);
         _peerWatch = new PeerWatch(_known, _side.Calls.ProbeAsync, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
@@ -143,6 +145,7 @@ internal sealed class WriterFleet : IFleet
     {
         var (delivery, intake, directories, router, loops) = _attached!;
         _members = node.Participation.Members;
+        _participation = node.Participation;
         _hosts.Follow(_members);
         var peers = new PeerLinks(
             _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _known.IsRunning,
@@ -165,6 +168,7 @@ internal sealed class WriterFleet : IFleet
         _revisions.Start(node.Participation, loops.Start);
         loops.Start("other writers", peers.RunAsync);
         loops.Start("peer addresses", _peerWatch.RunAsync);
+        loops.Start("copies", cancel => _cluster.Copies.RunAsync(_known, _cluster.IntroduceAsync, cancel));
         loops.Start("writer search", cancel => _side.SearchAsync(_time, cancel));
         loops.Start("detours", cancel => intake.Detours.RunAsync(new DetourPeers(_known, _side.Calls, _time), cancel));
         loops.Start("check", cancel => _check.RunAsync(node.Participation, _sync.Ready, cancel));
@@ -174,7 +178,8 @@ internal sealed class WriterFleet : IFleet
 
     public async ValueTask LeaveAsync()
     {
-        if (_known.Leave() is { } left) _goodbye = _sync.PublishAsync([left]);
+        var hasLines = _members?.Find(_member.Id) is { } self && HostInventory.HasLines(self);
+        if (_known.Leave(hasLines) is { } left) _goodbye = _sync.PublishAsync([left]);
         await StopServingAsync();
     }
 
@@ -265,7 +270,8 @@ internal sealed class WriterFleet : IFleet
     private Fault? DescribeStartup() => _journal.Tried.IsCompleted ? null : LinkFaults.NoOwner.Create();
 
     private Task<List<PathResult>> TestPathsAsync(CancellationToken cancel) =>
-        new WriterPaths(_known, _attached!.Intake, _members!, _keys, _side.Calls.ProbeAsync, _time).TestAsync(cancel);
+        new WriterPaths(_attached!.Directories, _attached.Intake, _participation!, _keys, _side.Calls.ProbeAsync, _time)
+            .TestAsync(cancel);
 
     private IEnumerable<ComponentState> FindTroubles()
     {
@@ -274,6 +280,7 @@ internal sealed class WriterFleet : IFleet
         {
             ["cluster.writers"] = _cluster.Trouble,
             ["cluster.peers"] = _peerWatch.Fault,
+            ["cluster.copy"] = _cluster.Copies.Fault,
             ["cluster.detours"] = _attached.Intake.Detours.Fault,
             ["cluster.key"] = _keys.Trouble,
             ["cluster.rejected_hosts"] = _hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }),

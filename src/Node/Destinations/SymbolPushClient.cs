@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Snappy;
+using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Destinations;
@@ -23,6 +24,8 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
         Func<bool>? mayLeave = null)
     {
+        // The conversion would drop the padding.
+        if (ReferenceEquals(body, PaddedPush.Pieces)) return await next.PushAsync(body, tenant, cancel, mayLeave);
         if (!_idle.TryTake(out var encoder)) encoder = new Encoder();
         try
         {

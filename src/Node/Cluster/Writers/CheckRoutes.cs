@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Weir.Node.Platform.Http.Server;
-using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
 
@@ -12,14 +12,12 @@ namespace Weir.Node.Cluster.Writers;
 internal sealed class CheckRoutes : IAdminRoutes
 {
     private readonly KnownWriters _known;
-    private readonly HostInventory _hosts;
     private readonly FleetCheck _check;
     private Participation? _cluster;
 
-    public CheckRoutes(KnownWriters known, HostInventory hosts, WriterProbe probe, TimeProvider time)
+    public CheckRoutes(KnownWriters known, WriterProbe probe, TimeProvider time)
     {
         _known = known;
-        _hosts = hosts;
         _check = new FleetCheck(
             ListNodes, (node, request, cancel) => _cluster!.Requests.AskAsync(node, request, cancel), time,
             Random.Shared)
@@ -47,7 +45,7 @@ internal sealed class CheckRoutes : IAdminRoutes
         .. _known.All.Where(writer => !writer.IsForgotten).UnionBy([_known.Self], writer => writer.Id)
             .OrderBy(writer => writer.Name, StringComparer.Ordinal).Select(writer =>
                 new CheckedNode(writer.Id, writer.Name) { Writer = writer, IsLinked = _known.IsRunning(writer.Id) }),
-        .. _hosts.Current.Where(host => host.Status != HostStatus.Stopped)
-            .Select(host => new CheckedNode(host.Id, host.Name) { IsLinked = host.Status == HostStatus.Alive }),
+        .. Roster.Read(_cluster!.Members).Nodes.Where(node => !node.IsWriter && node.Absence?.IsUnexpected != false)
+            .Select(host => new CheckedNode(host.Id, host.State.Name) { IsLinked = host.IsLive }),
     ];
 }

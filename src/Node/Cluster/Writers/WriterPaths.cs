@@ -4,31 +4,28 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Tests this writer's paths on new connections: to both ports of the other writers, and to each endpoint
-/// with each tenant's credentials.</summary>
+/// <summary>Tests this writer's paths on new connections: to both ports of the other writers, to each endpoint
+/// with each tenant's credentials, and to the alert receivers.</summary>
 internal sealed class WriterPaths(
-    KnownWriters known, Intake intake, Members members, WriterKeys keys, WriterProbe probe, TimeProvider time)
+    Directories directories, Intake intake, Participation cluster, WriterKeys keys, WriterProbe probe,
+    TimeProvider time)
 {
-    private const int TestsAtOnce = 32;
-
-    /// <summary>Keeps the report below the size limit of a message.</summary>
-    private const int EndpointTestsMax = 10_000;
-
     private static readonly TimeSpan HandshakeWithin = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan EndpointsWithin = TimeSpan.FromSeconds(40);
 
     public async Task<List<PathResult>> TestAsync(CancellationToken cancel)
     {
+        var known = directories.Known;
+        var receivers = cluster.TestReceivers(cancel);
         List<Task<PathResult>> peers = [];
         foreach (var writer in known.All.Where(writer => writer.Id != known.Self.Id).OrderBy(writer => writer.Name))
         {
@@ -37,8 +34,10 @@ internal sealed class WriterPaths(
                 peers.Add(WriterProbes.ConfirmAsync(ProbeActorPortAsync, writer.ActorAddress, cancel));
         }
 
-        var endpoints = await ConnectionsHandler.UseFreshAsync(() => TestEndpointsAsync(cancel));
-        return [.. await Task.WhenAll(peers), .. endpoints];
+        var states = await FleetLanes.ListAsync(cluster, Roster.Read(cluster.Members), directories, cancel);
+        var check = new EndpointCheck(states, intake.Context);
+        var endpoints = await ConnectionsHandler.UseFreshAsync(() => check.RunAsync(intake.Endpoints, cancel));
+        return [.. await Task.WhenAll(peers), .. endpoints, .. await receivers];
     }
 
     private async Task<PathResult> ProbeActorPortAsync(string address, CancellationToken cancel)
@@ -75,48 +74,5 @@ internal sealed class WriterPaths(
         }
 
         return result;
-    }
-
-    private async Task<List<PathResult>> TestEndpointsAsync(CancellationToken cancel)
-    {
-        var used = members.All.Where(member => member.IsLive).SelectMany(member => member.State.Lanes).ToLookup(
-            lane => $"{(lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination)} {lane.Endpoint}",
-            lane => lane.Tenant);
-        List<(EndpointSettings Endpoint, PathResult Path)> tests = [];
-        foreach (var (destination, endpoint) in intake.Endpoints)
-        {
-            var name = $"{destination} {endpoint.Name}";
-            tests.AddRange(ListTenants(endpoint, used[name]).Select(tenant => (endpoint, new PathResult
-            {
-                Kind = PathKind.Endpoint, Endpoint = name, Address = endpoint.Host, Tenant = tenant,
-                Cause = "too many tenants for one check",
-            })));
-        }
-
-        var deadline = new Deadline(time, EndpointsWithin);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = TestsAtOnce, CancellationToken = cancel };
-        await Parallel.ForEachAsync(tests.Take(EndpointTestsMax), options, async (test, stop) =>
-        {
-            if (deadline.Left <= TimeSpan.Zero) return;
-            var (endpoint, path) = test;
-            var result = await EndpointTest.RunAsync(endpoint, path.Tenant, time, stop);
-
-            // Loki says this to a push without a tenant. No host has sent anything yet, so none may ever lack one.
-            if (!used.Contains(path.Endpoint) && result.Cause.Contains("no org id", StringComparison.Ordinal))
-                result = new PathResult { Cause = "the endpoint needs a tenant, and no host is sending for one" };
-            path.Cause = "";
-            path.MergeFrom(result);
-        });
-        EndpointTest.MarkUnusedSignals(tests.Select(test => test.Path), used.Contains);
-        return [.. tests.Take(EndpointTestsMax + 1).Select(test => test.Path)]; // an untested one stands for the rest
-    }
-
-    /// <summary>The tenants that are configured or in use, as the endpoint is told them.</summary>
-    private static IEnumerable<string> ListTenants(EndpointSettings endpoint, IEnumerable<string> used)
-    {
-        var configured = endpoint.Tenants?.Current.Entries.Keys ?? [];
-        return used.Select(endpoint.ResolveTenant).Union(configured).DefaultIfEmpty(endpoint.TenantId)
-            .Where(tenant => TenantChoice.IsSendable(tenant) && endpoint.GetRule(tenant) != TenantRule.Skip)
-            .Order(StringComparer.Ordinal);
     }
 }

@@ -2,12 +2,14 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Paths;
 
-/// <summary>Tests the path from this writer to an endpoint with an empty push, which stores nothing.</summary>
+/// <summary>Tests the path from this writer to an endpoint with two pushes that store nothing. An empty one judges the
+/// address and the credentials, and a padded one shows that full-size packets get through.</summary>
 internal static class EndpointTest
 {
     private const int CauseLengthMax = 200;
@@ -26,23 +28,42 @@ internal static class EndpointTest
 
     /// <param name="tenant">As its lane has it.</param>
     public static async Task<PathResult> RunAsync(
-        EndpointSettings endpoint, string tenant, TimeProvider time, CancellationToken cancel)
+        EndpointSettings endpoint, string tenant, WriterContext writer, CancellationToken cancel)
     {
-        using var late = new CancellationTokenSource(Within, time);
+        var record = writer.GetPath(endpoint);
+        using var late = new CancellationTokenSource(Within, writer.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancel);
-        try
-        {
-            return Judge(
-                await endpoint.Client.PushAsync(PushBody.Empty.Pieces, endpoint.ResolveTenant(tenant), either.Token));
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            return Judge(PushAnswer.CreateUnsent(EndpointFaults.Timeout, ""));
-        }
-        catch (ObjectDisposedException)
-        {
+        var padded = record.IsSizeProven ? null : PushAsync(endpoint, PaddedPush.Pieces, tenant, either.Token);
+        var empty = await PushAsync(endpoint, PushBody.Empty.Pieces, tenant, either.Token);
+        var large = padded is null ? empty : await padded;
+        cancel.ThrowIfCancellationRequested();
+        if (empty is null || large is null)
             return new PathResult { Cause = "the endpoint was reconfigured during the test" };
-        }
+
+        var result = Judge(empty.Value);
+        var isAnswered = large.Value.Outcome == PushOutcome.Answered;
+        if (isAnswered && padded is not null) record.NoteSizeProven();
+        if (isAnswered || result.State != PathState.Working) return result;
+        return new PathResult
+        {
+            State = PathState.Failing, IsReroutable = true,
+            Cause = "only small requests get a response: check the MTU of the path",
+        };
+    }
+
+    /// <summary>As <see cref="RunAsync"/>, but real pushes that keep timing out overrule the test.</summary>
+    public static async Task<PathResult> CheckAsync(
+        EndpointSettings endpoint, string tenant, WriterContext writer, CancellationToken cancel)
+    {
+        var result = await RunAsync(endpoint, tenant, writer, cancel);
+        var record = writer.GetPath(endpoint);
+        if (result.State != PathState.Working || !record.IsTimingOut(tenant)) return result;
+
+        // The path may have been fixed while the lanes were backing off.
+        record.Wake(tenant);
+        await Task.Delay(Within, writer.Time, cancel);
+        if (!record.IsTimingOut(tenant)) return result;
+        return new PathResult { State = PathState.Failing, Cause = "the test passes, but real pushes keep timing out" };
     }
 
     public static PathResult Judge(in PushAnswer answer)
@@ -59,6 +80,7 @@ internal static class EndpointTest
             Cause = FaultText.Cut(cause, CauseLengthMax),
             IsReroutable = answer.Status is 401 or 403 or 407 or 408 || IsReroutable(answer.Failure),
             IsNotFound = answer.Status == 404,
+            IsDenied = answer.Status is 401 or 403,
         };
     }
 
@@ -75,6 +97,24 @@ internal static class EndpointTest
                 path.State = PathState.Unused;
                 path.Cause = "the endpoint does not serve this signal";
             }
+        }
+    }
+
+    /// <returns>Null if the endpoint's client has been replaced.</returns>
+    private static async Task<PushAnswer?> PushAsync(
+        EndpointSettings endpoint, IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken late)
+    {
+        try
+        {
+            return await endpoint.Client.PushAsync(body, endpoint.ResolveTenant(tenant), late);
+        }
+        catch (OperationCanceledException)
+        {
+            return PushAnswer.CreateUnsent(EndpointFaults.Timeout, "");
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
         }
     }
 

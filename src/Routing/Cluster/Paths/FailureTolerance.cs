@@ -21,10 +21,15 @@ internal sealed class FailureTolerance
         _writersAt = nodes.SelectMany(node => ListWorking(node, PathKind.Writer))
             .DistinctBy(path => $"{path.Address} {path.Writer}").ToLookup(path => path.Address, path => path.Writer);
         _writers = nodes.FindAll(node => node.Writer is not null && MayBeRunning(node));
+        var delivered = _writers.SelectMany(node => ListWorking(node, PathKind.Endpoint)).Select(NameLane).ToHashSet();
+
+        // A writer cannot tell by itself that a lane is unused: another one may deliver it.
+        foreach (var path in _writers.SelectMany(writer => List(writer, PathKind.Endpoint)))
+            if (path.State == PathState.Unused && delivered.Contains(NameLane(path))) path.State = PathState.Failing;
         _deliverers = (from writer in _writers
-                       from path in List(writer, PathKind.Endpoint)
-                       where path.State is PathState.Working or PathState.Unused
-                       select (Lane: NameLane(path), writer.Id)).ToLookup(pair => pair.Lane, pair => pair.Id);
+            from path in List(writer, PathKind.Endpoint)
+            where path.State is PathState.Working or PathState.Unused
+            select (Lane: NameLane(path), writer.Id)).ToLookup(pair => pair.Lane, pair => pair.Id);
     }
 
     public CheckReport CreateReport(DateTimeOffset? startedAt)
@@ -139,6 +144,8 @@ internal sealed class FailureTolerance
             if (writer.Paths?.FirstOrDefault(path => path.State == PathState.Unknown) is { } skipped)
                 yield return $"{writer.Name} has not tested all its paths: {skipped.Cause}.";
 
+            if (FindUntestedLane(writer) is { } lane)
+                yield return $"{writer.Name} has not tested {lane}, which only other writers list.";
             var indirect = ListDependents(writer).Select(FindIndirect).OfType<string>().ToList();
             if (indirect.Count == 0 || _writers.Count == 1) continue;
             yield return $"{Amount.Of(indirect.Count, "host")} reached only {writer.Name}, through {indirect[0]}. "
@@ -146,8 +153,30 @@ internal sealed class FailureTolerance
         }
     }
 
+    /// <summary>A writer of 0.7.0 neither shares its tenants nor tests those of others.</summary>
+    private string? FindUntestedLane(CheckedNode writer)
+    {
+        var own = List(writer, PathKind.Endpoint).ToList();
+        var endpoints = own.Select(path => path.Endpoint).ToHashSet();
+        return _writers.Where(other => ListEntries(other).Except(ListEntries(writer)).Any())
+            .SelectMany(other => ListWorking(other, PathKind.Endpoint)).Where(path => endpoints.Contains(path.Endpoint))
+            .Select(NameLane).Except(own.Select(NameLane)).FirstOrDefault();
+
+        static IEnumerable<ulong> ListEntries(CheckedNode node) =>
+            node.Writer!.Endpoints.SelectMany(endpoint => endpoint.Policy?.Tenants ?? []);
+    }
+
     private IEnumerable<string> FindNotes()
     {
+        foreach (var writer in _writers)
+        {
+            foreach (var path in List(writer, PathKind.Receiver).Where(path => path.State == PathState.Failing))
+            {
+                yield return $"{writer.Name} cannot connect to the alert receiver {path.Endpoint} ({path.Cause}). "
+                    + "Its alerts get out only through another writer that can.";
+            }
+        }
+
         var down = _nodes.Where(node => node.Writer is not null && !MayBeRunning(node)).ToList();
         if (down.Count > 0) yield return $"Not counted, because no node reaches them: {NameAll(down)}.";
 

@@ -38,6 +38,9 @@ internal static class PathGroups
     private static PathView CreateView(List<PathResult> same, Func<string, string> nameWritersAt)
     {
         var path = same[0];
+        // The command of 0.7.0 cannot read a report with another kind.
+        if (path.Kind == PathKind.Receiver)
+            return new PathView(PathKind.Endpoint, "alert receiver", path.Endpoint, path.State, path.Cause);
         var tenants = same.Select(tested => tested.Tenant).Where(tenant => tenant.Length > 0).ToList();
         var target = path.Kind == PathKind.Endpoint ? path.Endpoint : nameWritersAt(path.Address);
         if (tenants.Count > 0) target += $" ({Abbreviate(tenants)})";

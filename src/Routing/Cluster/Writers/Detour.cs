@@ -58,7 +58,7 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
 
     private async Task<PathResult> TestAsync(EndpointSettings endpoint, CancellationToken cancel)
     {
-        var result = await EndpointTest.RunAsync(endpoint, path.Tenant, _time, cancel);
+        var result = await EndpointTest.RunAsync(endpoint, path.Tenant, intake.Context, cancel);
         if (result.State != PathState.Working)
         {
             _passesSince = null;

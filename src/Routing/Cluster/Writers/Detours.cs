@@ -91,8 +91,9 @@ internal sealed class Detours(Intake intake)
         }
 
         _added.Set();
-        var result = await EndpointTest.RunAsync(endpoint, path.Tenant, _time, cancel);
-        return new DetourAnswer { IsAvailable = true, State = result.State };
+        var result = await EndpointTest.RunAsync(endpoint, path.Tenant, intake.Context, cancel);
+        var isTimingOut = intake.Context.GetPath(endpoint).IsTimingOut(endpoint.ResolveTenant(path.Tenant));
+        return new DetourAnswer { IsAvailable = true, State = isTimingOut ? PathState.Failing : result.State };
     }
 
     /// <summary>Reviews the stalled and the rerouted paths until it is cancelled.</summary>

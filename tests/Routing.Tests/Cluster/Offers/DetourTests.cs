@@ -1,3 +1,5 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
@@ -77,6 +79,23 @@ public sealed class DetourTests
 
         Assert.Equal(["other"], Spare.Delivered.Select(entry => entry.Tenant).Distinct());
         foreach (var writer in _fleet.Fleet.Writers) writer.Intake.Context.Pauses.TrySet(lane, isPaused: false);
+    });
+
+    [Theory]
+    [InlineData(EgressFault.DropsLargePackets, 1)]
+    [InlineData(EgressFault.DropsEntries, 0)]
+    internal void The_check_fails_until_real_pushes_can_pass(EgressFault fault, int moves) => _fleet.Play(async () =>
+    {
+        var intake = _fleet.Fleet.Writers[0].Intake;
+        Task<PathResult> CheckAsync() =>
+            EndpointTest.CheckAsync(intake.Endpoints[0].Endpoint, "acme", intake.Context, default);
+
+        await FailAsync(fault, 300);
+        Assert.Equal(PathState.Failing, (await CheckAsync()).State);
+        Assert.Equal(moves, _fleet.Moves);
+
+        await FailAsync(EgressFault.None, 11);
+        Assert.Equal(PathState.Working, (await CheckAsync()).State);
     });
 
     private Task FailAsync(EgressFault fault, int seconds)

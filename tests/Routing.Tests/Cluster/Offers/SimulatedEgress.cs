@@ -11,7 +11,13 @@ internal enum EgressFault
     DropsAnswers,
     Refuses,
     WrongPassword,
+
+    /// <summary>Only the empty push fits into a packet that passes.</summary>
+    DropsLargePackets,
     RateLimited,
+
+    /// <summary>Both tests pass.</summary>
+    DropsEntries,
 }
 
 /// <summary>The path from one writer to an endpoint that stores everything that arrives.</summary>
@@ -38,7 +44,8 @@ internal sealed class SimulatedEgress(OfferFleet fleet, List<ReceivedEntry> stor
     public async ValueTask<QueryAnswer> QueryAsync(LogPageQuery query, string tenant, CancellationToken cancel)
     {
         using var endpoint = new ScriptedLogQuery(() => stored);
-        if (await FailAsync(tenant, cancel) is not { } failed) return await endpoint.QueryAsync(query, tenant, cancel);
+        if (await FailAsync(GetFault(tenant), cancel) is not { } failed)
+            return await endpoint.QueryAsync(query, tenant, cancel);
         return failed.Status > 0 ? ScriptedLogQuery.Status(failed.Status)
             : new QueryAnswer(QueryOutcome.Unreachable, 0, failed.Detail, default) { Failure = failed.Failure };
     }
@@ -48,23 +55,30 @@ internal sealed class SimulatedEgress(OfferFleet fleet, List<ReceivedEntry> stor
         // Nothing is held.
     }
 
-    private EgressFault GetFault(string tenant) => (Tenant ?? tenant) == tenant ? Fault : EgressFault.None;
+    private EgressFault GetFault(string tenant, ReceivedPush? push = null) => Fault switch
+    {
+        _ when (Tenant ?? tenant) != tenant => EgressFault.None,
+        EgressFault.DropsLargePackets when push is null or { Body.Length: 1 } => EgressFault.None,
+        EgressFault.DropsEntries when push is null or { Entries.Count: 0 } => EgressFault.None,
+        _ => Fault,
+    };
 
     private async ValueTask<PushAnswer> PushAsync(ReceivedPush push, CancellationToken cancel)
     {
         if (push.Entries.Count == 0) EmptyPushes++;
-        if (GetFault(push.Tenant) is EgressFault.None or EgressFault.DropsAnswers)
+        var fault = GetFault(push.Tenant, push);
+        if (fault is EgressFault.None or EgressFault.DropsAnswers)
         {
             stored.AddRange(push.Entries);
             Delivered.AddRange(push.Entries);
         }
 
-        return await FailAsync(push.Tenant, cancel) ?? ScriptedPushClient.Status(push.Entries.Count > 0 ? 204 : 422);
+        return await FailAsync(fault, cancel) ?? ScriptedPushClient.Status(push.Entries.Count > 0 ? 204 : 422);
     }
 
-    private async ValueTask<PushAnswer?> FailAsync(string tenant, CancellationToken cancel)
+    private async ValueTask<PushAnswer?> FailAsync(EgressFault fault, CancellationToken cancel)
     {
-        switch (GetFault(tenant))
+        switch (fault)
         {
             case EgressFault.None: return null;
             case EgressFault.Refuses: return PushAnswer.CreateUnsent(EndpointFaults.ConnectionRefused, "refused");

@@ -1,0 +1,86 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Cluster.Paths;
+
+/// <summary>Tests each endpoint of this writer for each tenant of the fleet, for one check.</summary>
+/// <param name="states">Of all nodes, with their lanes and the tenants that writers have configured.</param>
+internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterContext writer)
+{
+    private const int TestsAtOnce = 32;
+
+    /// <summary>Keeps the report below the size limit of a message.</summary>
+    private const int TestsMax = 10_000;
+
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(35);
+
+    // Tenants, by PathResult.Endpoint.
+    private readonly ILookup<string, string> _seen = Index(states.SelectMany(state => state.Lanes));
+    private readonly ILookup<string, string> _configured = Index(states.SelectMany(state => state.ConfiguredLanes));
+    private readonly ILookup<string, string> _waiting = Index(
+        states.SelectMany(state => state.Lanes).Where(lane => lane.BacklogFragments + lane.InFlightFragments > 0));
+
+    public async Task<List<PathResult>> RunAsync(
+        IEnumerable<(string Destination, EndpointSettings Endpoint)> endpoints, CancellationToken cancel)
+    {
+        var tests = endpoints.SelectMany(pair => ListTests(pair.Destination, pair.Endpoint)).ToList();
+        var deadline = new Deadline(writer.Time, Within);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = TestsAtOnce, CancellationToken = cancel };
+        await Parallel.ForEachAsync(tests.Take(TestsMax), options, async (test, stop) =>
+        {
+            if (deadline.Left <= TimeSpan.Zero) return;
+            test.Path.Cause = "";
+            test.Path.MergeFrom(await TestAsync(test.Endpoint, test.Path, stop));
+        });
+
+        // A lane outlives its last line, and its tenant may have been closed at the endpoint since.
+        var paths = tests.ConvertAll(test => test.Path);
+        var working = paths.Where(path => path.State == PathState.Working).Select(path => path.Endpoint).ToHashSet();
+        foreach (var test in tests.Where(test => test.IsIdle && test.Path.IsDenied))
+            if (working.Contains(test.Path.Endpoint)) test.Path.State = PathState.Unused;
+
+        EndpointTest.MarkUnusedSignals(paths, _waiting.Contains);
+        return [.. paths.Take(TestsMax + 1)]; // an untested one stands for the rest
+    }
+
+    private static ILookup<string, string> Index(IEnumerable<Protocol.Cluster.LaneState> lanes) => lanes.ToLookup(
+        lane => $"{(lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination)} {lane.Endpoint}",
+        lane => lane.Tenant);
+
+    private IEnumerable<Test> ListTests(string destination, EndpointSettings endpoint)
+    {
+        var name = $"{destination} {endpoint.Name}";
+        HashSet<string> needed =
+        [
+            .. endpoint.Tenants?.Current.Entries.Keys ?? [], .. _configured[name],
+            .. _waiting[name].Select(endpoint.ResolveTenant),
+        ];
+        var tenants = needed.Union(_seen[name].Select(endpoint.ResolveTenant)).DefaultIfEmpty(endpoint.TenantId);
+        foreach (var tenant in tenants.Where(tenant => TenantChoice.IsSendable(tenant)).Order(StringComparer.Ordinal))
+        {
+            var path = new PathResult
+            {
+                Kind = PathKind.Endpoint, Endpoint = name, Address = endpoint.Host, Tenant = tenant,
+                Cause = "too many tenants for one check",
+            };
+            yield return new Test(endpoint, path, IsIdle: !needed.Contains(tenant));
+        }
+    }
+
+    private async Task<PathResult> TestAsync(EndpointSettings endpoint, PathResult path, CancellationToken cancel)
+    {
+        if (endpoint.GetRule(path.Tenant) != TenantRule.Send)
+            return new PathResult { State = PathState.Unused, Cause = "it has no usable entry for the tenant" };
+
+        var result = await EndpointTest.CheckAsync(endpoint, path.Tenant, writer, cancel);
+        // Loki says this to a push without a tenant. No host has sent anything yet, so none may ever lack one.
+        if (!_seen.Contains(path.Endpoint) && result.Cause.Contains("no org id", StringComparison.Ordinal))
+            return new PathResult { Cause = "the endpoint needs a tenant, and no host is sending for one" };
+        return result;
+    }
+
+    /// <param name="IsIdle">No writer lists the tenant, and it has no backlog.</param>
+    private sealed record Test(EndpointSettings Endpoint, PathResult Path, bool IsIdle);
+}

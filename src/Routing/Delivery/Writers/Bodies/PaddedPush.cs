@@ -1,0 +1,27 @@
+using Weir.Protocol.Protobuf;
+using Weir.Protocol.Snappy;
+
+namespace Weir.Routing.Delivery.Writers.Bodies;
+
+/// <summary>A request without entries that fills several packets, also after compression.</summary>
+internal static class PaddedPush
+{
+    /// <summary>More than a jumbo frame of 9,000 bytes.</summary>
+    private const int PaddingBytes = 12 * 1024;
+
+    /// <summary>No wire has this field, so all servers skip it.</summary>
+    private const int PaddingField = 2047;
+
+    public static IReadOnlyList<ReadOnlyMemory<byte>> Pieces { get; } = [Encode()];
+
+    private static ReadOnlyMemory<byte> Encode()
+    {
+        var padding = new byte[PaddingBytes];
+        new Random(1).NextBytes(padding);
+        var request = new FieldBuffer();
+        request.Bytes(PaddingField, padding);
+
+        var block = new byte[SnappyEncoder.MaxCompressedLength(request.Written.Length)];
+        return block.AsMemory(0, new SnappyEncoder().Compress(request.Written, block));
+    }
+}
