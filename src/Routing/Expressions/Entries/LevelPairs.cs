@@ -1,19 +1,11 @@
-using System.Buffers;
 using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>A level key with its value, in any notation. It counts only as a field of the record itself. In a
-/// sentence, a query or a printed object, it is data.</summary>
+/// <summary>A level key with its value, in any notation. It states the level of its line, unless it belongs to
+/// another object or <see cref="LevelMentions"/> has evidence that it is data.</summary>
 internal static class LevelPairs
 {
-    /// <summary>Words between the time and the fields of a record: a host and a program.</summary>
-    private const int HeaderWordsMax = 2;
-
-    private static readonly SearchValues<byte> TokenEnds = SearchValues.Create(" \t,;|{}()[]\"'`"u8);
-
-    private static readonly SearchValues<byte> NameMarks = SearchValues.Create("0123456789=:./-_@>"u8);
-
     public static bool IsKey(ReadOnlySpan<byte> word) =>
         word is [(byte)'l' or (byte)'L' or (byte)'s' or (byte)'S', _, _, ..]
         && (Ascii.EqualsIgnoreCase(word, "level") || Ascii.EqualsIgnoreCase(word, "lvl")
@@ -28,7 +20,9 @@ internal static class LevelPairs
         var value = TakeValue(after, out var rest);
         var isPinoNumber = value.Length == 2 && before.Contains((byte)'{') && IsBesideMessage(before, after);
         var level = isPinoNumber ? LevelNames.OfBeginning(value) : LevelNames.Find(value).Level;
-        return level != LineLevel.Unknown && IsField(before, rest) ? level : LineLevel.Unknown;
+        if (level == LineLevel.Unknown) return level;
+        var sign = after[..^(value.Length + rest.Length)];
+        return IsField(before, sign, rest) ? level : LineLevel.Unknown;
     }
 
     /// <summary>Reads one line of a record that is printed over several.</summary>
@@ -53,7 +47,7 @@ internal static class LevelPairs
     }
 
     /// <param name="after">The text after the value.</param>
-    private static bool IsField(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    private static bool IsField(ReadOnlySpan<byte> before, ReadOnlySpan<byte> sign, ReadOnlySpan<byte> after)
     {
         var depth = before.Count((byte)'{') - before.Count((byte)'}');
         if (depth > 1 || (depth == 1 && before[..before.LastIndexOf((byte)'{')] is [.., (byte)'=']))
@@ -66,48 +60,22 @@ internal static class LevelPairs
         // One pair alone is a line of a list of settings, or of a query. An indented one can be the field of a record,
         // which a search finds by this line.
         if (before.IsEmpty && !after.ContainsAnyExcept(" \"',;"u8)) return false;
-        var words = CountWords(before);
-        if (words == 0 || words > HeaderWordsMax) return words == 0;
-        if (before[^1] == '[' && after is [(byte)']', ..]) return true;
-        return HasKey(after, "msg"u8) || (new LineHeader(before).HasTime && IsBesideMessage(before, after));
+        if (LevelMentions.IsInQuery(before, sign) || LevelMentions.IsInCall(before)) return false;
+        // Log4j appends the fields of a record as {key=value}.
+        if (depth > 0 && !sign.SequenceEqual("="u8)) return IsRecord(before, after);
+        if (HasKey(after, "msg"u8)) return true;
+        return !LevelMentions.IsIntroduced(before) && !LevelMentions.IsContinued(after);
     }
 
-    /// <summary>Counts the words that are neither a key, a value nor a usual part of a header.</summary>
-    private static int CountWords(ReadOnlySpan<byte> text)
+    /// <summary>Whether the printed object around the key is the log record, and not the subject of a message.
+    /// </summary>
+    private static bool IsRecord(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
-        var words = 0;
-        var isAfterLabel = false;
-        for (var at = 0; at < text.Length;)
-        {
-            var rest = text[at..];
-            var length = rest.IndexOfAny(TokenEnds);
-            if (length == 0)
-            {
-                // The label of an object names its subject: "Config: {".
-                if (isAfterLabel && rest[0] == '{') words++;
-                isAfterLabel &= rest[0] == ' ';
-                var groupEnd = rest[0] == '[' ? rest.IndexOf((byte)']') : -1;
-                at = (groupEnd > 0 ? at + groupEnd : LevelWords.SkipQuoted(text, at)) + 1;
-                continue;
-            }
-
-            var token = length < 0 ? rest : rest[..length];
-            var after = rest[token.Length..];
-            at += token.Length;
-            // A message without quotes ends at the next separator.
-            var isMessage = NamesMessage(token) && after.TrimStart((byte)' ') is [>= (byte)'A' and <= (byte)'z', ..];
-            if (isMessage && after.IndexOfAny(",;|\t"u8) > 0) at += after.IndexOfAny(",;|\t"u8);
-            var isLabel = token is [_, .., (byte)':'] && !isMessage;
-            if (isAfterLabel ? isLabel || token.Contains((byte)'=') : IsWord(token, after)) words++;
-            isAfterLabel = isLabel;
-        }
-
-        return isAfterLabel ? words + 1 : words;
+        var prefix = before[..before.IndexOf((byte)'{')].TrimEnd((byte)' ');
+        var followsWord = prefix.TrimEnd((byte)':') is [.., var last] && char.IsAsciiLetterLower((char)last);
+        if (!followsWord || HasKey(after, "msg"u8)) return true;
+        return new LineHeader(prefix).HasTime && IsBesideMessage(before, after);
     }
-
-    private static bool IsWord(ReadOnlySpan<byte> token, ReadOnlySpan<byte> after) =>
-        !token.ContainsAny(NameMarks) && !Timestamps.IsDateWord(token) && !token.SequenceEqual("UTC"u8)
-        && after is not [(byte)'[', ..] && after.TrimStart((byte)' ') is not [(byte)'|' or (byte)'\t', ..];
 
     private static bool IsBesideMessage(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {

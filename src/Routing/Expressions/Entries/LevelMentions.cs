@@ -1,0 +1,139 @@
+using System.Buffers;
+using System.Text;
+
+namespace Weir.Routing.Expressions.Entries;
+
+/// <summary>The evidence that a level key is data, and does not state the level of its line: a query, a command line,
+/// a dump of settings, or a sentence that leads into it.</summary>
+internal static class LevelMentions
+{
+    private const int WordBytesMax = 16;
+
+    private static readonly SearchValues<byte> WordEnds = SearchValues.Create(" \t,;:|{}()[]"u8);
+
+    [Flags]
+    private enum Cue : byte
+    {
+        None = 0,
+
+        /// <summary>Cannot end a message, so the pairs after it belong to its sentence.</summary>
+        Connective = 1,
+
+        /// <summary>Forms a term with the key, as in "log level". It can also end a message.</summary>
+        Qualifier = 2,
+
+        /// <summary>Names the pairs after its colon.</summary>
+        Listing = 4,
+
+        /// <summary>Cannot begin a message.</summary>
+        Continuation = 8,
+
+        Failure = 16,
+        Statement = 32,
+        Clause = 64,
+    }
+
+    /// <summary>SQL quotes its strings, unlike a logger that appends its fields to a query.</summary>
+    /// <param name="sign">The text between the key and its value.</param>
+    public static bool IsInQuery(ReadOnlySpan<byte> before, ReadOnlySpan<byte> sign) =>
+        sign.Contains((byte)'=') && sign[^1] is (byte)'\'' or (byte)'"'
+        && (before.IndexOf("WHERE "u8) >= 0 || FindCues(before).HasFlag(Cue.Statement | Cue.Clause));
+
+    /// <summary>A printed object, a call or a command of cron: <c>Alarm(id=7, severity='critical')</c>.</summary>
+    public static bool IsInCall(ReadOnlySpan<byte> before)
+    {
+        if (before.LastIndexOf("#<"u8) > before.LastIndexOf((byte)'>')) return true; // Ruby
+        var bracket = before.LastIndexOfAny("(){}"u8);
+        if (bracket <= 0 || before[bracket] is (byte)')' or (byte)'}') return false;
+        var name = before[..bracket].TrimEnd((byte)'(');
+        return name.EndsWith(" CMD "u8) || (!name.IsEmpty && LevelWords.IsWordByte(name[^1]));
+    }
+
+    /// <summary>A path, a command line or a sentence goes on after the value.</summary>
+    public static bool IsContinued(ReadOnlySpan<byte> after)
+    {
+        var next = after.TrimStart(" \"')"u8);
+        var length = next.IndexOf((byte)' ');
+        return after is [(byte)'/', ..] || IsOption(next)
+            || (length > 0 && Classify(next[..length]).HasFlag(Cue.Continuation));
+    }
+
+    /// <summary>Judges by the text before the run of pairs that the key belongs to.</summary>
+    public static bool IsIntroduced(ReadOnlySpan<byte> before)
+    {
+        var lead = TrimPairs(before);
+        var isDirect = lead.Length == before.Length;
+        lead = lead.TrimEnd(" {"u8);
+        if (IsOption(lead[(lead.LastIndexOf((byte)' ') + 1)..])) return true;
+
+        // "Failed to rotate log level=error" and "Cannot load config: file=a level=error" are whole messages.
+        var cues = FindCues(lead);
+        var isFailure = cues.HasFlag(Cue.Failure);
+        if (lead is [.., (byte)':']) return cues.HasFlag(Cue.Listing) && !isFailure;
+
+        if (isFailure && lead.EndsWith(" to"u8)) return false; // "no server to connect to"
+        var last = Classify(lead[(lead.LastIndexOfAny(WordEnds) + 1)..]);
+        return last.HasFlag(Cue.Connective) || (isDirect && last.HasFlag(Cue.Qualifier) && !isFailure);
+    }
+
+    private static bool IsOption(ReadOnlySpan<byte> text) =>
+        text is [(byte)'-', ..] && text.TrimStart((byte)'-') is [>= (byte)'a' and <= (byte)'z', ..];
+
+    /// <summary>Removes <c>key=value</c> and <c>key: value,</c> from the end.</summary>
+    private static ReadOnlySpan<byte> TrimPairs(ReadOnlySpan<byte> text)
+    {
+        while (true)
+        {
+            var pair = text.TrimEnd(" ,;"u8);
+            var hasComma = text[pair.Length..].Contains((byte)',');
+            if (pair is [.., (byte)'"' or (byte)'\'']) pair = pair[..(pair[..^1].LastIndexOf(pair[^1]) + 1)];
+            var start = pair.LastIndexOf((byte)' ') + 1;
+            if (pair[start..].Contains((byte)'=') && !IsOption(pair[start..]))
+                text = pair[..start];
+            else if (hasComma && pair[..start].EndsWith(": "u8))
+                text = pair[..(pair[..(start - 1)].LastIndexOf((byte)' ') + 1)];
+            else
+                return text;
+        }
+    }
+
+    private static Cue FindCues(ReadOnlySpan<byte> text)
+    {
+        var cues = Cue.None;
+        for (var at = 0; at < text.Length;)
+        {
+            var start = at;
+            while (at < text.Length && LevelWords.IsWordByte(text[at])) at++;
+            if (at == start) at = LevelWords.SkipQuoted(text, at) + 1;
+            else cues |= Classify(text[start..at]);
+        }
+
+        return cues;
+    }
+
+    private static Cue Classify(ReadOnlySpan<byte> word)
+    {
+        Span<char> lower = stackalloc char[WordBytesMax];
+        if (Ascii.ToLower(word, lower, out var length) != OperationStatus.Done) return Cue.None;
+        return lower[..length] switch
+        {
+            "select" or "update" or "insert" or "delete" => Cue.Statement,
+            "where" or "having" or "when" or "from" => Cue.Clause | Cue.Connective,
+            "set" => Cue.Clause | Cue.Qualifier,
+            "and" or "or" or "is" or "are" or "was" or "were" or "has" or "have" => Cue.Connective | Cue.Continuation,
+            "with" or "without" or "using" or "at" or "to" or "for" or "of" or "by" or "as" or "if" or "unless"
+                or "the" or "its" or "uses" or "matching" or "setting" or "below" or "above" => Cue.Connective,
+            "log" or "logging" or "logger" or "default" or "minimum" or "min" or "maximum" or "max" or "current"
+                or "effective" or "new" or "highest" or "verbosity" or "battery" or "threat" or "risk" or "alert"
+                or "alarm" or "incident" or "use" or "pass" or "try" or "marked" or "tagged" => Cue.Qualifier,
+            "env" => Cue.Qualifier | Cue.Listing,
+            "in" => Cue.Continuation,
+            "config" or "configuration" or "configured" or "settings" or "options" or "parameters" or "params"
+                or "arguments" or "args" or "flags" or "environment" or "filter" or "filters" or "defaults"
+                or "search" or "sinks" or "handlers" or "appenders" => Cue.Listing,
+            "failed" or "failure" or "cannot" or "not" or "unable" or "invalid" or "missing" or "denied" or "refused"
+                or "no" => Cue.Failure,
+            _ => Cue.None,
+        };
+    }
+}
