@@ -9,6 +9,7 @@ using Weir.Node.Alerting.State;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting;
@@ -100,7 +101,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
         var silence = new SilenceRecord
         {
             StartsAt = now, EndsAt = endsAt, KeptUntil = endsAt, Comment = $"{query["comment"]}",
-            Author = context.Features.Get<TokenRecord>()?.Name ?? "",
+            Author = context.Features.Get<TokenRecord>()?.Name ?? "", KindsRevision = ErrorFingerprint.Revision,
         };
         foreach (var matcher in query["match"].DefaultIfEmpty())
         {

@@ -95,13 +95,45 @@ public sealed class ErrorKindAlertTests
     public void Free_text_is_announced_once_also_after_a_failover()
     {
         string Search(int number) => Trace($"no product named{string.Concat(
-            Enumerable.Range(number, 3 + number % 4).Select(word => $" oak{(char)('a' + word % 18)}"))}");
+            Enumerable.Range(number, 3 + number / 18).Select(word => $" oak{(char)('a' + word % 18)}"))}");
 
-        Assert.Single(Announce([.. Enumerable.Range(0, 30).Select(Search)]));
+        Assert.Single(Announce([.. Enumerable.Range(0, 72).Select(Search)]));
         _fleet.FailOver();
         Skip(hours: 2);
 
         Assert.Empty(Announce(Trace("no product named tall green vase")));
+        Assert.Single(Announce(Trace("no product named vase: no space left on device")));
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(ErrorFingerprint.Revision, 2)]
+    public void A_silence_for_a_row_of_free_text_covers_what_that_row_had(int revision, int messages)
+    {
+        var wording = ErrorFingerprint.Identify(Encoding.UTF8.GetBytes(Trace("Failed to pay")), []).Wording;
+        var row = ErrorKindId.Of("shop", wording.Hash(Wording.GetTail(2)));
+        var end = _fleet.Clock.NowMs + 600_000;
+        _fleet.State.TryAddSilence("a", new SilenceRecord
+        {
+            EndsAt = end, KeptUntil = end, KindsRevision = revision,
+            Matchers = { ["error_kind"] = ErrorKindId.Format(row) },
+        });
+
+        var sent = Announce(Trace("Failed to load cart"), Trace("Failed to save: broken pipe"), Trace("no route"));
+
+        Assert.Equal(messages, sent.Count);
+    }
+
+    [Fact]
+    public void Paths_with_spaces_are_announced_once_also_after_a_failover()
+    {
+        string Read(int number, string cause) => Trace($"cannot read /srv/my oak{(char)('a' + number)} a.pdf: {cause}");
+
+        Assert.Single(Announce([.. Enumerable.Range(0, 12).Select(number => Read(number, "denied"))]));
+        _fleet.FailOver();
+        Skip(hours: 2);
+
+        Assert.Contains("encrypted", Assert.Single(Announce(Read(13, "denied"), Read(14, "encrypted"))));
     }
 
     [Fact]

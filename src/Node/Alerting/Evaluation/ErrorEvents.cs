@@ -46,6 +46,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         if (memory.IsSilenced(alert, round.Now)) return;
         if (details is not null && IsSilenced(alert, FormatId(details.Identity.Base))) return;
         if (details is not null && IsSilenced(alert, FormatId(details.FormerKind))) return;
+        if (details is not null && IsInSilencedRow(alert, service, details.Identity.Wording)) return;
 
         var key = $"{id}\n{kind.Tenant}\n{service}";
         if (!_state.Budgets.TryGetValue(key, out var budget))
@@ -154,6 +155,11 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         copy.Labels[RuleLabels.ErrorKind] = errorId;
         return memory.IsSilenced(copy, round.Now);
     }
+
+    private bool IsInSilencedRow(AlertRecord alert, string service, Wording wording) =>
+        memory.Snapshot.Silences.Values.Any(silence => silence.EndsAt > round.Now
+            && silence.Matchers.TryGetValue(RuleLabels.ErrorKind, out var id)
+            && wording.HasId(service, id, silence.KindsRevision) && IsSilenced(alert, id));
 
     private void Expire(KindBudget budget)
     {

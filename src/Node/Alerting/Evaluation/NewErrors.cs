@@ -198,6 +198,8 @@ internal sealed class NewErrors(AlertMemory memory)
     private bool RememberDetails(ServiceKey key, long since, Wording wording, long readAt)
     {
         var service = NoteService(key, since, readAt);
+        if (wording.PathKind != 0 && IsKnown(service, wording.PathKind, readAt))
+            return Remember(key, service, wording.PathKind, readAt);
         foreach (var mask in wording.Masks)
         {
             if ((wording.Mask & ~mask) == 0 && IsKnown(service, wording.Hash(mask), readAt))
@@ -205,7 +207,7 @@ internal sealed class NewErrors(AlertMemory memory)
         }
 
         // A masked wording has the words of its oldest kind, which may have been announced.
-        var hasKnownKind = wording.Mask != 0 && IsKnown(service, wording.Hash(0), readAt);
+        var hasKnownKind = (wording.Mask != 0 || wording.IsPathData) && IsKnown(service, wording.Hash(0), readAt);
         return Remember(key, service, wording.Fingerprint, readAt) && !hasKnownKind;
     }
 

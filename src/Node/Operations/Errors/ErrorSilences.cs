@@ -21,7 +21,9 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
         var namesKind = silence.Matchers.ContainsKey(ErrorKindId.Field);
         return (namesKind || silence.Matchers.ContainsKey(Service)) && silence.Matchers.All(one => one.Key switch
         {
-            ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId,
+            ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId
+                || (Wording.TryParse(kind.Words, kind.Marks, out var wording)
+                    && wording.HasId(kind.Service, one.Value, silence.KindsRevision)),
             Service => one.Value == kind.Service,
             "tenant" => one.Value == (kind.Tenant.Length > 0 ? kind.Tenant : StoreRoutes.DefaultTenant),
             _ => namesKind,

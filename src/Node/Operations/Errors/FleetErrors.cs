@@ -95,19 +95,20 @@ internal sealed class FleetErrors(
         var rows = _kinds.Values.OrderBy(row => row.Kind.First).ToList();
         foreach (var kind in rows.Select(row => row.Kind))
         {
-            if (Wording.TryParse(kind.Words, out var wording))
+            if (Wording.TryParse(kind.Words, kind.Marks, out var wording))
                 data.Add(DataWords.GetScope(kind.Tenant, kind.Service), wording);
         }
 
         foreach (var row in rows)
         {
             var kind = row.Kind;
-            if (!Wording.TryParse(kind.Words, out var wording)) continue;
+            if (!Wording.TryParse(kind.Words, kind.Marks, out var wording)) continue;
             var masked = data.Find(DataWords.GetScope(kind.Tenant, kind.Service), wording);
-            if (masked.Mask == wording.Mask) continue;
+            if (masked.Fingerprint == wording.Fingerprint) continue;
             _kinds.Remove((kind.Tenant, kind.Id));
             kind.Id = ErrorKindId.Format(ErrorKindId.Of(kind.Service, masked.Fingerprint));
-            kind.Words = null;
+            kind.Words = masked.Format();
+            kind.Marks = masked.FormatMarks();
             if (_kinds.TryAdd((kind.Tenant, kind.Id), row)) continue;
             var merged = _kinds[(kind.Tenant, kind.Id)];
             merged.ReadFrom = Math.Min(merged.ReadFrom, row.ReadFrom);
@@ -119,7 +120,12 @@ internal sealed class FleetErrors(
     {
         sum.BaseId = sum.Id.Length == 0 || sum.BaseId == kind.BaseId ? kind.BaseId : null;
         sum.FormerId = sum.Id.Length == 0 || sum.FormerId == kind.FormerId ? kind.FormerId : null;
-        sum.Words ??= kind.Words;
+        if (sum.Words is null)
+        {
+            sum.Words = kind.Words;
+            sum.Marks = kind.Marks;
+        }
+
         if (kind.Last >= sum.Last)
         {
             sum.Id = kind.Id;

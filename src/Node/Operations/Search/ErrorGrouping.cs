@@ -25,6 +25,9 @@ internal sealed class ErrorKind
     /// <summary>As <see cref="Wording.Format"/> writes it. Null if the kind is not to be merged with others.</summary>
     public string? Words { get; set; }
 
+    /// <summary>From <see cref="Wording.FormatMarks"/>.</summary>
+    public string? Marks { get; set; }
+
     public string Tenant { get; set; } = "";
 
     public string Service { get; set; } = "";
@@ -206,15 +209,15 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         var tenant = error.Origin.Tenant;
         var id = query.Filter.ErrorKind ?? ErrorKindId.Of(error.Service, error.Identity.Kind);
         if (_kinds.TryGetValue((tenant, id), out var known)) return known;
-        if (HasDetails) return TryCreate(error, id, words: null);
+        if (HasDetails) return TryCreate(error, id, wording: null);
 
         // User names must not use up the service's kinds. The asker merges the ones that came before.
         var wording = _data.Add(DataWords.GetScope(tenant, error.Service), error.Identity.Wording);
         id = ErrorKindId.Of(error.Service, wording.Fingerprint);
-        return _kinds.GetValueOrDefault((tenant, id)) ?? TryCreate(error, id, wording.Format());
+        return _kinds.GetValueOrDefault((tenant, id)) ?? TryCreate(error, id, wording);
     }
 
-    private ErrorKind? TryCreate(ErrorEntry error, ulong id, string? words)
+    private ErrorKind? TryCreate(ErrorEntry error, ulong id, Wording? wording)
     {
         if (_kinds.Count >= CountedMax) return null;
         var tenant = error.Origin.Tenant;
@@ -225,7 +228,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         var formerKind = ErrorFingerprint.GetFormerKind(error.Text, error.Metadata);
         return _kinds[(tenant, id)] = new ErrorKind
         {
-            Id = ErrorKindId.Format(id), Tenant = tenant, Service = service, Words = words,
+            Id = ErrorKindId.Format(id), Tenant = tenant, Service = service,
+            Words = wording?.Format(), Marks = wording?.FormatMarks(),
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
             FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
             Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),

@@ -41,7 +41,8 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// <param name="fields">With the fingerprint. Those of a later release are ignored.</param>
     public static KindDetails? Parse(string[] fields) =>
         fields.Length >= 5 && Wording.TryParseHash(fields[1], out var hash)
-        && Wording.TryParseHash(fields[2], out var family) && Wording.TryParse(fields[3], out var wording)
+        && Wording.TryParseHash(fields[2], out var family)
+        && Wording.TryParse(fields[3], fields.ElementAtOrDefault(6), out var wording)
             ? new KindDetails(new() { Base = hash, Family = family, Wording = wording, HasTrace = fields[4] == Trace })
             {
                 FormerKind = Wording.TryParseHash(fields.ElementAtOrDefault(5), out var former) ? former : 0,
@@ -50,7 +51,7 @@ internal sealed class KindDetails(ErrorIdentity identity)
 
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $",{identity.Base:x16},{identity.Family:x16},{identity.Wording.Format()},{(identity.HasTrace ? Trace : "")}"
-        + $",{FormerKind:x16}");
+        + $",{FormerKind:x16},{identity.Wording.FormatMarks()}");
 }
 
 /// <summary>A kind of error, or a service, that a node has to report.</summary>

@@ -4,14 +4,21 @@ using System.Text;
 namespace Weir.Routing.Expressions.Fingerprints;
 
 /// <summary>Learns which words of errors are data, such as user names: those in which more than ten kinds of a family
-/// differ, or all words after the beginning that they share. Not thread-safe.</summary>
+/// differ, or all words after a beginning that more than 40 share. Not thread-safe.</summary>
 internal sealed class DataWords
 {
     /// <summary>So many kinds that differ in the same words still count as different bugs.</summary>
     public const int KindsMax = 10;
 
+    /// <summary>Likewise for kinds that share only their beginning. "Failed to" begins many real causes.</summary>
+    public const int TailKindsMax = 40;
+
+    /// <summary>Kinds that count for a masked wording. One error with many names must not make free text of a few
+    /// other errors.</summary>
+    private const int CountedEachMax = TailKindsMax / 2 + 1;
+
     /// <summary>Wordings that are kept of one shape, and in all: about 5 MB. The oldest make room.</summary>
-    private const int KeptEachMax = 32, KeptMax = 20_000;
+    private const int KeptEachMax = 96, KeptMax = 20_000;
 
     /// <summary>The place of a value, and the levels with which database drivers begin every message.</summary>
     private static readonly uint[] Fillers =
@@ -21,6 +28,7 @@ internal sealed class DataWords
     ];
 
     private readonly Dictionary<ulong, List<Kept>> _byShape = [];
+    private readonly Dictionary<ulong, Kept> _byPath = [];
     private int _count;
 
     /// <summary>Keeps the wordings of services and tenants apart.</summary>
@@ -29,7 +37,8 @@ internal sealed class DataWords
     /// <returns>The wording with its data masked, as far as that is known.</returns>
     public Wording Find(ulong scope, Wording wording)
     {
-        if (!_byShape.TryGetValue(scope ^ wording.Shape, out var kept)) return wording;
+        if (_byPath.TryGetValue(scope ^ wording.PathKind, out var path) && path.Wording.IsPathData) return path.Wording;
+        if (!_byShape.TryGetValue(GetKey(scope, wording), out var kept)) return wording;
         foreach (var one in kept)
             if (one.Wording.Mask != 0 && wording.Compare(one.Wording) == one.Wording.Mask) return one.Wording;
         return wording;
@@ -41,58 +50,92 @@ internal sealed class DataWords
     {
         if (wording.Count == 0) return wording;
         if (_count >= KeptMax) Clear();
-        if (!_byShape.TryGetValue(scope ^ wording.Shape, out var kept)) _byShape[scope ^ wording.Shape] = kept = [];
+        if (wording.PathKind != 0)
+        {
+            var path = AddPath(scope, wording);
+            if (path.IsPathData) return path;
+        }
+
+        var key = GetKey(scope, wording);
+        if (!_byShape.TryGetValue(key, out var kept)) _byShape[key] = kept = [];
+        Kept? own = null;
         foreach (var one in kept)
         {
             one.Difference = wording.Compare(one.Wording);
-            if (one.Difference == one.Wording.Mask) return one.Wording;
+            if (own is not null || one.Difference != one.Wording.Mask) continue;
+            if (one.Wording.Mask == 0 || !one.TryCount(wording.Fingerprint)) return one.Wording;
+            own = one;
         }
 
         _count -= kept.Count;
-        wording = Merge(kept, wording, wording.Mask);
-        foreach (var mask in wording.Masks)
+        if (own is null)
         {
-            if (kept.Count < KindsMax) break;
-            if ((wording.Mask & ~mask) != 0 || !IsData(kept, wording, mask)) continue;
-            wording = Merge(kept, wording, mask);
+            if (kept.Count == KeptEachMax) kept.RemoveAt(Math.Max(0, kept.FindIndex(one => one.Wording.Mask == 0)));
+            own = new Kept(wording) { Difference = wording.Mask };
+            kept.Add(own);
+            if (wording.Mask != 0) own = Merge(kept, wording.Mask);
         }
 
-        if (kept.Count == KeptEachMax) kept.RemoveAt(Math.Max(0, kept.FindIndex(one => one.Wording.Mask == 0)));
-        kept.Add(new Kept(wording));
+        foreach (var mask in wording.Masks)
+        {
+            if (mask != own.Wording.Mask && own.IsCoveredBy(mask) && IsData(kept, wording, mask))
+                own = Merge(kept, mask);
+        }
+
         _count += kept.Count;
-        return wording;
+        return own.Wording;
     }
 
     public void Clear()
     {
         _byShape.Clear();
+        _byPath.Clear();
         _count = 0;
     }
 
-    /// <summary>Removes the wordings that the mask covers.</summary>
-    /// <returns>The oldest of them, with the mask.</returns>
-    private static Wording Merge(List<Kept> kept, Wording wording, int mask)
+    /// <summary>Wordings with different causes are never compared, so no mask hides a cause.</summary>
+    private static ulong GetKey(ulong scope, in Wording wording) => scope ^ wording.Shape ^ wording.Cause;
+
+    /// <returns>The oldest wording with the same words around its path.</returns>
+    private Wording AddPath(ulong scope, in Wording wording)
     {
-        for (var i = kept.Count - 1; i >= 0; i--)
+        if (!_byPath.TryGetValue(scope ^ wording.PathKind, out var path))
         {
-            if (!kept[i].IsCoveredBy(mask)) continue;
-            wording = kept[i].Wording;
-            kept.RemoveAt(i);
+            _byPath[scope ^ wording.PathKind] = path = new Kept(wording);
+            _count++;
         }
 
-        wording.Mask = mask;
-        return wording;
+        path.TryCount(wording.Fingerprint);
+        if (wording.IsPathData || path.Kinds.Count > KindsMax) path.Wording = path.Wording with { IsPathData = true };
+        return path.Wording;
+    }
+
+    /// <summary>Replaces the wordings that the mask covers by the oldest of them, with the mask.</summary>
+    private static Kept Merge(List<Kept> kept, int mask)
+    {
+        var covered = kept.FindAll(one => one.IsCoveredBy(mask));
+        var merged = covered[0];
+        merged.Kinds.Capacity = Math.Max(merged.Kinds.Capacity, CountedEachMax);
+        foreach (var other in covered[1..])
+        {
+            kept.Remove(other);
+            other.Kinds.ForEach(kind => merged.TryCount(kind));
+        }
+
+        merged.Wording = merged.Wording with { Mask = mask, PathKind = 0 };
+        merged.Difference = mask;
+        return merged;
     }
 
     /// <summary>Each of the words must vary by itself. Otherwise another wording would be the eleventh kind after ten
     /// names, and be hidden among them.</summary>
     private static bool IsData(List<Kept> kept, in Wording wording, int mask)
     {
+        if (wording.IsTail(mask)) return IsFreeText(kept, wording, mask);
         var covered = 0;
         foreach (var one in kept)
             if (one.IsCoveredBy(mask)) covered++;
-        if (covered < KindsMax) return false;
-        if (wording.IsTail(mask)) return IsFreeText(kept, wording, mask);
+        if (covered <= KindsMax) return false;
         for (var word = 0; word < Wording.WordsMax; word++)
             if ((mask & (1 << word)) != 0 && !Varies(kept, mask, word)) return false;
         return true;
@@ -103,6 +146,19 @@ internal sealed class DataWords
     private static bool IsFreeText(List<Kept> kept, in Wording wording, int tail)
     {
         var first = BitOperations.TrailingZeroCount(tail);
+        var wordings = 0;
+        var kinds = 0;
+        var hasEnding = false;
+        foreach (var one in kept)
+        {
+            if (!one.IsCoveredBy(tail)) continue;
+            wordings++;
+            kinds += (one.Wording.Mask & (1 << first)) != 0 ? one.Kinds.Count : 1;
+            hasEnding |= !one.IsDataFrom(first);
+        }
+
+        // A few wordings with constant words after a name are a few errors, however many names there are.
+        if (kinds <= TailKindsMax || (hasEnding && wordings <= KindsMax)) return false;
         var constants = 0;
         for (var word = 0; word < first; word++)
             if (!Fillers.Contains(wording[word])) constants++;
@@ -112,24 +168,38 @@ internal sealed class DataWords
 
     private static bool Varies(List<Kept> kept, int mask, int word)
     {
-        var values = new HashSet<ulong>();
+        Span<uint> values = stackalloc uint[KindsMax / 2 + 1];
+        var count = 0;
         foreach (var one in kept)
         {
-            if (!one.IsCoveredBy(mask)) continue;
+            if (!one.IsCoveredBy(mask) || one.Difference == 0) continue; // the added wording is no witness
             if ((one.Wording.Mask & (1 << word)) != 0) return true;
-            values.Add(one.Wording[word]);
+            if (!values[..count].Contains(one.Wording[word])) values[count++] = one.Wording[word];
+            if (count == values.Length) return true;
         }
 
-        return values.Count > KindsMax / 2;
+        return false;
     }
 
     private sealed class Kept(Wording wording)
     {
-        public Wording Wording => wording;
+        public Wording Wording { get; set; } = wording;
+
+        /// <summary>The first kinds that it stands for.</summary>
+        public List<ulong> Kinds { get; } = [wording.Fingerprint];
 
         /// <summary>From the wording that is being added.</summary>
         public int Difference { get; set; }
 
         public bool IsCoveredBy(int mask) => (Difference & ~mask) == 0;
+
+        public bool IsDataFrom(int word) => (Wording.Mask | Wording.GetTail(Wording.Count)) == Wording.GetTail(word);
+
+        public bool TryCount(ulong kind)
+        {
+            if (Kinds.Count >= CountedEachMax || Kinds.Contains(kind)) return false;
+            Kinds.Add(kind);
+            return true;
+        }
     }
 }

@@ -12,7 +12,7 @@ internal static class ErrorFingerprint
     public const int Version = 1;
 
     /// <summary>Rises when known families get other kinds or entries, while the bases stay. 0 up to 0.6.0.</summary>
-    public const int Revision = 1;
+    public const int Revision = 2;
 
     /// <summary>Characters.</summary>
     public const int TitleLengthMax = 300;
@@ -26,8 +26,13 @@ internal static class ErrorFingerprint
     public static ErrorIdentity Identify(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         using var unwrapped = new UnwrappedEntry(entry);
-        var identity = Identify(entry, unwrapped, metadata, joinsFileNames: true);
+        var identity = Identify(entry, unwrapped, metadata, PathJoining.Leading);
         if (!identity.HasCause) FindCause(unwrapped.Text, ref identity, null);
+        if (!identity.Wording.HasPathWords) return identity;
+
+        var joined = Identify(entry, unwrapped, metadata, PathJoining.All);
+        if (!joined.HasCause) FindCause(unwrapped.Text, ref joined, null);
+        if (joined.Kind != identity.Kind) identity.Wording.PathKind = joined.Kind;
         return identity;
     }
 
@@ -47,7 +52,7 @@ internal static class ErrorFingerprint
         }
 
         using var unwrapped = new UnwrappedEntry(former);
-        return Identify(former, unwrapped, metadata, joinsFileNames: false).Kind;
+        return Identify(former, unwrapped, metadata, PathJoining.None).Wording.WithoutCause.Fingerprint;
     }
 
     /// <inheritdoc cref="ErrorIdentity.Base"/>
@@ -86,9 +91,9 @@ internal static class ErrorFingerprint
     }
 
     private static ErrorIdentity Identify(
-        ReadOnlySpan<byte> entry, in UnwrappedEntry unwrapped, ReadOnlySpan<byte> metadata, bool joinsFileNames)
+        ReadOnlySpan<byte> entry, in UnwrappedEntry unwrapped, ReadOnlySpan<byte> metadata, PathJoining joining)
     {
-        var identity = new ErrorIdentity { Wording = new Wording { JoinsFileNames = joinsFileNames } };
+        var identity = new ErrorIdentity { Wording = new Wording { Joining = joining } };
         var hash = Read(unwrapped.WasWrapped ? unwrapped.Text : entry, metadata, ref identity, null);
         identity.Base = unwrapped.WasWrapped ? Of(entry, metadata) : hash;
         if (identity.Family == 0) identity.Family = hash;
@@ -104,7 +109,7 @@ internal static class ErrorFingerprint
         if (trace.IsComplete)
         {
             title?.Clear();
-            identity.Wording = default;
+            identity.Wording.Restart();
             identity.Family = trace.Identify(0, ref identity, title);
             identity.Wording.Shape ^= identity.Family;
             return;
@@ -172,7 +177,7 @@ internal static class ErrorFingerprint
         var exception = StackTraces.FindAfterSentence(message);
         var trace = exception.IsEmpty ? default : StackSummary.Read(exception, rest);
         if (!trace.IsComplete) return;
-        identity.Wording = default;
+        identity.Wording.Restart();
         identity.Family = trace.Identify(0, ref identity, null);
     }
 

@@ -26,10 +26,6 @@ internal struct ErrorIdentity
         || ErrorKindId.Of(service, Base) == id || ErrorKindId.Of(service, Family) == id;
 
     /// <summary>Whether the id stands for kinds that differ only in data, and this is one of them.</summary>
-    public readonly bool HasMaskedId(string service, ulong id)
-    {
-        foreach (var mask in Wording.Masks)
-            if (ErrorKindId.Of(service, Wording.Hash(mask)) == id) return true;
-        return false;
-    }
+    public readonly bool HasMaskedId(string service, ulong id) =>
+        Wording.HasId(service, id) || (Wording.Cause != 0 && Wording.WithoutCause.HasId(service, id));
 }

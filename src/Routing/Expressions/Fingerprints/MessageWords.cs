@@ -35,7 +35,12 @@ internal ref struct MessageWords
         _text = text[..Math.Min(text.Length, BytesMax)];
         _wording = wording;
         _listsWords = listsWords;
-        while (_at < _text.Length && _words < WordsMax) ReadNext();
+        var cause = SystemTexts.Find(_text);
+        while (_at < _text.Length && _words < WordsMax)
+        {
+            if (cause.Hash != 0 && _at <= cause.Start) ReadTowards(cause);
+            else ReadNext();
+        }
     }
 
     [Flags]
@@ -75,6 +80,19 @@ internal ref struct MessageWords
         return humps * 7 > word.Length && vowels * 4 < word.Length && !IsExceptionName(word);
     }
 
+    /// <summary>Reads the next word or value, and notes the cause if it begins there.</summary>
+    private void ReadTowards(SystemText cause)
+    {
+        var wordsBefore = _words;
+        var hashBefore = _hash;
+        ReadNext();
+        if (_at <= cause.Start) return;
+
+        // Constant words that are not listed belong to the family, which no mask covers.
+        var isInValue = _listsWords ? _words == wordsBefore : _hash == hashBefore;
+        if (isInValue || _listsWords) _wording.AddCause(cause, isInValue);
+    }
+
     private void ReadNext()
     {
         var rest = _text[_at..];
@@ -105,8 +123,7 @@ internal ref struct MessageWords
         {
             // PHP separates namespaces with backslashes.
             if (IsExceptionName(word)) Add(word[(word.LastIndexOfAny("/\\"u8) + 1)..]);
-            else if (_listsWords && _wording.JoinsFileNames && _words == 0) Skip(MeasureFileName(word, after));
-            else Skip(MeasureUntil(after, " \t\n\"',"u8));
+            else SkipPath(word, after);
             return;
         }
 
@@ -116,6 +133,16 @@ internal ref struct MessageWords
         _expectsName = word.SequenceEqual("user"u8) && !_expectsName
             && (_previous.SequenceEqual("for"u8) || _previous.EndsWith("nvalid"u8));
         _previous = word;
+    }
+
+    private void SkipPath(ReadOnlySpan<byte> start, ReadOnlySpan<byte> after)
+    {
+        var isLeading = _listsWords && _words == 0 && _wording.Joining != PathJoining.None;
+        var length = isLeading ? MeasureFileName(start, after) : MeasureUntil(after, " \t\n\"',"u8);
+        var mayContinue = _listsWords && _text[_at - 1] != ':' && !IsHostOrFile(start);
+        var longest = mayContinue ? Math.Max(length, MeasurePathWords(after)) : length;
+        _wording.HasPathWords |= longest > length;
+        Skip(_wording.Joining == PathJoining.All ? longest : length);
     }
 
     /// <summary>Some scripts have no spaces, so a word ends where ASCII begins.</summary>
@@ -276,6 +303,23 @@ internal ref struct MessageWords
         if (IsHostOrFile(start)) return length;
         var text = after[..MeasureUntil(after, "(:\"\n"u8)].TrimEnd((byte)' ');
         return IsHostOrFile(text) && text.IndexOf(" /"u8) < 0 ? text.Length : length;
+    }
+
+    /// <returns>The length up to the last word that can end a path with spaces: one with a slash or an extension.
+    /// </returns>
+    private static int MeasurePathWords(ReadOnlySpan<byte> after)
+    {
+        var text = after[..MeasureUntil(after, "(:,\"\n"u8)];
+        var length = 0;
+        foreach (var range in text.Split((byte)' '))
+        {
+            var word = text[range].TrimEnd((byte)'.');
+            if (word is [(byte)'/', ..]) break;
+            if (IsHostOrFile(word)) return range.End.Value;
+            if (word.ContainsAny((byte)'/', (byte)'\\')) length = range.End.Value;
+        }
+
+        return length;
     }
 
     private static int MeasureUntil(ReadOnlySpan<byte> text, ReadOnlySpan<byte> ends)

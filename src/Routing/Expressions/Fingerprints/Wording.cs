@@ -5,6 +5,9 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Fingerprints;
 
+/// <summary>Which unquoted paths with spaces are read as one value.</summary>
+internal enum PathJoining : byte { None, Leading, All }
+
 /// <summary>The words that tell the kinds of a family apart, each as a hash. Words that have proved to be data are
 /// masked, and the wording then stands for all kinds that differ only in them.</summary>
 /// <remarks>A mask from some word to the last possible one is a tail, which covers a text of any length.</remarks>
@@ -17,6 +20,11 @@ internal struct Wording
     public const int BeginningWordsMin = 2;
 
     private const int MaskedMax = 3;
+
+    /// <summary>In <see cref="_causeWords"/>: the cause lies in a value, which has no words.</summary>
+    private const int InValue = 1 << WordsMax;
+
+    private const int CauseRevision = 2;
     private const int ShapeDigits = 16;
     private const int WordDigits = 8;
 
@@ -24,6 +32,7 @@ internal struct Wording
     private static readonly int[][] AllMasks = [.. Enumerable.Range(0, WordsMax + 1).Select(ListMasks)];
 
     private Words _words;
+    private int _causeWords; // as a mask
 
     /// <summary>A hash of the family and the source line. Only wordings of one shape are compared.</summary>
     public ulong Shape { readonly get; set; }
@@ -33,11 +42,28 @@ internal struct Wording
     /// <summary>Bit n is set if word n is data.</summary>
     public int Mask { readonly get; set; }
 
-    /// <summary>While words are added: a path with spaces is one value, unlike in the kinds of 0.6.0.</summary>
-    public bool JoinsFileNames { get; init; }
+    /// <summary>A hash of its <see cref="SystemTexts"/>, or 0. It joins the fingerprint where they lie in data.
+    /// </summary>
+    public ulong Cause { readonly get; private set; }
+
+    /// <summary>Its kind if the words after the start of a path belong to the path; 0 if none can.</summary>
+    public ulong PathKind { readonly get; set; }
+
+    /// <summary>They have proved to belong to it, so the wording stands for all kinds with its
+    /// <see cref="PathKind"/>.</summary>
+    public bool IsPathData { readonly get; set; }
+
+    /// <summary>While words are added. The kinds of 0.6.0 join none.</summary>
+    public PathJoining Joining { get; init; }
+
+    /// <summary>While words are added: some may belong to a path.</summary>
+    public bool HasPathWords { readonly get; set; }
+
+    /// <summary>The wording as releases before 0.8.0 hashed it.</summary>
+    public readonly Wording WithoutCause => this with { Cause = 0, _causeWords = 0 };
 
     /// <summary>The fingerprint of its kind, or of all the kinds that it stands for.</summary>
-    public readonly ulong Fingerprint => Hash(Mask);
+    public readonly ulong Fingerprint => IsPathData ? PathKind : Hash(Mask);
 
     /// <summary>The masks that it can get, those with the fewest words first, and tails last.</summary>
     public readonly int[] Masks => AllMasks[Count];
@@ -46,7 +72,8 @@ internal struct Wording
 
     public static int GetTail(int firstWord) => (1 << WordsMax) - (1 << firstWord);
 
-    public static bool TryParse(string? text, out Wording wording)
+    /// <param name="marks">From <see cref="FormatMarks"/>.</param>
+    public static bool TryParse(string? text, string? marks, out Wording wording)
     {
         wording = default;
         if (text is not { Length: >= ShapeDigits and <= ShapeDigits + WordsMax * WordDigits }
@@ -58,11 +85,25 @@ internal struct Wording
             wording.Add(word);
         }
 
+        if (marks?.Split('-') is [var cause, var causeWords, var pathKind, var isPathData, ..])
+        {
+            wording.Cause = ParseOrZero(cause);
+            wording._causeWords = (int)ParseOrZero(causeWords);
+            wording.PathKind = ParseOrZero(pathKind);
+            wording.IsPathData = isPathData == "1";
+        }
+
         return true;
+
+        static ulong ParseOrZero(string digits) => TryParseHash(digits, out var number) ? number : 0;
     }
 
     public static bool TryParseHash(ReadOnlySpan<char> text, out ulong hash) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out hash);
+
+    /// <summary>Forgets the words, for an exception in an unusual place. Its released kind joins no leading path.
+    /// </summary>
+    public void Restart() => this = Joining == PathJoining.All ? new Wording { Joining = Joining } : default;
 
     public void Add(ulong word)
     {
@@ -70,13 +111,34 @@ internal struct Wording
         else _words[WordsMax - 1] = (uint)(StableHash.Combine(_words[WordsMax - 1], word) >> 32);
     }
 
-    /// <returns>The shape itself if there are no words.</returns>
+    /// <param name="isInValue">Otherwise the text begins at the last added word.</param>
+    public void AddCause(SystemText text, bool isInValue)
+    {
+        Cause = StableHash.Combine(Cause, text.Hash);
+        _causeWords |= isInValue ? InValue : (((1 << text.Words) - 1) << (Count - 1)) & GetTail(0);
+    }
+
+    /// <summary>Whether the id is that of its kind, or of a row of merged kinds that it can belong to.</summary>
+    public readonly bool HasId(string service, ulong id)
+    {
+        if (ErrorKindId.Of(service, Hash(Mask)) == id) return true;
+        if (PathKind != 0 && ErrorKindId.Of(service, PathKind) == id) return true;
+        foreach (var mask in Masks)
+            if ((Mask & ~mask) == 0 && ErrorKindId.Of(service, Hash(mask)) == id) return true;
+        return false;
+    }
+
+    /// <param name="revision">Of the fingerprint, when a user chose the id. Earlier rows included all causes.</param>
+    public readonly bool HasId(string service, string id, long revision) => ErrorKindId.TryParse(id, out var parsed)
+        && (HasId(service, parsed) || (revision < CauseRevision && WithoutCause.HasId(service, parsed)));
+
+    /// <returns>The shape itself if there are no words and no cause.</returns>
     public readonly ulong Hash(int mask)
     {
         var hash = Shape;
         for (var i = 0; i < Measure(mask); i++)
             hash = StableHash.Combine(hash, (mask & (1 << i)) != 0 ? ulong.MaxValue : _words[i]);
-        return hash;
+        return (_causeWords & (mask | InValue)) == 0 ? hash : StableHash.Combine(hash, Cause);
     }
 
     /// <returns>The smallest mask that covers both; a tail if their lengths differ.</returns>
@@ -100,6 +162,10 @@ internal struct Wording
 
         return text.ToString();
     }
+
+    /// <summary>The cause and the path, apart from <see cref="Format"/>, whose text older nodes parse.</summary>
+    public readonly string? FormatMarks() => Cause == 0 && PathKind == 0 ? null
+        : string.Create(CultureInfo.InvariantCulture, $"{Cause:x}-{_causeWords:x}-{PathKind:x}-{(IsPathData ? 1 : 0)}");
 
     /// <summary>Whether the mask is a tail, as opposed to a few of this wording's own words.</summary>
     public readonly bool IsTail(int mask) => mask >> Count != 0 || BitOperations.PopCount((uint)mask) > MaskedMax;

@@ -86,12 +86,13 @@ public sealed class ErrorIdentityTests
         wordings.ForEach(wording => data.Add(0, wording));
 
         Assert.Equal(rows + 1, wordings.Select(wording => data.Find(0, wording).Fingerprint).Distinct().Count());
-        Assert.True(Wording.TryParse(data.Find(0, wordings[0]).Format(), out var parsed));
+        Assert.True(Wording.TryParse(data.Find(0, wordings[0]).Format(), null, out var parsed));
         Assert.Equal(data.Find(0, wordings[0]).Fingerprint, parsed.Fingerprint);
     }
 
     [Theory]
     [InlineData("Product not found: §", 1, 6)]
+    [InlineData("Product not found: §", 2, 3)]
     [InlineData("Product not found: §", 5, 5)]
     [InlineData("Unknown product §", 2, 20)]
     [InlineData("cannot read /srv/§.pdf: denied", 1, 5)]
@@ -111,7 +112,34 @@ public sealed class ErrorIdentityTests
     [InlineData("§")]
     [InlineData("ERROR: cannot §")]
     public void Messages_without_a_shared_beginning_stay_apart(string text) =>
-        Assert.Equal(30, Group(CreateFreeTexts(text, 4, 8)[..30]).Distinct().Count());
+        Assert.Equal(60, Group(CreateFreeTexts(text, 4, 8)[..60]).Distinct().Count());
+
+    [Theory]
+    [InlineData("Failed to §", 40, 40)]
+    [InlineData("Failed to §", 41, 1)]
+    [InlineData("cannot read /srv/§.pdf: denied", 10, 10)]
+    [InlineData("cannot read /srv/§.pdf: denied", 11, 1)]
+    [InlineData("cannot read /srv/§/notes: denied", 11, 1)]
+    [InlineData("request to /cart §", 40, 40)]
+    public void Free_text_needs_more_than_40_kinds_and_a_path_more_than_ten(string text, int kinds, int rows) =>
+        Assert.Equal(rows, Group(CreateFreeTexts(text, 4, 8)[..kinds]).Distinct().Count());
+
+    [Theory]
+    [InlineData("cannot read /srv/§.pdf: denied", "cannot read /srv/my notes.pdf: encrypted")]
+    [InlineData("Failed to §", "Failed to save order: no space left on device")]
+    [InlineData("Failed to §", "Failed to a b c d e f g h i j k l m: Too many open files")]
+    [InlineData("Failed to §: permission denied", "Failed to save order: connection refused")]
+    [InlineData("upload failed: '§'", "upload failed: 'Disk quota exceeded'")]
+    public void Data_hides_neither_a_text_of_the_system_nor_the_words_after_a_path(string text, string other) =>
+        Assert.Equal(2, Group([.. CreateFreeTexts(text, 1, 5), other]).Distinct().Count());
+
+    [Fact]
+    public void One_error_with_many_names_makes_no_free_text_of_a_dozen_others()
+    {
+        var rows = Group([.. CreateFreeTexts("Failed to §", 2, 2), .. CreateFreeTexts("Failed to §", 4, 8)[..12]]);
+
+        Assert.Equal(13, rows.Distinct().Count());
+    }
 
     [Fact]
     public void Ten_names_after_a_shared_beginning_hide_no_other_wording()
@@ -148,7 +176,7 @@ public sealed class ErrorIdentityTests
         foreach (var message in messages)
         {
             var sent = sender.Add(0, Identify($"a.BError: {message}{Frame}").Wording);
-            Assert.True(Wording.TryParse(sent.Format(), out var wording));
+            Assert.True(Wording.TryParse(sent.Format(), sent.FormatMarks(), out var wording));
             receiver.Add(0, wording);
             received.Add(wording);
         }
