@@ -46,6 +46,7 @@ internal static class NodesCommand
         var names = AdminClient.NamesOf(members);
         // By the clock of the node that answers, which heard of itself last.
         var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
+        var isPiped = screen.Width is null;
         var table = new TextTable(
             new Column("node") { IsWhole = true }, "state", new Column("roles") { LeftOut = 4 },
             new Column("version") { LeftOut = 7 }, new Column("last seen") { LeftOut = 5 },
@@ -56,7 +57,7 @@ internal static class NodesCommand
         foreach (var member in members.OrderBy(member => names.Of(member.Id), StringComparer.Ordinal))
         {
             table.Add(
-                names.Of(member.Id), StateOf(member), string.Join(',', member.Roles), member.Version,
+                names.Of(member.Id), StateOf(member, isPiped), string.Join(',', member.Roles), member.Version,
                 LastSeen(member, now), Readable.Duration(member.UptimeSeconds), Readable.Count(member.Shards),
                 Readable.Bytes(member.Spool?.Bytes ?? 0), ShareOf(member.Spool),
                 Readable.Count(member.Spool?.DeadLetters ?? 0), Readable.Duration(member.ReadLagSeconds),
@@ -73,7 +74,8 @@ internal static class NodesCommand
 
         if (members.Any(IsLostWriter))
         {
-            screen.WriteLine("unreachable: the writer is down, its ports are blocked, or it needs another "
+            screen.WriteLine((isPiped ? "gone" : "unreachable")
+                + ": the writer is down, its ports are blocked, or it needs another "
                 + $"--cluster.advertise-addr; see {screen.Suggest("weir status")}");
         }
     }
@@ -119,12 +121,13 @@ internal static class NodesCommand
     public static bool IsLive(MemberView member) =>
         member.Condition is MemberCondition.Alive or MemberCondition.Late;
 
-    public static Cell StateOf(MemberView member) => member.Condition switch
+    /// <param name="isPiped">Scripts get the state that the JSON has.</param>
+    public static Cell StateOf(MemberView member, bool isPiped = false) => member.Condition switch
     {
         MemberCondition.Alive when member.IsDraining => new Cell("draining", Tone.Warning),
         MemberCondition.Alive => "alive",
         MemberCondition.Late => new Cell("late", Tone.Warning),
-        MemberCondition.Gone => new Cell(IsLostWriter(member) ? "unreachable" : "gone", Tone.Bad),
+        MemberCondition.Gone => new Cell(IsLostWriter(member) && !isPiped ? "unreachable" : "gone", Tone.Bad),
         MemberCondition.Unknown => new Cell("unknown", Tone.Warning),
         _ => "left",
     };

@@ -25,6 +25,7 @@ public sealed class BehaviourTests(ITestOutputHelper output)
             node, "stage.limit {\n rate = 300\n burst = 6\n drop = true\n}", isLossy: true),
         ["levels"] = LevelScenario.PlayAsync,
         ["ordinary"] = OrdinaryTextScenario.PlayAsync,
+        ["piped"] = PipedOutputScenario.PlayAsync,
         ["loki-faults"] = FaultScenarios.PlayLokiAsync,
         ["prometheus-timeout"] = FaultScenarios.PlayPrometheusAsync,
     };

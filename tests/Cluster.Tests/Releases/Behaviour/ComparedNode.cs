@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Releases.Behaviour;
@@ -17,6 +18,7 @@ internal sealed class ComparedNode(string program, int timeoutFactor) : IAsyncDi
     private readonly HttpClient _client = new();
     private readonly SortedDictionary<string, string> _observations = new(StringComparer.Ordinal);
     private WeirProcess? _process;
+    private string? _writerProgram;
 
     /// <summary>Timeouts are longer by this factor.</summary>
     public int TimeoutFactor => timeoutFactor;
@@ -49,9 +51,36 @@ internal sealed class ComparedNode(string program, int timeoutFactor) : IAsyncDi
     {
         await File.WriteAllTextAsync(Path.Combine(Folder, "config.alloy"), configuration);
         _process = WeirProcess.RunAs(
-            program, Folder,
+            _writerProgram ?? program, Folder,
             ["run", "config.alloy", "--storage.path=data", $"--server.http.listen-addr={Address}", .. flags]);
         _client.BaseAddress = await _process.AddressAsync();
+    }
+
+    public ComparedNode CreatePeer() => new(program, timeoutFactor);
+
+    /// <param name="command">Of <c>weir cluster</c>.</param>
+    public async Task EnrolAsync(string name, string[] command, string configuration, bool isWriter = false)
+    {
+        List<string> flags = [$"--cluster.node-name={name}"];
+        if (isWriter)
+        {
+            // A writer also binds a neighbouring port, so it gets an address of its own.
+            var port = LoopbackPort.Pick();
+            var address = $"127.9.{port / 256}.{port % 256}:{port}";
+            flags.AddRange($"--cluster.listen-addr={address}", $"--cluster.advertise-addr={address}");
+            _writerProgram = program == WeirProcess.Binary ? FleetNode.OrdinaryBuild : program;
+        }
+
+        await RunClusterAsync([.. command, "--no-start", .. flags]);
+        await StartAsync(configuration, [.. flags]);
+    }
+
+    public async Task<string> RunClusterAsync(params string[] arguments)
+    {
+        var (exitCode, output, errors) = await WeirCommand.RunProgramAsync(
+            _writerProgram ?? program, ["cluster", .. arguments, $"--storage.path={Folder}/data"]);
+        Assert.True(exitCode == 0, errors);
+        return output.Trim();
     }
 
     public async Task<JsonNode> GetAsync(string path) => JsonNode.Parse(await _client.GetStringAsync(path))!;
