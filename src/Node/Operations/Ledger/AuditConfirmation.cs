@@ -29,7 +29,7 @@ internal sealed class AuditConfirmation(ISpool spool, LedgerNotes ledger, TimePr
     {
         var period = request.ConfirmDelivery;
         var now = time.GetUtcNow();
-        foreach (var fault in spool.ListLosses().Where(fault => Losses.IsUnverified(fault["reason"])))
+        foreach (var fault in spool.ListLosses().Where(fault => Losses.IsAuditable(fault["reason"])))
         {
             var lastAt = DateTimeOffset.FromUnixTimeMilliseconds(Parse(fault["until_ms"])) - SpoolLosses.ShownFor;
             var isCovered = (now - fault.Since)?.TotalMilliseconds <= period.StartAgeMs

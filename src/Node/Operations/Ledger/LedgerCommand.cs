@@ -2,6 +2,7 @@ using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Text;
@@ -64,12 +65,7 @@ internal static class LedgerCommand
             screen.WriteLine("Bytes are measured after processing, and exclude lines that a pipeline dropped.");
         if (answer.Departed is { Count: > 0 } departed)
             screen.WriteLine($"Includes the last reported totals of {Amount.Of(departed.Count, "departed host")}.");
-        if (answer.Total.Unverified > 0)
-        {
-            screen.WriteLine($"unverified: {Readable.Count(answer.Total.Unverified)} of the delivered lines; "
-                + $"{screen.Suggest("weir audit")} compares them with Loki", Tone.Warning);
-        }
-
+        PrintUnverified(answer, screen);
         PrintDropped(answer.Total, screen);
         if (answer.Samples is not null) PrintDropped(answer.Samples, screen);
         foreach (var (reason, lines) in MissedIn(answer))
@@ -85,6 +81,23 @@ internal static class LedgerCommand
         {
             screen.WriteLine($"A difference indicates a bug. {screen.Suggest("weir ledger --by hour")} shows when it "
                 + $"arose, and {screen.Suggest("weir audit")} checks the endpoint. See docs/runbook.md.");
+        }
+    }
+
+    private static void PrintUnverified(LedgerAnswer answer, Screen screen)
+    {
+        var spans = answer.Signals?.FirstOrDefault(sum => sum.Signal == SignalNames.Spans)?.Total.Unverified ?? 0;
+        var lines = answer.Total.Unverified - spans;
+        if (lines > 0)
+        {
+            screen.WriteLine($"unverified: {Readable.Count(lines)} of the delivered lines; "
+                + $"{screen.Suggest("weir audit")} compares them with Loki", Tone.Warning);
+        }
+
+        if (spans > 0)
+        {
+            screen.WriteLine($"unverified: {Readable.Count(spans)} of the delivered spans; Tempo counts those that it "
+                + "discarded in tempo_discarded_spans_total", Tone.Warning);
         }
     }
 

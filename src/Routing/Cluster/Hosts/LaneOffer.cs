@@ -119,6 +119,7 @@ internal sealed class LaneOffer(
             LeasedTo = _lease?.Writer ?? 0, KeepsProgress = lane.KeepsProgress,
             BacklogBytes = backlogBytes, BacklogSeconds = (uint)age.TotalSeconds,
         };
+        if (lane.AddedBytes is { } added) proposal.AddedBytes = added;
         var (bytes, linkBytes) = (0L, 0L);
         foreach (var fragment in fragments.Take(OfferLimits.FragmentsMax))
         {

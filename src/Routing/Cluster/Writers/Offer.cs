@@ -81,7 +81,11 @@ internal sealed class Offer
 
     /// <summary>Of its lane when it was proposed. Hosts of 0.6.0 report none.</summary>
     public SourceBacklog Backlog =>
-        new(Host.Id, Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds));
+        new($"{Host.Id} {Proposal.Destination} {Proposal.Tenant} {Proposal.Partition}",
+            Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds))
+        {
+            AddedBytes = Proposal.HasAddedBytes ? Math.Max(Proposal.AddedBytes, 0) : null,
+        };
 
     public WitnessRequest Witness { get; } = new();
 

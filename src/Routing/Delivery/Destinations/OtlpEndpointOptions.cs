@@ -98,10 +98,17 @@ public sealed record OtlpRetryOptions : IValidated
     public TimeSpan MaxInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Traces per second at which the backlog of an outage is sent, by all writers together, or twice the
-    /// input if that is more. Tempo silently discards traces that arrive much faster. 0: no limit.</summary>
+    /// input if that is more. Tempo silently discards traces that arrive much faster. 0: no limit. If it is not set, a
+    /// standalone node also sends a backlog at most 20 times as fast as it arose.</summary>
     [Argument("backlog_traces_per_second")]
     [Range(Min = "0")]
-    public int BacklogTracesPerSecond { get; init; } = 500;
+    public int BacklogTracesPerSecond
+    {
+        get => ConfiguredPace ?? 500;
+        init => ConfiguredPace = value;
+    }
+
+    internal int? ConfiguredPace { get; private init; }
 
     /// <summary>Accepted for compatibility: retries have no time limit.</summary>
     [Argument("max_elapsed_time")]

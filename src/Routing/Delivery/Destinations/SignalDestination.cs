@@ -59,6 +59,7 @@ internal sealed class SignalDestination(
         BackoffMin = endpoint.Retry.InitialInterval,
         BackoffMax = endpoint.Retry.MaxInterval,
         BacklogTracesPerSecond = endpoint.Retry.BacklogTracesPerSecond,
+        IsPaceConfigured = endpoint.Retry.ConfiguredPace is not null,
         // Several sources may send small requests: they join.
         BatchWait = TimeSpan.FromMilliseconds(200),
     };

@@ -71,6 +71,9 @@ public sealed record EndpointSettings
     /// <summary>The least pace of a backlog of traces after an outage, for the whole fleet; 0: no pace.</summary>
     internal int BacklogTracesPerSecond { get; init; }
 
+    /// <summary><see cref="BacklogTracesPerSecond"/> is not just the default.</summary>
+    internal bool IsPaceConfigured { get; init; }
+
     internal BacklogLimit Backlog { get; init; }
 
     /// <summary>Null: all tenants are sent with the endpoint's own credentials.</summary>

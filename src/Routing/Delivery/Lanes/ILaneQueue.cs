@@ -3,9 +3,16 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>The backlog of one node's lane.</summary>
-/// <param name="Node">Tells the hosts of a fleet apart.</param>
+/// <param name="Source">Tells the lanes of all hosts apart.</param>
 /// <param name="Bytes">Compressed.</param>
-internal sealed record SourceBacklog(string Node, long Bytes, TimeSpan Age);
+internal sealed record SourceBacklog(string Source, long Bytes, TimeSpan Age)
+{
+    /// <summary>All that has entered the lane since it was opened; null if the node does not count it.</summary>
+    public long? AddedBytes { get; init; }
+
+    /// <summary>It is in the spool of the node that pushes it.</summary>
+    public bool IsLocal { get; init; }
+}
 
 /// <summary>The queue of one endpoint and tenant, as its writer sees it. It is filled from the spool of this node or
 /// from a shard of the cluster.</summary>
@@ -18,6 +25,9 @@ internal interface ILaneQueue
 
     /// <summary>Entries that the endpoint refused, counted over all writers of the lane.</summary>
     LaneRefusals Refusals { get; }
+
+    /// <inheritdoc cref="SourceBacklog.AddedBytes"/>
+    long? AddedBytes => null;
 
     /// <summary>How many more streams of the taken fragments can be set aside.</summary>
     int SetAsideRoom => 0;
@@ -83,6 +93,7 @@ internal interface ILaneQueue
     IReadOnlyList<SourceBacklog> ListBacklogs()
     {
         var (_, bytes, age) = Backlog();
-        return [new SourceBacklog("", bytes, age)];
+        var added = AddedBytes;
+        return [new SourceBacklog($"{Key}", bytes, age) { AddedBytes = added, IsLocal = added is not null }];
     }
 }

@@ -47,6 +47,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _droppedEntries;
     private long _fragments;
     private long _bytes;
+    private long _addedBytes;
     private long _lineBytes; // too low after a restart, because the spool lists only compressed sizes
     private long _settledTo;
     private long? _lateAt; // when the runner last took late fragments
@@ -55,6 +56,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _usedAt = time.GetTimestamp();
 
     public LaneKey Key => key;
+
+    public long? AddedBytes => Volatile.Read(ref _addedBytes);
 
     public LaneGroup Group { get; init; } = new();
 
@@ -194,6 +197,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _ages.Add(fragment.Id);
             _fragments++;
             _bytes += fragment.Body.Length;
+            _addedBytes += fragment.Body.Length;
             _lineBytes += fragment.Facts.LineBytes;
             if (!_cursors.IsSpilled && window.TryTake(fragment.BytesHeld))
             {

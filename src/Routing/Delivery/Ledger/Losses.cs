@@ -24,8 +24,11 @@ internal static class Losses
     // Possible losses, which the node that pushed the lines reports.
     public const string NoProof = "no_proof";
     public const string NoProofAmidRejections = "no_proof_amid_rejections";
+    public const string NoProofOfTraces = "no_proof_of_traces";
 
-    public static bool IsUnverified(string reason) => reason is NoProof or NoProofAmidRejections;
+    public static bool IsUnverified(string reason) => reason == NoProofOfTraces || IsAuditable(reason);
+
+    public static bool IsAuditable(string reason) => reason is NoProof or NoProofAmidRejections;
 
     /// <param name="reason">Why a destination dropped data.</param>
     public static bool IsLoss(string reason) => reason is DropReason.BacklogFull or DropReason.QueueIsFull
@@ -58,6 +61,7 @@ internal static class Losses
             HeldDamaged => LossFaults.HeldDamaged,
             IndexDamaged => LossFaults.IndexDamaged,
             LettersEvicted => LossFaults.DeadLettersEvicted,
+            NoProofOfTraces => LossFaults.TracesUnverified,
             NoProof => LossFaults.Unverified,
             NoProofAmidRejections => LossFaults.UnverifiedAmidRejections,
             DropReason.BacklogFull => LossFaults.BacklogDropped,

@@ -65,6 +65,18 @@ internal static class LossFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind TracesUnverified = new("delivery.traces_unverified", FaultLevel.Note)
+    {
+        Meaning = "A backlog of over 2,000 traces was accepted. Tempo may have discarded some if other senders were "
+            + "catching up too. The note ends after an hour.",
+        Cause = "a backlog of {count:span} was delivered[[ at {rate:trace} a second]], but is unverified: Tempo also "
+            + "answers 200 when it discards traces",
+        Remedy = "check whether Tempo's metric tempo_discarded_spans_total has risen; if so, divide 500 among all "
+            + "senders with backlog_traces_per_second in the exporter's retry_on_failure block; for a backend without "
+            + "such a limit, set it to 0",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind FileRemoved = new("loss.file_removed", FaultLevel.Warning)
     {
         Meaning = "A file disappeared before Weir had read all of it. The number of lost lines is unknown.",

@@ -33,12 +33,15 @@ internal sealed class DeliveryNotes
         }
     }
 
-    /// <summary>Adds streams and times to a fault about unverified lines.</summary>
+    /// <summary>Adds streams and times to a fault about unverified lines, and the pace to one about traces.
+    /// </summary>
     public Fault Describe(Fault fault)
     {
-        if (fault.Kind != LossFaults.Unverified && fault.Kind != LossFaults.UnverifiedAmidRejections) return fault;
         lock (_gate)
         {
+            if (fault.Kind == LossFaults.TracesUnverified && _paces.TryGetValue(fault.Subject, out var pace))
+                return fault.With("rate", pace.TracesPerSecond);
+            if (fault.Kind != LossFaults.Unverified && fault.Kind != LossFaults.UnverifiedAmidRejections) return fault;
             if (!_unverified.TryGetValue(fault.Subject, out var lines)) return fault;
             return fault.With("streams", string.Join(", ", lines.Streams)).With("from", Format(lines.From))
                 .With("to", Format(lines.To));

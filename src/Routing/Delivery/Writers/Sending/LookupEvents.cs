@@ -29,11 +29,15 @@ internal sealed class LookupEvents(NodeEvents node)
         "weir_unverified_entries_total", "Sent entries whose rejection Loki's response could have hidden.",
         "component_id", "host", "tenant");
 
-    /// <summary>The note has no source, so it counts for this node's status and not in its ledger.</summary>
     internal void EntriesUnverified(string component, string host, string tenant, long entries, bool hasRejections)
     {
         _unverified.With(component, host, tenant).Add(entries);
-        var reason = hasRejections ? Losses.NoProofAmidRejections : Losses.NoProof;
+        CountUnverified(component, hasRejections ? Losses.NoProofAmidRejections : Losses.NoProof, entries);
+    }
+
+    /// <summary>The note has no source, so it counts for this node's status and not in its ledger.</summary>
+    internal void CountUnverified(string component, string reason, long entries)
+    {
         node.Ledger.Add(new LedgerNote(Source: "", component, Tenant: "", reason, entries, Bytes: 0));
         node.Ledger.RequestCommit?.Invoke();
     }

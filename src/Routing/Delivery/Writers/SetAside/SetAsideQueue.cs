@@ -42,6 +42,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     public LaneKey Key => lane.Key;
 
+    public long? AddedBytes => lane.AddedBytes;
+
     public bool IsEmpty => lane.IsEmpty;
 
     public LaneRefusals Refusals => lane.Refusals;

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Backends.Otlp;
 using Weir.Routing.Delivery.Writers.Bodies;
@@ -17,11 +18,17 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
     /// <summary>Traces in a paced request. A push of small spans could exceed Tempo's limit by itself.</summary>
     private const int TracesMax = 500;
 
+    /// <summary>At a low pace, requests are smaller, so that the pace can soon follow a rise of the input.</summary>
+    private const int TracesMin = 25, SecondsPerRequest = 4;
+
     private const int TraceIdField = 1;
 
     private readonly OtlpBackend _otlp = new(lane, port);
     private readonly TracePace _pace = lane.Shared.GetOrAdd(() => new TracePace(lane.Time));
-    private double _rate; // of the last paced request
+    private double _rate; // of the last paced request, by all writers
+
+    private PaceSetting Setting => new(
+        (double)lane.Endpoint.BacklogTracesPerSecond / lane.Shared.CountWriters(), lane.Endpoint.IsPaceConfigured);
 
     public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt)
     {
@@ -36,14 +43,12 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
     {
         if (parts[0].Request is not PacedRequest request) return TimeSpan.Zero;
         request.Recoveries = _pace.Recoveries;
-        var writers = lane.Shared.CountWriters();
-        var bytes = request.Fragments.Sum(fragment => fragment.Body.Length);
-        var (wait, rate) = _pace.Reserve(request.Traces, bytes, (double)lane.Endpoint.BacklogTracesPerSecond / writers);
-        _rate = rate;
-        if (wait <= TimeSpan.Zero || !NeedsPace()) return TimeSpan.Zero;
+        var needsPace = NeedsPace();
+        var (wait, rate) = _pace.Reserve(request.Traces, request.BytesPerTrace, Setting);
+        _rate = rate * lane.Shared.CountWriters();
+        if (wait <= TimeSpan.Zero || !needsPace) return TimeSpan.Zero;
 
-        var until = lane.Time.GetUtcNow() + wait;
-        lane.Writer.Events.DeliveryNotes.AddPace(lane.Lane.Destination, (long)(rate * writers), until);
+        NotePace(until: lane.Time.GetUtcNow() + wait);
         return wait;
     }
 
@@ -58,25 +63,51 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
 
     public Decision Decide(in PushAnswer answer) => _otlp.Decide(answer);
 
-    public ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel) =>
-        _otlp.ConcludeAsync(part, settled, cancel);
+    public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
+    {
+        // Other senders share Tempo's limit, so no pace proves that it has kept a large backlog.
+        var mayBeDiscarded = settled.Verdict == Verdict.Accepted && part.Request is PacedRequest request
+            && NeedsPace() && _pace.IsBacklogLarge(request.BytesPerTrace);
+        var conclusion = await _otlp.ConcludeAsync(part, settled, cancel);
+        if (!mayBeDiscarded) return conclusion;
+        return conclusion with { Unverified = [.. part.Request.Fragments.SelectMany(ComposedFragment.ListOrigins)] };
+    }
+
+    public TimeSpan EndPush(PushResult result)
+    {
+        var spans = result.Unverified.Sum(origin => (long)origin.Entries);
+        if (spans == 0) return TimeSpan.Zero;
+        NotePace(until: lane.Time.GetUtcNow());
+        lane.Writer.LookupEvents.CountUnverified(lane.Lane.Destination, Losses.NoProofOfTraces, spans);
+        return TimeSpan.Zero;
+    }
+
+    private void NotePace(DateTimeOffset until) =>
+        lane.Writer.Events.DeliveryNotes.AddPace(lane.Lane.Destination, Math.Max((long)Math.Round(_rate), 1), until);
 
     private bool NeedsPace() => lane.Endpoint.BacklogTracesPerSecond > 0 && _pace.Observe(lane.Queue.ListBacklogs());
 
     private List<PacedRequest> Cut(PushRequest whole)
     {
+        var bytes = whole.Fragments.Sum(fragment => fragment.Body.Length);
         var entries = lane.Decode(whole.Fragments);
-        if (entries is null) return [new PacedRequest(whole.Fragments, traces: 1)];
+        if (entries is null) return [new PacedRequest(whole.Fragments, traces: 1, bytes)];
 
         var ids = new List<ulong>();
         var spans = new ExportRecordReader(entries.Request.Span);
         while (spans.TryRead()) ids.Add(HashTraceId(spans.Record));
 
+        var traces = entries.All.GroupBy(place => ids[place]).ToList();
+        var bytesPerTrace = (double)bytes / Math.Max(traces.Count, 1);
+        var rate = _pace.GetRate(bytesPerTrace, Setting);
         // At a high pace, larger requests keep the round trips from slowing it.
-        var groups = entries.All.GroupBy(place => ids[place]).Chunk(Math.Max(TracesMax, (int)_rate)).ToList();
-        if (groups.Count <= 1) return [new PacedRequest(whole.Fragments, groups.FirstOrDefault()?.Length ?? 1)];
-        return groups.ConvertAll(
-            traces => new PacedRequest([entries.Cut([.. traces.SelectMany(trace => trace).Order()])], traces.Length));
+        var size = (int)Math.Max(Math.Clamp(SecondsPerRequest * rate, TracesMin, TracesMax), rate);
+        if (traces.Count <= size) return [new PacedRequest(whole.Fragments, traces.Count, bytesPerTrace)];
+        return
+        [
+            .. traces.Chunk(size).Select(chunk => new PacedRequest(
+                [entries.Cut([.. chunk.SelectMany(trace => trace).Order()])], chunk.Length, bytesPerTrace)),
+        ];
     }
 
     private static ulong HashTraceId(ReadOnlySpan<byte> span)
@@ -87,9 +118,13 @@ internal sealed class TraceBackend(BackendContext lane, IPushPort port) : IBacke
         return 0;
     }
 
-    private sealed class PacedRequest(List<Fragment> fragments, int traces) : PushRequest(fragments)
+    private sealed class PacedRequest(List<Fragment> fragments, int traces, double bytesPerTrace)
+        : PushRequest(fragments)
     {
         public int Traces => traces;
+
+        /// <summary>Compressed, as in the spool.</summary>
+        public double BytesPerTrace => bytesPerTrace;
 
         /// <summary><see cref="TracePace.Recoveries"/> when it got its turn; null before that.</summary>
         public int? Recoveries { get; set; }

@@ -2,27 +2,37 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Writers.Backends.Tempo;
 
+/// <param name="TracesPerSecond">This node's share of <c>backlog_traces_per_second</c>.</param>
+/// <param name="IsConfigured">Otherwise a standalone node lowers it, to leave room for other senders.</param>
+internal readonly record struct PaceSetting(double TracesPerSecond, bool IsConfigured);
+
 /// <summary>Paces the traces that an outage has left waiting, for all lanes of an endpoint and tenant. Tempo discards
 /// traces above 10,000 live ones and answers 200, so it sustains about 650 a second. Thread-safe.</summary>
-/// <remarks>The input is measured in compressed bytes, so that live traffic is never decoded.</remarks>
 internal sealed class TracePace(TimeProvider time)
 {
     // Durations are seconds.
-    private const double InputWindow = 600;
     private const double Burst = 2;
 
     /// <summary>Data that has waited so long without any delivery shows an outage, wherever that was.</summary>
     private const double OutageMin = 5;
 
+    /// <summary>After its first traces, a standalone node sends a backlog at most so much faster than it arose.
+    /// </summary>
+    private const int SpeedUpMax = 20;
+
+    private const int FirstTraces = 500;
+
+    /// <summary>A few senders with larger backlogs can exceed Tempo's limit together.</summary>
+    private const int HarmlessTracesMax = 2000;
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Source> _sources = [];
+    private readonly Dictionary<string, TraceSource> _sources = [];
     private readonly long _createdAt = time.GetTimestamp();
-    private double _sentBytes; // of recent input; they decay with the window
-    private double _sentAt;
     private double _prunedAt;
     private double _recoveredAt = double.NegativeInfinity;
     private double _bytesPerSecond; // the last pace
     private double _nextAt = double.NegativeInfinity;
+    private long _drainedTraces;
     private bool _isFailing;
     private bool _isWeir;
     private int _recoveries;
@@ -41,15 +51,9 @@ internal sealed class TracePace(TimeProvider time)
             var isPaced = false;
             foreach (var backlog in backlogs)
             {
-                if (!_sources.TryGetValue(backlog.Node, out var source)) _sources[backlog.Node] = source = new Source();
-                var age = backlog.Age.TotalSeconds;
-                var wasEmpty = Now - source.DeliveredAt > age + OutageMin;
-                var hasWaited = Math.Min(age, Now - source.DeliveredAt) >= OutageMin;
-                if (_isFailing || hasWaited || Now - _recoveredAt < age) source.IsDraining = true;
-                else if (age < OutageMin && (wasEmpty || backlog.Bytes <= Burst * _bytesPerSecond))
-                    source.IsDraining = false;
-                source.BytesPerSecond = backlog.Bytes / Math.Max(age, InputWindow);
-                source.SeenAt = Now;
+                if (!_sources.TryGetValue(backlog.Source, out var source)) _sources[backlog.Source] = source = new();
+                source.Observe(backlog, Now);
+                UpdateDrain(source, backlog);
                 isPaced |= source.IsDraining;
             }
 
@@ -57,20 +61,43 @@ internal sealed class TracePace(TimeProvider time)
         }
     }
 
-    /// <param name="rateMin">Traces per second.</param>
-    /// <returns>The wait before a request, and the pace in traces per second.</returns>
-    public (TimeSpan Wait, double Rate) Reserve(int traces, int bytes, double rateMin)
+    /// <returns>Traces per second.</returns>
+    public double GetRate(double bytesPerTrace, PaceSetting setting)
     {
         lock (_gate)
         {
-            var input = GetSentBytes() / InputWindow + _sources.Values.Sum(source => source.BytesPerSecond);
-            var rate = Math.Max(rateMin, 2 * input * traces / bytes);
-            _bytesPerSecond = rate * bytes / traces;
+            var now = Now;
+            var input = _sources.Values.Sum(source => source.GetInputRate(now));
+            var arose = setting.IsConfigured ? 0 : _sources.Values.Sum(source => source.AroseRate);
+            var limit = arose > 0 ? SpeedUpMax * arose / bytesPerTrace : double.MaxValue;
+            return Math.Max(Math.Min(setting.TracesPerSecond, limit), 2 * input / bytesPerTrace);
+        }
+    }
+
+    /// <returns>The wait before a request, and the pace in traces per second.</returns>
+    public (TimeSpan Wait, double Rate) Reserve(int traces, double bytesPerTrace, PaceSetting setting)
+    {
+        lock (_gate)
+        {
+            var rate = GetRate(bytesPerTrace, setting);
+            _bytesPerSecond = rate * bytesPerTrace;
             if (_isFailing) return (TimeSpan.Zero, rate); // the backoff spaces the attempts
 
+            _drainedTraces += traces;
             var startAt = Math.Max(_nextAt, Now - Burst);
-            _nextAt = startAt + traces / rate;
+            var isFirst = _drainedTraces <= FirstTraces;
+            _nextAt = startAt + traces / (isFirst ? Math.Max(rate, setting.TracesPerSecond) : rate);
             return (TimeSpan.FromSeconds(Math.Max(startAt - Now, 0)), rate);
+        }
+    }
+
+    /// <summary>Whether the endpoint may have discarded some of the backlog that is being drained.</summary>
+    public bool IsBacklogLarge(double bytesPerTrace)
+    {
+        lock (_gate)
+        {
+            var bytes = _sources.Values.Where(source => source.IsDraining).Sum(source => source.DrainBytes);
+            return bytes / bytesPerTrace > HarmlessTracesMax;
         }
     }
 
@@ -92,29 +119,30 @@ internal sealed class TracePace(TimeProvider time)
 
             _isFailing = false;
             _isWeir = isWeir;
-            var isRecent = backlogs.All(backlog => backlog.Age.TotalSeconds < InputWindow);
-            _sentBytes = GetSentBytes() + (isRecent ? bytes : 0);
-            _sentAt = Now;
-            foreach (var backlog in backlogs) _sources.GetValueOrDefault(backlog.Node)?.DeliveredAt = Now;
+            foreach (var backlog in backlogs)
+                _sources.GetValueOrDefault(backlog.Source)?.NoteDelivered(bytes / backlogs.Count, Now);
 
-            if (Now - _prunedAt < InputWindow) return;
+            if (Now - _prunedAt < TraceSource.InputWindow) return;
             _prunedAt = Now;
-            foreach (var (node, source) in _sources)
-                if (Now - source.SeenAt > InputWindow) _sources.Remove(node);
+            foreach (var (key, source) in _sources)
+                if (Now - source.SeenAt > TraceSource.InputWindow) _sources.Remove(key);
         }
     }
 
-    private double GetSentBytes() => _sentBytes * Math.Exp((_sentAt - Now) / InputWindow);
-
-    private sealed class Source
+    private void UpdateDrain(TraceSource source, SourceBacklog backlog)
     {
-        public bool IsDraining { get; set; }
-
-        /// <summary>The input that has built its backlog.</summary>
-        public double BytesPerSecond { get; set; }
-
-        public double DeliveredAt { get; set; } = double.NegativeInfinity;
-
-        public double SeenAt { get; set; }
+        var age = backlog.Age.TotalSeconds;
+        var wasEmpty = Now - source.DeliveredAt > age + OutageMin;
+        var hasWaited = Math.Min(age, Now - source.DeliveredAt) >= OutageMin;
+        if (_isFailing || hasWaited || Now - _recoveredAt < age)
+        {
+            var isNewBacklog = !source.IsDraining || wasEmpty;
+            if (isNewBacklog) _drainedTraces = 0;
+            if (isNewBacklog || _isFailing || source.DrainBeganAt < _recoveredAt) source.BeginDrain();
+        }
+        else if (age < OutageMin && (wasEmpty || backlog.Bytes <= Burst * _bytesPerSecond))
+        {
+            source.EndDrain();
+        }
     }
 }

@@ -1,0 +1,56 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Backends.Tempo;
+using Weir.Support;
+
+namespace Weir.Routing.Tests.Delivery.Writers;
+
+/// <summary>Each pace is new, as after a restart. A trace has one byte.</summary>
+public sealed class TracePaceTests
+{
+    private const int Request = 100;
+
+    [Theory]
+    [InlineData(2000, 10, true, false, 5, 45)] // a busy relay catches up
+    [InlineData(2000, 10, false, false, 5, 45)]
+    [InlineData(2000, 3600, true, false, 3500, 3700)] // at twice its input
+    [InlineData(1, 3600, true, false, 150, 170)] // 20 a second after the first 500
+    [InlineData(1, 3600, true, true, 4, 8)]
+    [InlineData(1, 3600, false, false, 4, 8)]
+    [InlineData(100, 3600, true, false, 880, 920)] // no more than 500 a second
+    [InlineData(0.1, 3600, true, false, 0, 1)]
+    public void A_backlog_drains_in_the_time_that_its_input_allows(
+        double input, int outage, bool isLocal, bool isConfigured, int secondsMin, int secondsMax)
+    {
+        var time = new ManualTime();
+        var pace = new TracePace(time);
+        var seconds = 0.0;
+
+        for (var sent = 0L; seconds <= secondsMax; sent += Request)
+        {
+            var waiting = (long)(input * (outage + seconds)) - sent;
+            var backlog = new SourceBacklog("a", waiting, TimeSpan.FromSeconds(waiting / input))
+            {
+                AddedBytes = (long)(input * seconds), IsLocal = isLocal,
+            };
+            if (waiting <= 0 || !pace.Observe([backlog])) break;
+            var (wait, _) = pace.Reserve(Request, bytesPerTrace: 1, new PaceSetting(500, isConfigured));
+            time.Advance(wait);
+            seconds += wait.TotalSeconds;
+            pace.NoteAccepted([backlog], Request, isWeir: false);
+        }
+
+        Assert.InRange(seconds, secondsMin, secondsMax);
+    }
+
+    [Theory]
+    [InlineData(2000, false)]
+    [InlineData(2001, true)]
+    public void A_backlog_of_over_2000_traces_is_unverified(int traces, bool isLarge)
+    {
+        var pace = new TracePace(new ManualTime());
+
+        pace.Observe([new SourceBacklog("a", traces, TimeSpan.FromMinutes(1))]);
+
+        Assert.Equal(isLarge, pace.IsBacklogLarge(bytesPerTrace: 1));
+    }
+}
