@@ -90,6 +90,13 @@ public sealed class FileSourceFixture : IAsyncDisposable
         File.WriteAllText(PathOf(name), text);
     }
 
+    /// <summary>As rsync does: writes a new file, and renames it over the old one.</summary>
+    public void Replace(string name, string text)
+    {
+        Rewrite(".partial", text);
+        File.Move(PathOf(".partial"), PathOf(name), overwrite: true);
+    }
+
     public void Move(string name, string to) => File.Move(PathOf(name), PathOf(to));
 
     /// <summary>Replaces a file with NAME.gz.</summary>

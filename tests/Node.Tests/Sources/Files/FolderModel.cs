@@ -58,7 +58,7 @@ internal sealed class FolderModel
     /// <param name="isRead">All lines are durable, so rotated files may be overwritten and removed.</param>
     public void Step(bool isRead)
     {
-        Action[] harmless = [Append, Append, WriteNeighbours, Rename, CopyAndEmpty];
+        Action[] harmless = [Append, Append, WriteNeighbours, Rename, CopyAndEmpty, ReplaceWithLongerCopy];
         if (_compresses) harmless = [.. harmless, CompressOldest, RotateAndCompress];
         // Rotators compress the oldest file first, so none leaves a plain a.log.old behind.
         Action copy = _compresses ? CopyAndEmpty : CopyOverAndEmpty;
@@ -104,6 +104,8 @@ internal sealed class FolderModel
 
     /// <summary>All workers reopen their log.</summary>
     public void EndLateWrites() => _renamed = 0;
+
+    private void ReplaceWithLongerCopy() => _files.Replace(Log, _files.Read(Log) + NextLines([]));
 
     private void WriteNeighbours()
     {

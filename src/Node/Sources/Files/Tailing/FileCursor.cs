@@ -98,6 +98,14 @@ internal sealed class FileCursor(OpenedFile file)
         return true;
     }
 
+    /// <summary>Continues at the same offset in a file that is known to start with the same bytes.</summary>
+    public void ContinueIn(OpenedFile copy)
+    {
+        File = copy;
+        _zerosEnd = 0;
+        _modified = copy.Facts.Modified;
+    }
+
     /// <summary>Goes on at <paramref name="offset"/>; <paramref name="before"/> are the bytes that lead up to
     /// it.</summary>
     public void Advance(long offset, ReadOnlySpan<byte> before)

@@ -21,7 +21,7 @@ internal sealed class FileMetrics
             registry.Counter("weir_source_file_truncations_total",
                 "Times a file was truncated or rewritten in place.", Labels),
             registry.Counter("weir_source_file_copies_found_total",
-                "Copies of truncated files that were read to the end.", Labels),
+                "Copies of truncated or replaced files in which reading continued.", Labels),
             registry.Counter("weir_source_file_files_lost_total",
                 "Files with a stored position that disappeared before they were read to the end.", Labels),
             registry.Counter("weir_source_file_lines_split_total", "Lines over the limit, sent in pieces.", Labels),

@@ -22,6 +22,8 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly PathFolder _folder;
     private readonly PathRecord? _stored;
     private readonly PathRecorder _recorder;
+    private readonly CopiedOriginal _original;
+    private readonly LongerCopies _copies;
     private readonly PathFollower _follower;
     private readonly GenerationReader _reader;
     private readonly FileHints _hints;
@@ -39,7 +41,10 @@ internal sealed class FileTail : IAsyncDisposable
         _stored = PathRecord.Parse(setting.Positions.Find(_path.RecordKey));
         _folder = new PathFolder(_path, _watch, _files) { OldFolder = _stored?.OldFolder };
         _recorder = new PathRecorder(_path, _files, _folder, _stored);
-        _follower = new PathFollower(_path, _watch, _files, _folder, new StartPoint(_path, _files, startAt), _recorder);
+        _original = new CopiedOriginal(_path, _files);
+        _copies = new LongerCopies(_path, _watch, _files, _folder, _original);
+        _follower = new PathFollower(
+            _path, _watch, _files, _folder, new StartPoint(_path, _files, startAt), _recorder, _copies, _original);
         _reader = new GenerationReader(_path, _watch, _files, _follower);
         _hints = new FileHints(_path, _files);
     }
@@ -138,6 +143,7 @@ internal sealed class FileTail : IAsyncDisposable
         }
 
         _files.Dispose();
+        _original.Dispose();
         _watch.Dispose();
         _stop.Dispose();
         _setting.Metrics.FilesActive.Add(-1);
@@ -192,6 +198,7 @@ internal sealed class FileTail : IAsyncDisposable
 
             _follower.RestartIfAsked();
             _follower.ReopenIfAsked();
+            _follower.FollowCopies();
             var outcome = await _reader.ReadAllAsync(cancel);
             _follower.ShowState();
             if (outcome is PassOutcome.Progressed or PassOutcome.Rearranged)
@@ -256,6 +263,7 @@ internal sealed class FileTail : IAsyncDisposable
     private TimeSpan GetWait()
     {
         var wait = _watch.GetNextPeriod(_files.AreWatched);
+        if (_copies.PollDelay is { } poll) wait = Shorter(wait, poll > TimeSpan.Zero ? poll : TimeSpan.Zero);
         foreach (var file in _files)
         {
             if (file.Inlet.HoldsLines) wait = Shorter(wait, _setting.Timings.Release);

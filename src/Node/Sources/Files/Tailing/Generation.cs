@@ -180,6 +180,15 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         Cursor.ResumeBase = before.Cursor.Resume;
     }
 
+    /// <summary>Moves to a longer copy of its file. The caller closes the original.</summary>
+    public void ContinueIn(OpenedFile copy)
+    {
+        Cursor.ContinueIn(copy);
+        _firstModified = copy.Facts.Modified;
+        NoteRead(isAtEnd: false);
+        if (!HoldsLines && Phase != ReadPhase.Resuming) Keep(); // not past lines that are still to be sent
+    }
+
     /// <summary>Has all lines of it that stages keep sent on as they are.</summary>
     public async ValueTask ReleaseAsync(CancellationToken cancel)
     {

@@ -66,6 +66,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         return bytes;
     }
 
+    public bool Contains(Generation file) => _files.Contains(file);
+
     public bool IsOpen(FileIdentity file) => Find(file) is not null;
 
     /// <summary>Whether an inode has held a generation, whatever it holds now.</summary>
@@ -123,7 +125,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     public void Add(Generation file) => _files.Add(file);
 
     /// <summary>Goes on with a finished file that was written to again.</summary>
-    public void Reopen(OpenedFile opened, in ReadPart read, long sequence)
+    public Generation Reopen(OpenedFile opened, in ReadPart read, long sequence)
     {
         var file = Create(opened);
         file.Recover(read, sequence);
@@ -132,6 +134,15 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         var next = _files.FindIndex(other => other.Sequence > sequence || other == Current);
         _files.Insert(next < 0 ? _files.Count : next, file);
         file.Keep(); // its position is marked as done, or was forgotten
+        return file;
+    }
+
+    /// <summary>Adds a file that the path no longer names, before the current one.</summary>
+    public void AddReplaced(Generation file)
+    {
+        file.Replace(Now);
+        _files.Insert(_files.Count - (Current is null ? 0 : 1), file);
+        EnlistAll(startedMax: _started);
     }
 
     /// <summary>Adds what an emptied file holds now, after what it held.</summary>

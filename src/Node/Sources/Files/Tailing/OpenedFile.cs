@@ -15,6 +15,9 @@ internal sealed class OpenedFile(
     /// decompress all of it.</summary>
     public const int ComparedBytesMax = 512 * 1024;
 
+    /// <summary>With blocks of 4 KiB, files of up to 1 MiB are compared completely.</summary>
+    private const int SamplesMax = 256, SampleBytes = 4096;
+
     /// <summary>What the file system last said.</summary>
     public FileFacts Facts { get; private set; } = facts;
 
@@ -72,6 +75,16 @@ internal sealed class OpenedFile(
         return Same(mine, others, 0, head) && Same(mine, others, size - tail, tail);
     }
 
+    /// <summary>Compares the first bytes of two files, in blocks that are spread evenly over that length.</summary>
+    public bool StartsWith(OpenedFile other, long length)
+    {
+        using var mine = CreateView();
+        var step = Math.Max(SampleBytes, length / SamplesMax);
+        for (var offset = 0L; offset < length; offset += step)
+            if (!Same(mine, other.Content, offset, (int)Math.Min(SampleBytes, length - offset))) return false;
+        return true;
+    }
+
     public bool IsShredded(TextFormat format) => !IsCompressed && Shredding.IsShredded(Content, Size, format);
 
     /// <summary>Another reader of the same bytes, which leaves the decompressor of <see cref="Content"/> where it
@@ -96,8 +109,8 @@ internal sealed class OpenedFile(
 
     private static bool Same(IFileContent one, IFileContent other, long offset, int length)
     {
-        Span<byte> mine = stackalloc byte[FilePlace.HeadBytesMax];
-        Span<byte> others = stackalloc byte[FilePlace.HeadBytesMax];
+        Span<byte> mine = stackalloc byte[SampleBytes];
+        Span<byte> others = stackalloc byte[SampleBytes];
         return one.Read(mine[..length], offset) == length && other.Read(others[..length], offset) == length
             && mine[..length].SequenceEqual(others[..length]);
     }

@@ -20,12 +20,13 @@ internal enum SurveyOutcome : byte
 
 /// <summary>Notices when the path names another file, or when a file was emptied, and opens what came of it.</summary>
 internal sealed class PathFollower(
-    TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start, PathRecorder recorder)
+    TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start, PathRecorder recorder,
+    LongerCopies copies, CopiedOriginal original)
 {
     /// <summary>A file that was written this shortly before its truncation may have had one more line.</summary>
     private const long BusyWithin = UnixNanoseconds.PerSecond;
 
-    private readonly PathSurvey _survey = new(path, files, folder, start);
+    private readonly PathSurvey _survey = new(path, files, folder, start, copies);
     private bool _isSurveyed;
     private bool _hasExisted;
     private long? _missingSince;
@@ -87,6 +88,7 @@ internal sealed class PathFollower(
                 await watch.WaitAsync(period);
                 if (watch.IsCheckDue(files.AreWatched)) Follow();
                 ReopenIfAsked();
+                FollowCopies();
             }
         }
         catch (IOException failed)
@@ -183,6 +185,13 @@ internal sealed class PathFollower(
             new LogField("to", next.Cursor.Offset));
     }
 
+    /// <summary>Looks for more lines of a deleted file, in the file itself and in copies that arrive late.</summary>
+    public void FollowCopies()
+    {
+        original.Review();
+        if (copies.TryBeginPoll()) Survey();
+    }
+
     /// <summary>Opens a rotated file again that was written to after it had been closed.</summary>
     public void ReopenIfAsked()
     {
@@ -258,7 +267,7 @@ internal sealed class PathFollower(
         if (survey.Named != default) path.Report(survey.Error == 0 ? null : FileErrors.ToFault(survey.Error));
         var current = files.Arrange(survey.Found, survey.Named);
         if (current is { Sequence: 0 }) start.Set(current);
-        files.EnlistAll();
+        files.EnlistAll(startedMax: copies.CompleteUntil);
         _isSurveyed = true;
     }
 }

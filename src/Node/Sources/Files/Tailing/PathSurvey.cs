@@ -14,7 +14,8 @@ internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, 
 /// <summary>Looks for files that the path names, or has named unseen.</summary>
 /// <remarks>A rotation may happen between any two calls. So a survey counts only if the folder is the same after it,
 /// with all descriptors taken, as before.</remarks>
-internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder folder, StartPoint start)
+internal sealed class PathSurvey(
+    TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies)
 {
     private Fault? _doubt;
     private Unopened? _unopened;
@@ -31,6 +32,7 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
             siblings = folder.List();
         if (folder.Failure is not null) return null;
         if (!files.HasHistory) start.BeginHistory(siblings);
+        if (!copies.TryFollow(siblings, IsToOpen)) return null;
         foreach (var file in files)
             if (!file.IsBegun) file.NoteSurvey();
         var named = siblings.Find(file => file.Path == path.Name).Facts.Identity;
