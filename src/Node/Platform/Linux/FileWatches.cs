@@ -40,6 +40,7 @@ public sealed unsafe class FileWatches : IDisposable
     private readonly int _inotify;
     private readonly int _stop;
     private readonly Thread? _reader;
+    private long _removals; // of descriptors, counted after the kernel has ended them
     private bool _complained;
     private bool _disposed;
 
@@ -112,24 +113,34 @@ public sealed unsafe class FileWatches : IDisposable
 
     private Watch? TryAdd(string path, uint mask, string? name, Func<FileChange, bool> changed, Watch? before = null)
     {
-        lock (_lock)
+        while (!Volatile.Read(ref _disposed))
         {
-            if (_disposed) return null;
+            // Outside the lock: on a hung mount the call does not return, and all other watches must go on.
+            var removals = Volatile.Read(ref _removals);
             var descriptor = LibC.InotifyAdd(_inotify, path, mask);
-            if (descriptor < 0)
+            var error = Marshal.GetLastPInvokeError();
+            lock (_lock)
             {
-                var error = Marshal.GetLastPInvokeError();
-                if (error == LibC.ErrorNoSpace) Complain("inotify_add_watch", error);
-                return null;
-            }
+                if (descriptor < 0)
+                {
+                    if (error == LibC.ErrorNoSpace) Complain("inotify_add_watch", error);
+                    return null;
+                }
 
-            if (before is { IsRemoved: false } && before.Descriptor == descriptor && _watches.ContainsKey(descriptor))
-                return before;
-            var watch = new Watch(this, descriptor, name, changed);
-            if (!_watches.TryGetValue(descriptor, out var sharing)) _watches[descriptor] = sharing = new Sharing();
-            sharing.Add(watch);
-            return watch;
+                if (!_watches.TryGetValue(descriptor, out var sharing))
+                {
+                    if (removals != _removals) continue; // the descriptor may be one of those
+                    _watches[descriptor] = sharing = new Sharing();
+                }
+                else if (before is { IsRemoved: false } && before.Descriptor == descriptor) return before;
+
+                var watch = new Watch(this, descriptor, name, changed);
+                sharing.Add(watch);
+                return watch;
+            }
         }
+
+        return null;
     }
 
     private void Remove(Watch watch)
@@ -141,6 +152,7 @@ public sealed unsafe class FileWatches : IDisposable
             if (!sharing.IsEmpty) return;
             _watches.Remove(watch.Descriptor);
             if (!_disposed) _ = LibC.InotifyRemove(_inotify, watch.Descriptor);
+            _removals++;
         }
     }
 
@@ -206,7 +218,9 @@ public sealed unsafe class FileWatches : IDisposable
             {
                 if ((mask & LibC.InotifyOverflow) != 0) TellAll();
                 else if (_watches.TryGetValue(descriptor, out var sharing)) Tell(sharing, mask, name);
-                if ((mask & LibC.InotifyIgnored) != 0) _watches.Remove(descriptor);
+                if ((mask & LibC.InotifyIgnored) == 0) continue;
+                _watches.Remove(descriptor);
+                _removals++;
             }
         }
     }

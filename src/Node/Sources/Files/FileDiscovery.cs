@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files;
 
@@ -9,32 +10,36 @@ namespace Weir.Node.Sources.Files;
 /// into.</summary>
 internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, WakeSignal wake) : IDisposable
 {
-    // A folder that names appear in all the time must not keep a node busy with looking.
-    private static readonly TimeSpan GapMin = TimeSpan.FromMilliseconds(100);
-    private const int GapFactor = 20;
-
-    // A scan that hung for an hour must not suspend discovery for twenty.
-    private static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
-
-    private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
+    private readonly GlobScanner _scanner = new(time, wake);
+    private readonly Dictionary<GlobQuery, WatchedGlob> _globs = [];
+    private volatile WatchedGlob[] _wanted = [];
     private (object Patterns, FileMatches Matches)? _last;
     private long _scannedAt;
     private TimeSpan _gap;
 
-    public HangWatch Hangs { get; } = new(time);
+    /// <inheritdoc cref="GlobScanner.Stalled"/>
+    public int Stalled => _scanner.Stalled;
 
-    public FileMatches Scan(
+    /// <summary>Names the globs that hang. Any thread.</summary>
+    public IReadOnlyList<Fault> FindFaults() => [.. _wanted.SelectMany(glob => glob.FindFaults())];
+
+    /// <summary>A glob that hangs keeps the files of its last scan.</summary>
+    public async Task<FileMatches> ScanAsync(
         IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, TimeSpan ignoreOlderThan,
-        LogFileSystem? fileSystem = null)
+        LogFileSystem fileSystem, CancellationToken cancel)
     {
         var youngerThan = ignoreOlderThan > TimeSpan.Zero ? UnixNanoseconds.Of(time.GetUtcNow() - ignoreOlderThan) : 0;
-        var started = time.GetTimestamp();
-        var matches = Hangs.Watch(() =>
+        var globs = patterns.Select(GetGlob).ToList();
+        _wanted = [.. globs.Distinct()];
+        _gap = await _scanner.ScanAsync(_wanted, glob => glob.Scan(youngerThan, fileSystem), cancel);
+        if (_globs.Count > _wanted.Length) RemoveUnwanted();
+        var matches = new FileMatches();
+        foreach (var (pattern, glob) in patterns.Zip(globs))
         {
-            var found = FileMatcher.Match(patterns, youngerThan, fileSystem);
-            // Names may have appeared before their folder was watched.
-            return Watch(found.Folders) ? FileMatcher.Match(patterns, youngerThan, fileSystem) : found;
-        });
+            if (glob.Result is { } result) matches.Add(pattern, result);
+            else matches.IsIncomplete = true;
+        }
+
         if (_last is { } last && ReferenceEquals(last.Patterns, patterns))
         {
             matches.KeepUnlisted(last.Matches);
@@ -45,43 +50,42 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
 
         _last = (patterns, matches);
         _scannedAt = time.GetTimestamp();
-        var gap = time.GetElapsedTime(started, _scannedAt) * GapFactor;
-        _gap = TimeSpan.FromTicks(Math.Clamp(gap.Ticks, GapMin.Ticks, GapMax.Ticks));
         return matches;
     }
 
     /// <summary>Until the next look is due, or the caller's signal.</summary>
     public async ValueTask WaitAsync(TimeSpan period)
     {
-        await wake.WaitAsync(period);
+        var retry = _scanner.NextRetry;
+        await wake.WaitAsync(retry < period ? retry.Value : period);
         var rest = _gap - time.GetElapsedTime(_scannedAt);
         if (rest > TimeSpan.Zero) await Task.Delay(rest, time);
     }
 
     public void Dispose()
     {
-        foreach (var watch in _folders.Values) watch.Dispose();
-        _folders.Clear();
+        _wanted = [];
+        RemoveUnwanted();
+        foreach (var glob in _globs.Values)
+            _ = _scanner.GetScan(glob).ContinueWith(_ => glob.Dispose(), TaskScheduler.Default);
+        _globs.Clear();
     }
 
-    /// <returns>True when a folder is watched that was not before.</returns>
-    private bool Watch(HashSet<string> folders)
+    private WatchedGlob GetGlob(IReadOnlyDictionary<string, string> pattern)
     {
-        foreach (var gone in _folders.Keys.Where(folder => !folders.Contains(folder)).ToList())
-        {
-            _folders.Remove(gone, out var watch);
-            watch!.Dispose();
-        }
+        var query = GlobQuery.Of(pattern);
+        if (!_globs.TryGetValue(query, out var glob)) _globs[query] = glob = new(query, watches, time, wake);
+        return glob;
+    }
 
-        var added = false;
-        foreach (var folder in folders)
+    private void RemoveUnwanted()
+    {
+        var wanted = _wanted.ToHashSet();
+        foreach (var (query, glob) in _globs)
         {
-            if (_folders.ContainsKey(folder)) continue;
-            if (watches.TryWatch(folder, null, _ => wake.Pulse()) is not { } watch) continue;
-            _folders.Add(folder, watch);
-            added = true;
+            if (wanted.Contains(glob) || !_scanner.GetScan(glob).IsCompleted) continue;
+            _globs.Remove(query);
+            glob.Dispose();
         }
-
-        return added;
     }
 }

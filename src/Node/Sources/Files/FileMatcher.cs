@@ -19,52 +19,8 @@ internal static class FileMatcher
     {
         var matches = new FileMatches();
         foreach (var pattern in patterns)
-        {
-            try
-            {
-                Match(pattern, youngerThan, fileSystem ?? LogFileSystem.Default, matches);
-            }
-            catch (GlobException wrong)
-            {
-                matches.Faults.Add(FileFaults.TargetInvalid.Create().With("error", wrong.Message));
-            }
-        }
-
+            matches.Add(pattern, GlobQuery.Of(pattern).Find(youngerThan, fileSystem ?? LogFileSystem.Default));
         return matches;
-    }
-
-    private static void Match(
-        IReadOnlyDictionary<string, string> pattern, long youngerThan, LogFileSystem fileSystem, FileMatches matches)
-    {
-        if (!pattern.TryGetValue(PathLabel, out var path) || path.Length == 0)
-        {
-            matches.Faults.Add(NoPath);
-            return;
-        }
-
-        var glob = GlobPattern.Parse(path);
-        var exclude = pattern.TryGetValue(ExcludeLabel, out var excluded) && excluded.Length > 0
-            ? GlobPattern.ParseExclusion(excluded) : null;
-        var (files, walk) = GlobWalker.Find(glob, exclude, fileSystem);
-        matches.Folders.UnionWith(walk.Folders);
-        matches.BrokenLink ??= walk.BrokenLink;
-        matches.Unreadable.UnionWith(walk.Unreadable.Keys);
-        matches.Globs.Add((glob, pattern));
-        // If such a glob finds nothing, its files are probably in the folders that deny access.
-        var needsAll = files.Count == 0 && !glob.IsRecursive;
-        foreach (var fault in walk.Unreadable.Values)
-        {
-            var isSuspected = needsAll && fault.Kind == FileFaults.Skipped;
-            matches.Faults.Add(isSuspected ? FileFaults.FolderUnreadable.Create(fault.Subject) : fault);
-            if (isSuspected) matches.Suspected.Add(matches.Faults[^1]);
-        }
-
-        foreach (var file in files)
-        {
-            if (youngerThan > 0 && fileSystem.TryStat(file, out var facts, out _) && facts.Modified < youngerThan)
-                continue;
-            matches.Targets.Add(TargetOf(pattern, file));
-        }
     }
 
     /// <summary>The labels of a pattern, with the path of one file of it.</summary>
@@ -82,8 +38,8 @@ internal sealed class FileMatches
     /// <summary>In the order of the patterns, then by path.</summary>
     public List<IReadOnlyDictionary<string, string>> Targets { get; } = [];
 
-    /// <summary>Folders that a matching file may appear in.</summary>
-    public HashSet<string> Folders { get; } = new(StringComparer.Ordinal);
+    /// <summary>The first scan of a glob has not returned yet.</summary>
+    public bool IsIncomplete { get; set; }
 
     /// <summary>Wrong patterns and folders that may not be read.</summary>
     public List<Fault> Faults { get; } = [];
@@ -99,6 +55,21 @@ internal sealed class FileMatches
 
     /// <summary>Folders that could not be listed.</summary>
     public HashSet<string> Unreadable { get; } = new(StringComparer.Ordinal);
+
+    public void Add(IReadOnlyDictionary<string, string> pattern, GlobResult result)
+    {
+        BrokenLink ??= result.BrokenLink;
+        Unreadable.UnionWith(result.Unreadable);
+        if (result.Glob is not null) Globs.Add((result.Glob, pattern));
+        foreach (var fault in result.Faults)
+        {
+            var isSuspected = result.NeedsAllFolders && fault.Kind == FileFaults.Skipped;
+            Faults.Add(isSuspected ? FileFaults.FolderUnreadable.Create(fault.Subject) : fault);
+            if (isSuspected) Suspected.Add(Faults[^1]);
+        }
+
+        foreach (var file in result.Files) Targets.Add(FileMatcher.TargetOf(pattern, file));
+    }
 
     /// <summary>Keeps earlier targets below unreadable folders. A failed listing does not show that they are
     /// gone.</summary>

@@ -96,7 +96,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         {
             Faults =
             [
-                .. tails.SelectMany(tail => tail.FindTimedFaults()), .. _discovery.Hangs.FindFaults(),
+                .. tails.SelectMany(tail => tail.FindTimedFaults()), .. _discovery.FindFaults(),
                 .. _closed.FindFaults(), .. _gaps.FindFaults(),
             ],
         };
@@ -154,7 +154,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     {
         if (_applied is not null && !ReadsAlike(_applied, options)) await StopTailsAsync();
         _applied = options;
-        var matches = Match(options);
+        var matches = await _discovery.ScanAsync(
+            options.FileMatch.Enabled ? options.Targets : [], options.FileMatch.IgnoreOlderThan, FileSystem, cancel);
+        if (!options.FileMatch.Enabled) matches = ListNamed(options);
         if (options.IsExcluded is { } isExcluded)
         {
             matches.Targets.RemoveAll(target => isExcluded(target[FileMatcher.PathLabel]));
@@ -180,10 +182,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private bool IsFirstStart => _tails.Count == 0 && !Alloy.TryFind(Id, out _)
         && !_positions.List(Id).Any(position => FileKeys.TryParse(position.Source.Key, out _, out _, out _));
 
-    private FileMatches Match(FileSourceOptions options)
+    private static FileMatches ListNamed(FileSourceOptions options)
     {
-        if (options.FileMatch.Enabled)
-            return _discovery.Scan(options.Targets, options.FileMatch.IgnoreOlderThan, FileSystem);
         var matches = new FileMatches();
         foreach (var target in options.Targets)
         {

@@ -21,7 +21,7 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
         _hasMatched |= matches.Targets.Count > 0;
         _emptySince = matches.Targets.Count > 0 ? null : _emptySince ?? time.GetTimestamp();
         var isBrieflyEmpty = _hasMatched && _emptySince is { } since && time.GetElapsedTime(since) < patience;
-        if (!isBrieflyEmpty) return FindFaults(matches, patterns, tmp, expectsFiles);
+        if (!isBrieflyEmpty) return FindFaults(matches, patterns, tmp, expectsFiles && !matches.IsIncomplete);
         return FindFaults(matches, patterns, tmp, expectsFiles: false)
             .ConvertAll(fault => matches.Suspected.Contains(fault) ? FileFaults.Skipped.Create(fault.Subject) : fault);
     }

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
@@ -63,7 +64,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
     /// <summary>The exported targets, with their globs.</summary>
     internal FileMatches? Matches => Volatile.Read(ref _exported);
 
-    SourceProgress IProgressSource.ReadProgress() => new([], null) { Faults = _discovery.Hangs.FindFaults() };
+    SourceProgress IProgressSource.ReadProgress() => new([], null) { Faults = _discovery.FindFaults() };
 
     public override async Task RunAsync(CancellationToken cancel)
     {
@@ -72,7 +73,9 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
         {
             cancel.ThrowIfCancellationRequested();
             var options = Volatile.Read(ref _options);
-            Publish(_discovery.Scan(options.PathTargets, options.IgnoreOlderThan), options);
+            var matches = await _discovery.ScanAsync(
+                options.PathTargets, options.IgnoreOlderThan, LogFileSystem.Default, cancel);
+            Publish(matches, options);
             await _discovery.WaitAsync(options.SyncPeriod);
         }
     }

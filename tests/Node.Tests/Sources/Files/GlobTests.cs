@@ -225,7 +225,7 @@ public sealed class GlobTests
         var matches = FileMatcher.Match([target], youngerThan: 0);
 
         Assert.Equal(expected, string.Join(',', matches.Targets.Select(one => one["__path__"][(root.Length + 1)..])));
-        Assert.Equal(isEntered, matches.Folders.Contains($"{root}/private"));
+        Assert.Equal(isEntered, GlobQuery.Of(target).Find(0, new()).Folders.Contains($"{root}/private"));
         Directory.Delete(root, recursive: true);
     }
 }

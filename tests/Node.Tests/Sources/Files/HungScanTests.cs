@@ -1,41 +1,132 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
-public sealed class HungScanTests
+public sealed class HungScanTests : IDisposable
 {
-    [Fact]
-    public async Task A_scan_that_hangs_is_reported_and_the_next_one_follows_within_a_minute()
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("weir-hung-").FullName;
+    private readonly ManualTime _time = new();
+    private readonly HangingMount _mount = new();
+    private readonly FileWatches _watches = new(new RecordingLog(), enabled: false);
+    private readonly WakeSignal _wake;
+    private readonly FileDiscovery _discovery;
+
+    public HungScanTests()
     {
-        var time = new ManualTime();
-        using var watches = new FileWatches(new RecordingLog());
-        using var wake = new WakeSignal(time);
-        using var discovery = new FileDiscovery(watches, time, wake);
-        List<string> codes = [];
-
-        discovery.Scan([new SlowPattern(Hang)], TimeSpan.Zero);
-        time.Advance(TimeSpan.FromMinutes(1));
-        wake.Pulse();
-
-        await discovery.WaitAsync(TimeSpan.FromSeconds(10)).AsTask().WaitAsync(Signals.Patience);
-        Assert.Equal(["file.unresponsive"], codes.Distinct());
-        Assert.Empty(discovery.Hangs.FindFaults());
-
-        void Hang()
-        {
-            time.Advance(TimeSpan.FromHours(1));
-            codes.AddRange(discovery.Hangs.FindFaults().Select(fault => fault.Code));
-        }
+        _wake = new WakeSignal(_time);
+        _discovery = new FileDiscovery(_watches, _time, _wake);
     }
 
-    private sealed class SlowPattern(Action hang) : Dictionary<string, string>, IReadOnlyDictionary<string, string>
+    public void Dispose()
     {
-        bool IReadOnlyDictionary<string, string>.TryGetValue(string key, out string value)
+        _mount.Outage?.TrySetResult();
+        _discovery.Dispose();
+        _wake.Dispose();
+        _watches.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_glob_that_hangs_is_named_keeps_its_files_and_is_scanned_again_within_a_minute()
+    {
+        Create("nfs/a.log");
+        await ScanAsync("nfs", "local");
+        _mount.Outage = new();
+        Create("local/b.log");
+
+        Assert.Equal(["a.log", "b.log"], await ScanAsync("nfs", "local"));
+        Assert.Empty(_discovery.FindFaults());
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(["a.log", "b.log"], await ScanAsync("nfs", "local"));
+        var fault = Assert.Single(_discovery.FindFaults());
+        Assert.Equal(("file.unresponsive", $"{_folder}/nfs/*.log"), (fault.Code, fault.Subject));
+        Assert.Equal(1, _mount.Blocked);
+
+        _mount.Outage.SetResult();
+        await _wake.WaitAsync(Minute).AsTask().WaitAsync(Signals.Patience);
+        File.Delete($"{_folder}/nfs/a.log");
+        _time.Advance(Minute);
+
+        Assert.Equal(["b.log"], await ScanAsync("nfs", "local"));
+        Assert.Empty(_discovery.FindFaults());
+    }
+
+    [Fact]
+    public async Task Many_globs_on_a_hung_mount_leave_threads_for_others_and_are_all_reported()
+    {
+        string[] hung = [.. Enumerable.Range(0, 3 * GlobScanner.ThreadsMax).Select(number => $"nfs/{number}")];
+        _mount.Outage = new();
+        Create("local/a.log");
+        Create("later/b.log");
+
+        Assert.Equal(["a.log"], await ScanAsync([.. hung, "local"]));
+        _time.Advance(Minute);
+
+        Assert.Equal(["a.log", "b.log"], await ScanAsync([.. hung, "local", "later"]));
+        Assert.InRange(_mount.Blocked, 1, GlobScanner.ThreadsMax);
+        Assert.Equal(hung.Length, _discovery.FindFaults().Count);
+    }
+
+    [Fact]
+    public async Task A_glob_that_hangs_delays_no_stop_and_is_not_called_empty()
+    {
+        _mount.Outage = new();
+        using var stop = new CancellationTokenSource();
+        var patterns = CreatePatterns(["nfs"]);
+        var scan = _discovery.ScanAsync(patterns, TimeSpan.Zero, _mount, stop.Token);
+
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => scan.WaitAsync(Signals.Patience));
+        var matches = await _discovery.ScanAsync(patterns, TimeSpan.Zero, _mount, default);
+        Assert.Empty(new GlobHealth(_time, TimeSpan.Zero).Review(matches, patterns, new([]), expectsFiles: true));
+    }
+
+    private void Create(string name)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName($"{_folder}/{name}")!);
+        File.WriteAllText($"{_folder}/{name}", "");
+    }
+
+    private List<IReadOnlyDictionary<string, string>> CreatePatterns(string[] folders) =>
+        [.. folders.Select(folder => FileSourceFixture.Target($"{_folder}/{folder}/*.log"))];
+
+    private async Task<string[]> ScanAsync(params string[] folders)
+    {
+        var scan = _discovery.ScanAsync(CreatePatterns(folders), TimeSpan.Zero, _mount, default);
+        await Signals.PollAsync("the scan", () =>
         {
-            hang();
-            return TryGetValue(key, out value!);
+            // Time passes only while the current thread hangs, so that a slow machine stalls no other glob.
+            if (_time.NextDue is not null && _mount.Blocked > _discovery.Stalled)
+                _time.Advance(GlobScanner.StalledAfter);
+            return scan.IsCompleted;
+        });
+        return [.. (await scan).Targets.Select(target => Path.GetFileName(target["__path__"]))];
+    }
+
+    private sealed class HangingMount : LogFileSystem
+    {
+        private int _blocked;
+
+        public TaskCompletionSource? Outage { get; set; }
+
+        public int Blocked => Volatile.Read(ref _blocked);
+
+        public override bool TryStat(string path, out FileFacts facts, out int error)
+        {
+            if (Outage is { Task.IsCompleted: false } && path.Contains("/nfs", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref _blocked);
+                Outage.Task.Wait();
+                Interlocked.Decrement(ref _blocked);
+            }
+
+            return base.TryStat(path, out facts, out error);
         }
     }
 }

@@ -1,0 +1,124 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>Scans globs in turn on one thread. A system call on a hung mount cannot be cancelled, so a scan that stalls
+/// keeps its thread, and another thread takes the remaining globs.</summary>
+/// <remarks>For one loop.</remarks>
+/// <param name="wake">Pulsed when a stalled scan returns.</param>
+internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
+{
+    public const int ThreadsMax = 16;
+
+    /// <summary>The other threads are reserved for globs that are probably on another mount.</summary>
+    public const int SimilarThreadsMax = 8;
+
+    public static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(1);
+
+    // A folder that names appear in all the time must not keep a node busy with looking.
+    private static readonly TimeSpan GapMin = TimeSpan.FromMilliseconds(100);
+    private const int GapFactor = 20;
+
+    // A scan that hung for an hour must not suspend discovery for twenty.
+    private static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>Scans that have not returned, or whose gap has not passed since.</summary>
+    private readonly Dictionary<WatchedGlob, Stall> _stalls = [];
+
+    /// <summary>The number of globs that scans leave out because they hang or were slow.</summary>
+    public int Stalled => _stalls.Count;
+
+    /// <summary>The time until a glob that was slow may be scanned again; null if there is none.</summary>
+    public TimeSpan? NextRetry =>
+        _stalls.Values.Where(stall => stall.Scan.IsCompleted).Min(stall => (TimeSpan?)GetRest(stall));
+
+    /// <summary>Completes when no thread uses the glob.</summary>
+    public Task GetScan(WatchedGlob glob) => _stalls.GetValueOrDefault(glob)?.Scan ?? Task.CompletedTask;
+
+    /// <returns>The gap to leave before the next call.</returns>
+    public async Task<TimeSpan> ScanAsync(
+        IEnumerable<WatchedGlob> globs, Action<WatchedGlob> scan, CancellationToken cancel)
+    {
+        foreach (var stall in _stalls.Values.Where(stall => stall.Scan.IsCompleted).ToList())
+        {
+            if (GetRest(stall) > TimeSpan.Zero) continue;
+            _stalls.Remove(stall.Glob);
+            await stall.Scan;
+        }
+
+        var left = globs.Where(glob => !_stalls.ContainsKey(glob)).ToList();
+        var duration = TimeSpan.Zero;
+        while (left.Count > 0)
+        {
+            var started = time.GetTimestamp();
+            var stalls = Stalled;
+            left = await ScanUntilStallAsync(Choose(left), scan, cancel);
+            cancel.ThrowIfCancellationRequested();
+            if (Stalled == stalls) duration = time.GetElapsedTime(started); // a stalled glob has its own gap
+        }
+
+        return GetGap(duration);
+    }
+
+    private static TimeSpan GetGap(TimeSpan duration) =>
+        TimeSpan.FromTicks(Math.Clamp(duration.Ticks * GapFactor, GapMin.Ticks, GapMax.Ticks));
+
+    private TimeSpan GetRest(Stall stall)
+    {
+        var ended = stall.Glob.ScannedAt;
+        var rest = GetGap(time.GetElapsedTime(stall.Since, ended) + StalledAfter) - time.GetElapsedTime(ended);
+        return rest > TimeSpan.Zero ? rest : TimeSpan.Zero;
+    }
+
+    /// <summary>Asking for the mount of a path would hang too, so similar paths stand for the same mount.</summary>
+    private List<WatchedGlob> Choose(List<WatchedGlob> globs)
+    {
+        var hung = _stalls.Values.Where(stall => !stall.Scan.IsCompleted).ToList();
+        if (hung.Count == 0) return globs;
+        var since = hung.Min(stall => stall.Since);
+        var shared = hung.Min(stall => Compare(stall.Glob, hung[0].Glob));
+        var chosen = new List<WatchedGlob>();
+        foreach (var glob in globs.OrderBy(glob => hung.Max(stall => Compare(stall.Glob, glob))))
+        {
+            var isSuspect = glob.ScannedAt < since && Compare(glob, hung[0].Glob) >= shared;
+            if (hung.Count < (isSuspect ? SimilarThreadsMax : ThreadsMax)) chosen.Add(glob);
+            else glob.Postpone();
+        }
+
+        return chosen;
+
+        static int Compare(WatchedGlob a, WatchedGlob b) => a.Path.AsSpan().CommonPrefixLength(b.Path);
+    }
+
+    /// <returns>The globs that were not begun.</returns>
+    private async Task<List<WatchedGlob>> ScanUntilStallAsync(
+        List<WatchedGlob> globs, Action<WatchedGlob> scan, CancellationToken cancel)
+    {
+        if (globs.Count == 0) return [];
+        var current = 0;
+        // Further scans that hang must not starve the thread pool.
+        var options = Stalled > 0 ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
+        var worker = Task.Factory.StartNew(ScanAll, CancellationToken.None, options, TaskScheduler.Default);
+        while (!worker.IsCompleted)
+        {
+            var index = Volatile.Read(ref current);
+            await worker.WaitAsync(StalledAfter, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (worker.IsCompleted || index == globs.Count) break;
+            // If the worker is still at the same glob, that becomes its last one.
+            if (Interlocked.CompareExchange(ref current, globs.Count, index) != index) continue;
+            _stalls.Add(globs[index], new Stall(globs[index], worker, time.GetTimestamp()));
+            _ = worker.ContinueWith(_ => wake.Pulse(), TaskScheduler.Default);
+            return globs[(index + 1)..];
+        }
+
+        await worker;
+        return [];
+
+        void ScanAll()
+        {
+            for (var next = 0; next < globs.Count; next = Interlocked.Increment(ref current)) scan(globs[next]);
+        }
+    }
+
+    private sealed record Stall(WatchedGlob Glob, Task Scan, long Since);
+}

@@ -1,0 +1,77 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>One glob, with its last result and the watches on its folders.</summary>
+/// <remarks>The thread that scans it owns it meanwhile. Any thread may read the properties and faults.</remarks>
+internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProvider time, WakeSignal wake)
+    : IDisposable
+{
+    private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
+    private readonly HangWatch _hangs = new(time);
+    private volatile GlobResult? _result;
+    private long _scannedAt;
+    private bool _isPostponed;
+
+    public string Path => query.Path;
+
+    /// <summary>Null until the first scan has returned.</summary>
+    public GlobResult? Result => _result;
+
+    /// <summary>The timestamp at which the last scan returned.</summary>
+    public long ScannedAt => Volatile.Read(ref _scannedAt);
+
+    public IReadOnlyList<Fault> FindFaults() => _hangs.FindFaults(Path);
+
+    /// <summary>Scans that hang have left no thread for it, so it is reported like them.</summary>
+    public void Postpone()
+    {
+        if (!_isPostponed) _hangs.SetAccessing(true);
+        _isPostponed = true;
+    }
+
+    /// <summary>Blocks for as long as the file system does.</summary>
+    public void Scan(long youngerThan, LogFileSystem fileSystem)
+    {
+        _isPostponed = false;
+        var result = _hangs.Watch(() =>
+        {
+            var found = query.Find(youngerThan, fileSystem);
+            // Names may have appeared before their folder was watched.
+            return Watch(found.Folders) ? query.Find(youngerThan, fileSystem) : found;
+        });
+        // Equal names are reused, so that no scan leaves thousands of objects to the older generations.
+        var before = _result?.Files ?? [];
+        _result = before.SequenceEqual(result.Files) ? result with { Files = before } : result;
+        Volatile.Write(ref _scannedAt, time.GetTimestamp());
+    }
+
+    public void Dispose()
+    {
+        foreach (var watch in _folders.Values) watch.Dispose();
+        _folders.Clear();
+    }
+
+    /// <returns>True when a folder is watched that was not before.</returns>
+    private bool Watch(HashSet<string> folders)
+    {
+        foreach (var gone in _folders.Keys.Where(folder => !folders.Contains(folder)).ToList())
+        {
+            _folders.Remove(gone, out var watch);
+            watch!.Dispose();
+        }
+
+        var added = false;
+        foreach (var folder in folders)
+        {
+            if (_folders.ContainsKey(folder)) continue;
+            if (watches.TryWatch(folder, null, _ => wake.Pulse()) is not { } watch) continue;
+            _folders.Add(folder, watch);
+            added = true;
+        }
+
+        return added;
+    }
+}
