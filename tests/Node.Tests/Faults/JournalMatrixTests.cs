@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Weir.Node.Tests.Sources.Journal;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
@@ -104,6 +105,20 @@ public sealed class JournalMatrixTests : TailMatrixTrial
         if (restarts) await StartSourceAsync();
 
         await ExpectProblemsAsync("loss.journal_removed");
+    }
+
+    [Fact]
+    [Provokes("loss.journal_damaged")]
+    public async Task Unread_entries_in_a_damaged_file_are_a_loss()
+    {
+        await StartHealthyAsync();
+        await StopAsync();
+        await WriteAsync(20);
+        JournalDamage.ZeroEntries($"{Journal}/a.journal", first: 10, count: 3);
+
+        await StartSourceAsync();
+
+        await ExpectProblemsAsync("loss.journal_damaged");
     }
 
     protected override async Task AppendAsync(IReadOnlyList<(DateTimeOffset Time, string Text)> lines)

@@ -70,9 +70,20 @@ internal interface IJournal : IDisposable
     /// <returns>Null if its files have changed since they were listed.</returns>
     IJournal? TryOpen(JournalSequence sequence) => throw new NotSupportedException("it has only one sequence");
 
+    /// <inheritdoc cref="JournalFolder.ListHeaders" path="/returns"/>
+    IReadOnlyList<JournalHeader?> ListHeaders() => [];
+
+    /// <summary>Counts the entries that can be read in one file. Times are in microseconds.</summary>
+    /// <returns>Null if the file was rotated meanwhile, or cannot be opened for another reason than damage.</returns>
+    ReadableEntries? CountReadable(JournalHeader file, long from, long to) => null;
+
     /// <summary>Waits until there may be more entries, or the time is up, and refreshes.</summary>
     ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel);
 }
+
+/// <param name="Later">Those after the first of two times.</param>
+/// <param name="Between">Those of the later ones up to the second time.</param>
+internal record struct ReadableEntries(long All, long Later, long Between);
 
 /// <summary>The journal cannot be read now.</summary>
 internal sealed class JournalException(Fault fault) : IOException(fault.Message)

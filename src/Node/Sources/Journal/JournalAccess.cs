@@ -25,13 +25,18 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
             ? OfDirectories([path], path) : new(false, JournalFaults.Missing.Create(path).With("named", true));
     }
 
+    public static string[] GetRoots(string path) => path.Length == 0 ? [Persistent, Runtime] : [path];
+
+    /// <summary>Whether journald itself writes there. A copy elsewhere may lack some of its files on purpose.</summary>
+    public static bool IsOfHost(string path) =>
+        path.Length == 0 || Array.Exists(GetRoots(""), root => path.StartsWith(root, StringComparison.Ordinal));
+
     /// <summary>Identifies the top folders that exist now. libsystemd watches only those that it found when it opened
     /// the journal.</summary>
     public static HashSet<(FileIdentity Identity, long Born)> IdentifyRoots(string path)
     {
         HashSet<(FileIdentity, long)> found = [];
-        string[] roots = path.Length == 0 ? [Persistent, Runtime] : [path];
-        foreach (var root in roots)
+        foreach (var root in GetRoots(path))
             if (FileFacts.TryRead(root, out var facts, out _)) found.Add((facts.Identity, facts.Born));
         return found;
     }

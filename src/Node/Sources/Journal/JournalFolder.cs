@@ -27,9 +27,6 @@ internal sealed record JournalSequence(string Name, IReadOnlyList<JournalFile> F
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
 {
-    /// <summary>Of <c>seqnum_id</c> in the header of a journal file.</summary>
-    private const int SequenceIdOffset = 72, SequenceIdBytes = 16;
-
     private const int ListingsMax = 50;
 
     private Dictionary<string, JournalFile> _known = [];
@@ -42,10 +39,10 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
             // A listing during a rotation may lack the renamed file, whose entries would then be skipped.
             for (var listings = 0; listings < ListingsMax; listings++)
             {
-                var paths = ListPaths();
+                var paths = ListPaths(folder);
                 var files = paths.Select(TryDescribe).OfType<JournalFile>().ToList();
                 _known = files.ToDictionary(file => file.Path);
-                if (paths.SequenceEqual(ListPaths())) return Group(files);
+                if (paths.SequenceEqual(ListPaths(folder))) return Group(files);
             }
         }
         catch (IOException failed) when (failed is not JournalException)
@@ -54,6 +51,28 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
         }
 
         throw new JournalException($"the files in {folder} change faster than they can be listed");
+    }
+
+    /// <param name="path">The directory; "" is this host's journal.</param>
+    /// <returns>Null for each file that cannot be opened. Empty if the files cannot be listed now.</returns>
+    public static List<JournalHeader?> ListHeaders(string path)
+    {
+        var paths = JournalAccess.GetRoots(path).SelectMany(ListPaths);
+        try
+        {
+            for (var listings = 0; listings < ListingsMax; listings++)
+            {
+                var listed = paths.ToList();
+                var headers = listed.ConvertAll(JournalHeader.TryRead);
+                if (listed.SequenceEqual(paths)) return headers;
+            }
+        }
+        catch (IOException)
+        {
+            // An incomplete listing is no evidence.
+        }
+
+        return [];
     }
 
     /// <summary><see cref="JournalAccess"/> reports a folder that is missing or denied.</summary>
@@ -69,9 +88,9 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
         }
     }
 
-    private static bool IsOfJournald(JournalFile file)
+    public static bool IsOfJournald(string path)
     {
-        var stem = Path.GetFileNameWithoutExtension(file.Path).Split('@')[0];
+        var stem = Path.GetFileNameWithoutExtension(path).Split('@')[0];
         return stem == "system" || (stem.Split('-') is ["user", var user] && user.All(char.IsAsciiDigit));
     }
 
@@ -79,7 +98,7 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
     {
         // By id, so that a copy of one of journald's files under another name is not read twice.
         var names = new Dictionary<string, string>();
-        foreach (var file in files.Where(IsOfJournald))
+        foreach (var file in files.Where(file => IsOfJournald(file.Path)))
         {
             var machine = Path.GetDirectoryName(Path.GetRelativePath(folder, file.Path));
             names.TryAdd(file.SequenceId, Path.Join(JournalSequence.Journald, machine));
@@ -90,7 +109,7 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
     }
 
     /// <summary>libsystemd reads the folder, and the folders in it that are named by a machine id.</summary>
-    private List<string> ListPaths() =>
+    private static List<string> ListPaths(string folder) =>
     [
         .. ListEntries(folder)
             .SelectMany(path => Guid.TryParse(Path.GetFileName(path), out _) ? ListEntries(path) : [path])
@@ -105,8 +124,8 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
         if (handle is null) return null;
         var facts = FileFacts.Of(handle);
         if (facts.Kind != FileKind.Regular || !isUsable(path)) return null;
-        Span<byte> id = stackalloc byte[SequenceIdBytes];
-        return RandomAccess.Read(handle, id, SequenceIdOffset) < id.Length
+        Span<byte> id = stackalloc byte[JournalHeader.SequenceIdBytes];
+        return RandomAccess.Read(handle, id, JournalHeader.SequenceIdOffset) < id.Length
             ? null : new JournalFile(path, facts.Identity, facts.Born, Convert.ToHexStringLower(id));
     }
 }

@@ -53,6 +53,10 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         }
     }
 
+    /// <summary>From this entry on, every entry that the journal returned was counted in the index. It begins anew
+    /// after a seek that steps back, or that has counted a gap itself.</summary>
+    public JournalPlace? Origin { get; private set; }
+
     /// <summary>When the last entry that was read was stored, in microseconds since the Unix epoch.</summary>
     public long LastTimestamp => _lastRaw / 1000;
 
@@ -113,6 +117,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
             if (until < long.MaxValue && entries > 0 && TryLeaveIfAfter(until)) return false;
             _isCurrent = false;
             Take(batch, labels, asJson);
+            if (Origin is null && journal.TryCursor(out var cursor)) Origin = new(_index, 0, cursor, matches);
         }
 
         return false;
@@ -169,9 +174,11 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         {
             if (awaited.Matches == matches && journal.TryCursor(out var found))
                 _gap = new JournalGap(awaited.Cursor, JournalPlace.EntriesBetween(awaited.Cursor, found));
+            Origin = _gap is { Count: null } ? awaited : null;
             return true;
         }
 
+        Origin = _back == 0 ? Origin ?? awaited : null;
         if (_back > 0) return StepBack(awaited.Cursor);
         _lastRaw = journal.TryTimestamp(out var microseconds) ? microseconds * 1000 : 0;
         return journal.TryNext();

@@ -38,10 +38,21 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
                 UnixNanoseconds.ToTime(Math.Max(readTo, resumedAt)));
         }
 
-        host.Events.Log.Write(LogSeverity.Warn, host.Id,
-            "journald removed entries before they were read; resuming at the nearest entry. Increase its retention "
-            + "(SystemMaxUse, RuntimeMaxUse, MaxRetentionSec in journald.conf)",
-            new("entries", gap.Count is { } count ? count : "unknown"), new("cursor", gap.Cursor));
+        LogRemoval(gap);
+    }
+
+    /// <summary>Reports that a later file than the one being read was removed.</summary>
+    public void ReportRemoved(string cursor, long entries)
+    {
+        metrics.Lose(entries);
+        LogRemoval(new JournalGap(cursor, entries));
+    }
+
+    public void ReportDamaged(string path, long entries)
+    {
+        metrics.LoseDamaged(entries);
+        host.Events.Log.Write(LogSeverity.Warn, host.Id, "a journal file is damaged; skipping its unreadable entries",
+            new("path", path), new("entries", entries));
     }
 
     /// <summary>Reports, once, that all files of a sequence are gone.</summary>
@@ -60,6 +71,14 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
     public void Forget(SourceKey source) => positions.Forget(GetKey(source));
 
     private static string CreateContext(SourceKey source) => $"1 {source.Key}";
+
+    private void LogRemoval(JournalGap gap)
+    {
+        host.Events.Log.Write(LogSeverity.Warn, host.Id,
+            "journald removed entries before they were read; resuming at the nearest entry. Increase its retention "
+            + "(SystemMaxUse, RuntimeMaxUse, MaxRetentionSec in journald.conf)",
+            new("entries", gap.Count is { } count ? count : "unknown"), new("cursor", gap.Cursor));
+    }
 
     private SourceKey GetKey(SourceKey source) => new("journal ends",
         source.Key.Contains(JournalPositions.SequenceMark, StringComparison.Ordinal)

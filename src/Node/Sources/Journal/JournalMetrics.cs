@@ -67,7 +67,7 @@ internal sealed class JournalMetrics
         _invalidBytes = metrics.Counter("weir_source_journal_invalid_bytes_total",
             "Invalid UTF-8 bytes replaced by U+FFFD.", Component).With(component);
         _lost = metrics.Counter("weir_source_journal_lost_entries_total",
-            "Entries that journald removed before they were read (sequence number gaps).", Component).With(component);
+            "Entries that were removed or damaged before they were read.", Component).With(component);
         CursorsLost = metrics.Counter("weir_source_journal_lost_cursors_total",
             "Times the saved cursor was missing and reading resumed at the nearest entry.", Component).With(component);
         LegacyPositions = metrics.Counter("weir_source_journal_legacy_positions_total",
@@ -85,12 +85,19 @@ internal sealed class JournalMetrics
         _ledger.Missed(_component, "journal_removed", entries);
     }
 
+    public void LoseDamaged(long entries)
+    {
+        _lost.Add(entries);
+        _ledger.Missed(_component, "journal_damaged", entries);
+    }
+
     public void Add(in EntryCounts counts)
     {
         _lines.Add(counts.Lines);
         _withoutMessage.Add(counts.WithoutMessage);
         _withoutLabels.Add(counts.WithoutLabels);
         _damaged.Add(counts.Damaged);
+        if (counts.Damaged > 0) LoseDamaged(counts.Damaged);
         _unwanted.Add(counts.Unwanted);
         _ledger.DroppedBySource(_component, Relabel, counts.Unwanted);
         _split.Add(counts.Split);

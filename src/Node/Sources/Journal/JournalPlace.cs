@@ -23,6 +23,10 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     /// <summary>As in <see cref="JournalFile"/>.</summary>
     public string SequenceId => Part(Cursor, "s=").ToString();
 
+    /// <summary>The sequence number of the last entry; 0: unknown.</summary>
+    public long Number => long.TryParse(
+        Part(Cursor, "i="), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
     /// <summary>When the last entry was stored, in microseconds since the Unix epoch; 0: unknown.</summary>
     public long StoredAt => ReadTime(Cursor);
 

@@ -24,6 +24,7 @@ internal sealed class JournalPump(
     private static readonly TimeSpan SendTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly JournalLines _lines = new(journal, setting.Options.Matches);
+    private readonly SkippedEntries _skipped = new(setting, whole, sequence.IsJournald);
     private IJournal _journal = journal;
     private bool _isQuiet = true;
     private long _saved;
@@ -62,6 +63,7 @@ internal sealed class JournalPump(
         }
 
         _start = start;
+        _skipped.FollowedSince = position is null ? setting.Now : 0;
         _lines.Start(start);
         Backlog.FindEndAsync = () => Task.FromResult(FindEnd());
     }
@@ -94,6 +96,7 @@ internal sealed class JournalPump(
     /// <returns>False if all entries are read.</returns>
     public bool TryPeek()
     {
+        _skipped.Review(_lines); // a postponed check must not wait for the next entry
         var hasNext = _lines.TryPeek(out var nextAt);
         NextAt = nextAt;
         if (hasNext) Backlog.NoteSending(nextAt * 1000);
@@ -128,6 +131,7 @@ internal sealed class JournalPump(
             setting.Metrics.Add(_lines.TakeCounts());
             var first = batch.Count > 0 ? batch.Entries[0].Timestamp : _lines.LastTimestamp * 1000;
             if (_lines.TakeGap() is { } gap) setting.Losses.Report(source, gap, first);
+            _skipped.Review(_lines);
             Backlog.NoteSending(first);
             var place = _lines.Place;
             if (batch.Count == 0 && (place?.Index ?? 0) - _saved < DroppedMax) return isEnd;

@@ -52,6 +52,7 @@ internal static class Losses
             "malformed" => LossFaults.Malformed,
             "incomplete" => LossFaults.Incomplete,
             "journal_removed" => LossFaults.JournalRemoved,
+            "journal_damaged" => LossFaults.JournalDamaged,
             "udp_queue_full" or "udp_socket_full" => LossFaults.UdpOverflow,
             FileRemoved => LossFaults.FileRemoved,
             ContainerLogRemoved => DockerFaults.LogRemoved,

@@ -95,6 +95,15 @@ internal static class LossFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind JournalDamaged = new("loss.journal_damaged", FaultLevel.Warning)
+    {
+        Meaning = "A journal file is damaged, and some of its unread entries cannot be read.",
+        Cause = Missed,
+        Remedy = "find the damaged file with `journalctl --verify`, and check its disk unless the host has crashed",
+        Summary = MissedSummary,
+        Runbook = Section,
+    };
+
     public static readonly FaultKind Gap = new("source.gap", FaultLevel.Note)
     {
         Meaning = "A log was removed or replaced while Weir could not see it, and nothing shows that it had unread "

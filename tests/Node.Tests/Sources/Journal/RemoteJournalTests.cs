@@ -20,9 +20,10 @@ public sealed class RemoteJournalTests : IAsyncLifetime
     private SourceHost _host = new("loki.source.journal.t");
     private JournalSource? _source;
     private Func<Task> _stopAsync = () => Task.CompletedTask;
+    private string _matches = "";
     private Func<char, string> _name = host => $"remote-{host}.journal";
 
-    private JournalSourceOptions Options => new() { Path = _folder, ForwardTo = [_receiver] };
+    private JournalSourceOptions Options => new() { Path = _folder, Matches = _matches, ForwardTo = [_receiver] };
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -157,6 +158,89 @@ public sealed class RemoteJournalTests : IAsyncLifetime
         Assert.NotEmpty(Directory.GetFiles(_folder, "remote-b@*"));
         Assert.Equal(0, CountGaps());
     }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(6)] // the end of the file, as after a power cut
+    [InlineData(1)] // they were read before, but libsystemd may fail to seek past them
+    public async Task Entries_that_damage_hides_are_counted_once(int first)
+    {
+        _name = host => host == 'a' ? "system@0.journal" : "system.journal";
+        await WriteAsync("a1 a2 a3");
+        await StartAsync();
+        await ExpectAsync("a1 a2 a3");
+        await _stopAsync();
+        await WriteAsync("a4 a5 a6 a7 b8");
+        JournalDamage.ZeroEntries($"{_folder}/system@0.journal", first, count: 2);
+
+        await StartAsync();
+        await _receiver.UntilLineAsync("b8");
+        var expected = string.Join(' ', _receiver.Texts.Distinct());
+        await ExpectAsync(expected);
+        await _stopAsync();
+        await WriteAsync("b9");
+        await StartAsync();
+
+        await ExpectAsync($"{expected} b9");
+        Assert.Equal(9 - _receiver.Lines.Count, CountLost());
+        if (first > 1) Assert.Equal(2, CountLost());
+    }
+
+    [Theory]
+    [InlineData("", "a1 a2 a5 a7 b3 b6")]
+    [InlineData("MESSAGE=a1 MESSAGE=a7", "a1 a7")]
+    public async Task Filters_other_hosts_and_files_out_of_reach_are_no_loss(string matches, string expected)
+    {
+        _matches = matches;
+        await WriteAsync("a1 a2 b3");
+        JournalDamage.SkipNumbers($"{_folder}/remote-a.journal", 100);
+        await WriteAsync("a5 b6 a7");
+
+        await StartAsync();
+
+        await ExpectAsync(expected);
+        Assert.Equal(0, CountLost() + CountGaps());
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public async Task A_missing_file_in_the_middle_is_a_loss_after_the_first_start(bool hasRun, bool isZeroed)
+    {
+        await WriteAsync("a0");
+        if (hasRun)
+        {
+            await StartAsync();
+            await ExpectAsync("a0");
+            await _stopAsync();
+        }
+
+        await WriteAsync(string.Join(' ', Enumerable.Range(1, 80).Select(minute => $"a{minute}")), newFields: 10);
+        var second = Directory.GetFiles(_folder, "remote-a@*").Order(StringComparer.Ordinal).ElementAt(1);
+        if (isZeroed) await File.WriteAllBytesAsync(second, new byte[4096]);
+        else File.Delete(second);
+
+        await StartAsync();
+        await _receiver.UntilLineAsync("a80");
+
+        Assert.InRange(_receiver.Lines.Count, 2, 79);
+        Assert.Equal(hasRun ? 81 - _receiver.Lines.Count : 0, CountLost());
+    }
+
+    [Fact]
+    public void Any_header_is_read_without_negative_counts() => Fuzz.Run(100, random =>
+    {
+        var noise = new byte[random.Next(400)];
+        random.NextBytes(noise);
+        byte[] bytes = random.Next(2) == 0 ? noise : [.. "LPKSHHRH"u8, .. noise];
+        File.WriteAllBytes($"{_folder}/noise", bytes);
+
+        Assert.True(JournalHeader.TryRead($"{_folder}/noise") is { Entries: >= 0, First: >= 0, Last: >= 0 });
+    });
+
+    private int CountLost() => (int)_host.Events.Metrics
+        .Counter("weir_source_journal_lost_entries_total", "", "component_id").With(_host.Id).Value;
 
     private int CountGaps() => _source!.ReadProgress().Faults.Sum(fault => fault.More + 1);
 

@@ -102,6 +102,26 @@ internal sealed class SystemdJournal : IJournal
         return opened;
     }
 
+    public IReadOnlyList<JournalHeader?> ListHeaders() => JournalFolder.ListHeaders(_path);
+
+    public unsafe ReadableEntries? CountReadable(JournalHeader file, long from, long to)
+    {
+        var result = OpenFiles([file.Path], out var handle);
+        if (result is < 0 and not (ErrorTruncated or ErrorDamaged)) return null;
+        ReadableEntries count = default;
+        while (result >= 0 && _library.Next(handle) > 0)
+        {
+            ulong time;
+            count.All++;
+            if (_library.GetRealtime(handle, &time) < 0 || (long)time <= from) continue;
+            count.Later++;
+            if ((long)time <= to) count.Between++;
+        }
+
+        if (result >= 0) _library.Close(handle);
+        return FileFacts.TryRead(file.Path, out var facts, out _) && facts.Identity == file.Identity ? count : null;
+    }
+
     public unsafe bool TryNext()
     {
         (_enumerates, IsDamaged) = (false, false);

@@ -1,0 +1,38 @@
+using System.Buffers.Binary;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Sources.Journal;
+
+/// <summary>What a journal file says that it holds. Times are in microseconds since the Unix epoch.</summary>
+/// <param name="SequenceId">Empty if the header itself is destroyed.</param>
+/// <param name="First">The sequence number of the first entry. Other files may have numbers up to the last.</param>
+internal sealed record JournalHeader(
+    string Path, FileIdentity Identity, string SequenceId, long Entries, long First, long Last, long FirstAt,
+    long LastAt)
+{
+    /// <summary>Of <c>seqnum_id</c>.</summary>
+    public const int SequenceIdOffset = 72, SequenceIdBytes = 16;
+
+    private const int EntriesOffset = 152, LastOffset = 160, FirstOffset = 168;
+    private const int FirstAtOffset = 184, LastAtOffset = 192, Bytes = 200;
+
+    public bool IsDestroyed => SequenceId.Length == 0;
+
+    /// <returns>Null if the file cannot be opened.</returns>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static JournalHeader? TryRead(string path)
+    {
+        using var handle = NativeFile.TryOpen(path, out _);
+        if (handle is null) return null;
+        var facts = FileFacts.Of(handle);
+        var bytes = new byte[Bytes];
+        // journald may just be creating the file. It then counts as one without entries.
+        var isWritten = facts.Kind == FileKind.Regular && RandomAccess.Read(handle, bytes, 0) == Bytes;
+        if (isWritten && !bytes.AsSpan().StartsWith("LPKSHHRH"u8))
+            return new(path, facts.Identity, "", long.MaxValue, 0, 0, 0, facts.Modified / 1000);
+        return new(path, facts.Identity, Convert.ToHexStringLower(bytes, SequenceIdOffset, SequenceIdBytes),
+            Read(EntriesOffset), Read(FirstOffset), Read(LastOffset), Read(FirstAtOffset), Read(LastAtOffset));
+
+        long Read(int offset) => Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(offset)));
+    }
+}
