@@ -5,7 +5,7 @@ namespace Weir.Node.Discovery;
 
 /// <summary>A component that exports targets. It begins with none: what refers to them can be evaluated at once, and
 /// nothing outside keeps a configuration from being loaded.</summary>
-public abstract class PolledDiscovery<TOptions>(IComponentHost host) : PolledComponent<TOptions>(host)
+public abstract class PolledDiscovery<TOptions>(IComponentHost host) : PolledComponent<TOptions>(host), IDiscovery
     where TOptions : class
 {
     private DiscoveredTargets? _exported;

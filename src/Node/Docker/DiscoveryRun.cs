@@ -180,8 +180,10 @@ internal sealed class DiscoveryRun
     private void Export()
     {
         if (ReferenceEquals(_exported, _containers.Targets)) return;
+        if (_exported is null && _listFault is not null) return; // not listed yet, which is not empty
         _exported = _containers.Targets;
         _host.Export(new DockerDiscoveryExports(_exported));
+        _host.NoteListed();
     }
 
     private async Task WaitAsync(TimeSpan wait, CancellationToken cancel)

@@ -11,7 +11,7 @@ namespace Weir.Node.Docker;
 /// </remarks>
 /// <param name="open">Opens the engine that the options name.</param>
 public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOptions, DockerEngine> open)
-    : Component<DockerDiscoveryOptions>(host)
+    : Component<DockerDiscoveryOptions>(host), IDiscovery
 {
     private volatile DiscoveryRun? _running;
     private readonly RunningArguments<DockerDiscoveryOptions> _arguments = new();

@@ -10,7 +10,7 @@ namespace Weir.Node.Kubernetes.Targets;
 /// API does not answer, the last targets stay.</summary>
 /// <param name="open">Opens the API that the options name.</param>
 internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
-    : Component<KubernetesTargetsOptions>(host)
+    : Component<KubernetesTargetsOptions>(host), IDiscovery
 {
     private const string NamespaceLabel = "__meta_kubernetes_namespace";
 
@@ -49,6 +49,7 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
                 var found = targets.Of(options.Role, LabelSelector.All).Select(target => target.Labels);
                 var kept = _exported!.Targets.Where(target => IsIn(unlisted, target));
                 Publish(new([.. found.Where(target => !IsIn(unlisted, target)), .. kept]));
+                if (unlisted.Count == 0) Host.NoteListed();
             }
 
             Host.Report(objects.Faults, $"{_exported!.Targets.Count} targets");

@@ -9,10 +9,12 @@ namespace Weir.Node.Metrics.Scraping;
 public sealed record ScrapeStatus(IReadOnlyList<TargetStatus> Targets, IReadOnlyList<string> Unusable);
 
 /// <summary><c>prometheus.scrape</c>: asks targets for their metrics at their intervals and sends them on.</summary>
-internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSource, IScraping
+internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSource, IScraping, IDiscoveryConsumer
 {
     private readonly ExporterPages _exporters;
     private readonly ScrapeLoop _loop;
+    private IReadOnlyList<string> _unlisted = [];
+    private IReadOnlyList<ScrapeJob> _former = [];
 
     /// <param name="sharing">Null: this node scrapes all targets.</param>
     public ScrapeComponent(IComponentHost host, ExporterPages exporters, Func<IWorkSharing?> sharing)
@@ -43,10 +45,28 @@ internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSourc
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(ScrapeOptions options, CancellationToken cancel)
     {
-        var client = _loop.Jobs is [{ Client: var known }] && OptionEquality.AreEqual(known.Http, options.Http)
+        var client = _loop.Jobs is [{ Client: var known }, ..] && OptionEquality.AreEqual(known.Http, options.Http)
             ? known : new PageClient(options.Http, _exporters, Time);
         var named = options.JobName.Length > 0 ? options : options with { JobName = Id };
-        _loop.Replace([ScrapeJob.Create("", named, client, Labels, _loop.Started)]);
+        var job = ScrapeJob.Create("", named, client, Labels, _loop.Started);
+        _loop.Replace([job, .. KeepFormerTargets(job)]);
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>After a reload, a new discovery has no targets until its first listing. The former targets are scraped
+    /// until then, so that their series are not marked stale.</summary>
+    private IEnumerable<ScrapeJob> KeepFormerTargets(ScrapeJob next)
+    {
+        var unlisted = Host.UnlistedDiscoveries;
+        if (unlisted.Count == 0) _former = [];
+        else if (unlisted.Except(_unlisted).Any()) _former = [.. _loop.Jobs.Where(job => job.Targets.Count > 0)];
+        _unlisted = unlisted;
+        if (_former.Count == 0) return [];
+        var listed = next.Targets.Select(target => target.Labels).ToHashSet();
+        return _former.Select(job => job with
+        {
+            Targets = [.. job.Targets.Where(target => !listed.Contains(target.Labels))],
+            Unusable = [],
+        });
     }
 }

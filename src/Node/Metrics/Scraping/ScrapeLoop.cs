@@ -61,7 +61,7 @@ internal sealed class ScrapeLoop(
     };
 
     /// <summary>Takes over other jobs, and their clients. Calls must not overlap.</summary>
-    /// <param name="jobs">Each with another name.</param>
+    /// <param name="jobs">Those with the same name have different targets.</param>
     public void Replace(IReadOnlyList<ScrapeJob> jobs)
     {
         var before = Jobs;
@@ -98,7 +98,7 @@ internal sealed class ScrapeLoop(
     public void Dispose()
     {
         foreach (var scraper in _scrapers) scraper.Dispose();
-        foreach (var client in _retired.Concat(Jobs.Select(job => job.Client))) client.Dispose();
+        foreach (var client in _retired.Union(Jobs.Select(job => job.Client))) client.Dispose();
         _wake.Dispose();
         _metrics.Targets.Set(0);
     }

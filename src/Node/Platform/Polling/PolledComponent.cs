@@ -88,6 +88,7 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
         try
         {
             await LookAsync(_options!, cancel);
+            if (this is IDiscovery) Host.NoteListed();
         }
         catch (ComponentException failure)
         {

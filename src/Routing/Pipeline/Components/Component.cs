@@ -45,6 +45,16 @@ public interface IComponentHost
     /// <returns>Null if the host has no graph.</returns>
     internal IReadOnlyList<ConfiguredComponent>? ListConfigured() => null;
 
+    /// <summary>The ids of the discoveries that the arguments depend on, directly or not, and whose first listing is
+    /// still to come. For <see cref="IComponent.ApplyAsync"/>.</summary>
+    internal IReadOnlyList<string> UnlistedDiscoveries => [];
+
+    /// <summary>An <see cref="IDiscovery"/> has exported a complete list.</summary>
+    internal void NoteListed()
+    {
+        // Without a graph, nothing waits for it.
+    }
+
     /// <summary>Reports the state of the component as text, and clears its faults. Weir's own components use it only
     /// for states without a fault.</summary>
     void Report(HealthState state, string message);

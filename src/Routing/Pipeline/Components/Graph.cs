@@ -233,6 +233,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         if (TryDelay(plan, change)) return;
         // What refers to a component that cannot be made has no mistake of its own.
         var isOrphan = plan.References.Any(id => change.Next.TryGetValue(id, out var other) && other is null);
+        change.Unlisted[plan.Id] = GraphNode.FindUnlisted(plan, change.Next.GetValueOrDefault);
         var result = isOrphan ? null : plan.Evaluate(id => change.Next.GetValueOrDefault(id)?.Exports);
         if (result is not null) change.Errors.AddRange(LoadError.Combine(result.Errors, result.Findings));
         if (result?.Options is not { } options)
@@ -252,7 +253,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         var made = new GraphNode(plan, labels, Supervisor, time, events,
             id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync)
         {
-            ListGraph = ListIdsAsync, ListConfigured = ListConfigured,
+            ListGraph = ListIdsAsync, ListConfigured = ListConfigured, UnlistedDiscoveries = change.Unlisted[plan.Id],
         };
         change.Made.Add(made);
         var isMade = await TryMakeAsync(made, options, change.Errors, cancel);
@@ -302,7 +303,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         foreach (var (node, options) in change.Kept)
         {
             if (!running.Contains(node)) continue;
-            await TakeOverAsync(node, options, CancellationToken.None);
+            await node.UpdateAsync(options, change.Unlisted[node.Id], CancellationToken.None);
             node.Reloaded();
         }
 
@@ -337,30 +338,11 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     private async Task ReevaluateAsync(GraphNode node, CancellationToken cancel)
     {
         var started = time.GetTimestamp();
+        var unlisted = GraphNode.FindUnlisted(node.Plan, _byId.GetValueOrDefault);
         var result = node.Plan.Evaluate(id => _byId.GetValueOrDefault(id)?.Exports);
-        if (result.Options is not null) await TakeOverAsync(node, result.Options, cancel);
+        if (result.Options is not null) await node.UpdateAsync(result.Options, unlisted, cancel);
         else node.Refused(string.Join("; ", result.Errors));
         _metrics.Evaluated(node.Id, started);
-    }
-
-    private async Task TakeOverAsync(GraphNode node, object options, CancellationToken cancel)
-    {
-        if (OptionEquality.AreEqual(node.Options, options))
-        {
-            node.Refused(null);
-            return;
-        }
-
-        try
-        {
-            await node.ReapplyAsync(options, cancel);
-        }
-        catch (ComponentException refusal)
-        {
-            node.Refused(refusal.Message);
-            events.Log.Write(LogSeverity.Error, node.Id, "keeping the previous arguments",
-                new LogField("error", refusal.Message));
-        }
     }
 
     /// <summary>A configuration on its way into force.</summary>
@@ -374,6 +356,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         public List<GraphNode> Made { get; } = [];
 
         public List<(GraphNode Node, object Options)> Kept { get; } = [];
+
+        public Dictionary<string, IReadOnlyList<string>> Unlisted { get; } = new(StringComparer.Ordinal);
 
         public List<LoadError> Errors { get; } = [];
 

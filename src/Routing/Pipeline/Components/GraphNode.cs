@@ -6,6 +6,7 @@ using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
 
@@ -21,11 +22,16 @@ internal sealed class GraphNode(
     /// <summary>Longest wait for a component that stops. After it, the component is left behind.</summary>
     private static readonly TimeSpan StopMax = TimeSpan.FromSeconds(30);
 
+    /// <summary>A discovery that keeps failing must not keep former targets for ever.</summary>
+    public static readonly TimeSpan FirstListingTimeMax = TimeSpan.FromMinutes(5);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly ComponentHealth _health = new(plan.Id, time, events);
     private IComponent? _component;
     private Task _running = Task.CompletedTask;
     private object? _exports;
+    private ITimer? _listingTimer;
+    private bool _isListed;
 
     public string Id => Plan.Id;
 
@@ -58,6 +64,28 @@ internal sealed class GraphNode(
         Component = _component,
         Progress = _health.Progress,
     };
+
+    public IReadOnlyList<string> UnlistedDiscoveries { get; set; } = [];
+
+    /// <summary>Call it before the plan is evaluated, because a discovery exports before it counts as listed.</summary>
+    public static IReadOnlyList<string> FindUnlisted(ComponentPlan plan, Func<string, GraphNode?> find)
+    {
+        var unlisted = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var node in plan.References.Select(find).OfType<GraphNode>())
+        {
+            unlisted.UnionWith(node.UnlistedDiscoveries);
+            if (node._component is IDiscovery && !Volatile.Read(ref node._isListed)) unlisted.Add(node.Id);
+        }
+
+        return [.. unlisted];
+    }
+
+    public void NoteListed()
+    {
+        if (_component is not IDiscovery || Interlocked.Exchange(ref _isListed, true)) return;
+        _listingTimer?.Dispose();
+        exported(Id);
+    }
 
     public void Export(object exports)
     {
@@ -93,14 +121,40 @@ internal sealed class GraphNode(
         if (_health.Current.State is HealthState.Unknown) Report(HealthState.Healthy, "arguments applied");
     }
 
-    public ValueTask ReapplyAsync(object options, CancellationToken cancel) =>
-        ApplyAsync(_component ?? throw new InvalidOperationException($"{Id} was never made"), options, cancel);
+    /// <summary>Applies the arguments if they have changed. If they cannot work, the previous ones stay.</summary>
+    /// <param name="unlisted">From <see cref="FindUnlisted"/>.</param>
+    public async Task UpdateAsync(object options, IReadOnlyList<string> unlisted, CancellationToken cancel)
+    {
+        var component = _component ?? throw new InvalidOperationException($"{Id} was never made");
+        var hasListingChanged = !unlisted.SequenceEqual(UnlistedDiscoveries);
+        UnlistedDiscoveries = unlisted;
+        if (hasListingChanged) exported(Id); // its dependents inherit the list
+        var mustApply = hasListingChanged && component is IDiscoveryConsumer;
+        if (!mustApply && OptionEquality.AreEqual(Options, options))
+        {
+            Refused(null);
+            return;
+        }
+
+        try
+        {
+            await ApplyAsync(component, options, cancel);
+        }
+        catch (ComponentException refusal)
+        {
+            Refused(refusal.Message);
+            events.Log.Write(LogSeverity.Error, Id, "keeping the previous arguments",
+                new LogField("error", refusal.Message));
+        }
+    }
 
     public void Reloaded() => _component?.Reloaded();
 
     public void Start()
     {
         var component = _component ?? throw new InvalidOperationException($"{Id} was never made");
+        if (component is IDiscovery)
+            _listingTimer = time.CreateTimer(_ => NoteListed(), null, FirstListingTimeMax, Timeout.InfiniteTimeSpan);
         _running = Task.Run(() => Supervisor.RunAsync(
             cancel => RunOnceAsync(component, cancel), RestartPolicy.Forever, _stop.Token));
     }
@@ -108,6 +162,7 @@ internal sealed class GraphNode(
     /// <summary>Stops the component and waits for it. Batches that it has sent are still delivered.</summary>
     public async ValueTask DisposeAsync()
     {
+        _listingTimer?.Dispose();
         await _stop.CancelAsync();
         if (!await Supervisor.EndedAsync(_running, StopMax)) return; // it may still use what would be disposed
         if (_component is not null) await _component.DisposeAsync();
