@@ -39,7 +39,8 @@ internal static class BuiltInConfiguration
             ? "Weir collects the readable log files in /var/log and its own log. Docker was not found."
             : "Weir collects Docker container logs, the readable log files in /var/log and its own log.";
 
-    private static string? FindDocker(Func<string, string?> environment, Func<string, bool> exists) =>
+    /// <returns>The address of the engine; null if there is none.</returns>
+    public static string? FindDocker(Func<string, string?> environment, Func<string, bool> exists) =>
         environment("DOCKER_HOST") is { Length: > 0 } host ? host
         : exists(DockerSocket) ? $"unix://{DockerSocket}" : null;
 

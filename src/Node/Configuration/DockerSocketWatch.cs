@@ -1,0 +1,28 @@
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>Reloads the built-in configuration when Docker's socket appears after the start.</summary>
+internal sealed class DockerSocketWatch(Func<string, string?> environment, Func<string, bool> exists, TimeProvider time)
+{
+    /// <summary>The scan for log files has the same period, so a host without Docker wakes no more often.</summary>
+    public static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
+    private volatile bool _hasExisted;
+
+    /// <summary>Once the socket was found, a reload while Docker restarts does not remove its components.</summary>
+    public bool CheckSocket(string path)
+    {
+        if (!_hasExisted && exists(path)) _hasExisted = true;
+        return _hasExisted;
+    }
+
+    /// <summary>Ends when the configuration has Docker. Call it after the first load.</summary>
+    public async Task RunAsync(Func<CancellationToken, Task> reload, CancellationToken cancel)
+    {
+        if (BuiltInConfiguration.FindDocker(environment, _ => _hasExisted) is not null) return;
+        while (BuiltInConfiguration.FindDocker(environment, CheckSocket) is null)
+            await Task.Delay(CommonPeriod.Rest(Period, time), time, cancel);
+        await reload(cancel);
+    }
+}
