@@ -34,8 +34,10 @@ internal sealed class WriterPaths(
                 peers.Add(WriterProbes.ConfirmAsync(ProbeActorPortAsync, writer.ActorAddress, cancel));
         }
 
-        var states = await FleetLanes.ListAsync(cluster, Roster.Read(cluster.Members), directories, cancel);
-        var check = new EndpointCheck(states, intake.Context);
+        var roster = Roster.Read(cluster.Members);
+        var states = await FleetLanes.ListAsync(cluster, roster, directories, cancel);
+        var away = roster.Nodes.Where(node => node.Absence?.HidesBacklog == true).Select(node => node.State);
+        var check = new EndpointCheck([.. states, .. away], intake.Context);
         var endpoints = await ConnectionsHandler.UseFreshAsync(() => check.RunAsync(intake.Endpoints, cancel));
         return [.. await Task.WhenAll(peers), .. endpoints, .. await receivers];
     }

@@ -19,10 +19,10 @@ internal static class FleetFaults
     {
         Meaning = "This writer cannot reach the writer that the host reports to, so it cannot tell whether the host "
             + "is running.",
-        Cause = "the state of the host is unknown, because [[the writer {subject} is unreachable]][[a copy of this "
-            + "writer runs at {copy}]]; it may still be delivering",
-        Remedy = "[[restore the connection to {subject}]][[{copy:if}stop the copy]] first, or run @`weir status` on "
-            + "that writer or on the host",
+        Cause = "the state of the host is unknown, because [[the writer {subject} is unreachable]][[a writer with the "
+            + "id of this one runs at {copy}]]; it may still be delivering",
+        Remedy = "[[restore the connection to {subject}]][[{copy:if}stop whichever is the copy]] first, or run "
+            + "@`weir status` on that writer or on the host",
         Runbook = "WeirWritersSplit",
     };
 
