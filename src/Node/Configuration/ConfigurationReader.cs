@@ -54,6 +54,9 @@ internal sealed record ReadConfiguration(
     /// when its server is off, null when it says nothing.</summary>
     public string? ListenAddress { get; init; }
 
+    /// <summary>The <c>server.http_path_prefix</c> of a Promtail file; "" if there is none.</summary>
+    internal string PathPrefix { get; init; } = "";
+
     /// <summary>The TLS of the admin listener, also where the rest of the block <c>http</c> has to wait for a
     /// component, as for a password from <c>local.file</c>. Null: there is none, or it has to wait too.</summary>
     public HttpTlsOptions? AdminTls { get; init; }
@@ -208,6 +211,7 @@ internal sealed class ConfigurationReader
             Warnings = [.. converting.Errors, .. converting.Warnings, .. located.Warnings],
             Findings = [.. converting.Findings.Select(Bypassed), .. located.Findings],
             ListenAddress = conversion.ListenAddress,
+            PathPrefix = conversion.PathPrefix,
             PositionsFile = conversion.PositionsFile,
             Masked = conversion.Masked,
             Files = files,

@@ -93,6 +93,8 @@ internal sealed class NodeProcess(
         }
     }
 
+    private string PathPrefix => settings.PathPrefix.Length > 0 ? settings.PathPrefix : early?.PathPrefix ?? "";
+
     private static NodeSettings ChooseStorage(NodeSettings settings, ReadConfiguration? early, ProcessLog log)
     {
         if (settings.StoragePath.Length > 0 || early is { Plans: null }) return settings;
@@ -128,7 +130,7 @@ internal sealed class NodeProcess(
             ? new LogStore(Path.Combine(settings.StoragePath, "store.db"), _labels, settings.StoreBytesMax) : null;
         var listen = settings.Address ?? PromtailEndpoint() ?? ListenEndpoint.Default;
         var access = CreateAccess(listen.Address);
-        await using var server = new AdminServer(listen, access) { PathPrefix = settings.PathPrefix };
+        await using var server = new AdminServer(listen, access) { PathPrefix = PathPrefix };
         var state = new ConfigurationState(settings.ConfigurationName, _metrics, _time)
         {
             StartWarning = settings.StorageWarning,

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Weir.Node.Platform.Http.Server;
 
@@ -27,6 +28,9 @@ internal sealed record ListenerSettings
 
     public HttpTlsOptions? Tls { get; init; }
 
+    /// <summary>All routes are also served under this path.</summary>
+    public string PathPrefix { get; init; } = "";
+
     public HttpProtocols Protocols { get; init; } = HttpProtocols.Http1;
 
     /// <summary>Sets streams and pings of HTTP/2; null: they are the server's own.</summary>
@@ -46,6 +50,7 @@ internal sealed record ListenerSettings
         IdleTimeout = options.Http.IdleTimeout,
         StopTimeout = options.GracefulShutdownTimeout,
         Tls = options.Http.Tls,
+        PathPrefix = options.Http.PathPrefix,
         Protocols = options.Http.Http2 is { IsEnabled: true } ? HttpProtocols.Http1AndHttp2 : HttpProtocols.Http1,
         SetHttp2 = options.Http.Http2 is { } http2 ? http2.SetLimits : null,
     };
@@ -100,6 +105,10 @@ internal sealed class ApiServer : IAsyncDisposable
         if (settings.Progress is { } progress)
             _application.Use(next => context => SenderObserver.ServeAsync(context, next, progress));
         map(_application);
+        var prefix = settings.PathPrefix.Split(['/', '?'], StringSplitOptions.RemoveEmptyEntries)
+            .Select(name => RoutePatternFactory.Segment(RoutePatternFactory.LiteralPart(name))).ToList();
+        // Under the prefix /loki, /api/v1/push equals another route, which must win.
+        if (prefix.Count > 0) map(_application.MapGroup(RoutePatternFactory.Pattern(prefix)).WithOrder(1));
     }
 
     /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>

@@ -107,6 +107,10 @@ public sealed record ApiHttpOptions
     [Argument("server_idle_timeout")]
     public TimeSpan IdleTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(120);
 
+    /// <summary>Also serves all routes under this path, like Promtail's <c>http_path_prefix</c>.</summary>
+    [Argument("path_prefix")]
+    public string PathPrefix { get; init; } = "";
+
     /// <summary>Serves HTTPS.</summary>
     [Block("tls")]
     public HttpTlsOptions? Tls { get; init; }

@@ -79,6 +79,8 @@ public sealed class RecordReader
         if (schema.Arguments.TryGetValue(name, out var argument))
         {
             ReadArgument(argument, record, field, path);
+            if (name == "http_headers" && field is ObjectValue headers)
+                ReadArgument(schema.Arguments["http_header_files"], record, SelectHeaderFiles(headers), path);
         }
         else if (!schema.Blocks.TryGetValue(name, out var block))
         {
@@ -132,11 +134,17 @@ public sealed class RecordReader
         {
             if (list is NullValue or ArrayValue { Elements.Count: 0 }) continue;
             if (origin is "values" or "secrets") values.AddRange((list as ArrayValue)?.Elements ?? [list]);
-            else Report(path, "only values and secrets are supported");
+            else if (origin != "files") Report(path, "expected values, secrets or files");
         }
 
         return new ArrayValue(values);
     }
+
+    private static ObjectValue SelectHeaderFiles(ObjectValue headers) => new(
+        from header in headers.Fields
+        from origin in (header.Value as ObjectValue)?.Fields ?? []
+        where origin.Key == "files" && origin.Value is not NullValue
+        select KeyValuePair.Create(header.Key, origin.Value));
 
     private void Report(string path, string problem)
     {

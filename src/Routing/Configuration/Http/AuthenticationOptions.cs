@@ -18,12 +18,15 @@ public sealed record BasicAuthOptions : IValidated
     [Argument("password_file")]
     public string PasswordFile { get; init; } = "";
 
-    /// <summary>File with the name of the user, for the components that have an argument for it.</summary>
+    /// <summary>File with the username. It is read for each request.</summary>
+    [Argument("username_file")]
     public string UsernameFile { get; init; } = "";
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        if (Username.Length > 0 && UsernameFile.Length > 0)
+            problems.Add("username_file", "username and username_file are mutually exclusive");
         if (Password is { IsEmpty: false } && PasswordFile.Length > 0)
             problems.Add("password_file", "password and password_file are mutually exclusive");
     }

@@ -43,6 +43,11 @@ public sealed record HttpClientOptions : IValidated
     public IReadOnlyDictionary<string, IReadOnlyList<Secret>> HttpHeaders { get; init; } =
         new Dictionary<string, IReadOnlyList<Secret>>();
 
+    /// <summary>Files with further values for <c>http_headers</c>. They are read for each request.</summary>
+    [Argument("http_header_files")]
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> HttpHeaderFiles { get; init; } =
+        new Dictionary<string, IReadOnlyList<string>>();
+
     /// <summary>Signatures for AWS: a block of those components that know it.</summary>
     public SigV4Options? SigV4 { get; init; }
 
@@ -59,19 +64,29 @@ public sealed record HttpClientOptions : IValidated
     /// <summary>Whether a way to authenticate is given that every component knows.</summary>
     public bool IsAuthenticated => WaysToAuthenticate().Any();
 
+    /// <summary>OpenTelemetry's clients send a configured <c>Host</c> header, while Promtail's ignore it.</summary>
+    internal bool AlwaysSendsHost { get; init; }
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
         var ways = WaysToAuthenticate().ToList();
         if (ways.Count > 1)
             problems.AddToBlock($"only one authentication method is allowed, found {string.Join(" and ", ways)}");
-        foreach (var name in HttpHeaders.Keys)
+        CheckHeaderNames("http_headers", HttpHeaders.Keys, problems);
+        CheckHeaderNames("http_header_files", HttpHeaderFiles.Keys, problems);
+    }
+
+    private static void CheckHeaderNames(string argument, IEnumerable<string> names, OptionProblems problems)
+    {
+        foreach (var name in names)
         {
             if (HeaderNames.IsReserved(name))
-                problems.Add("http_headers", $"Weir sets the header {name} itself", "use the dedicated argument");
-            else if (!HeaderNames.IsValid(name)) problems.Add("http_headers", $"\"{name}\" is not a valid header name");
+                problems.Add(argument, $"Weir sets the header {name} itself", "use the dedicated argument");
+            else if (!HeaderNames.IsValid(name)) problems.Add(argument, $"\"{name}\" is not a valid header name");
         }
     }
+
     private IEnumerable<string> WaysToAuthenticate()
     {
         if (Authorization is not null) yield return "authorization";

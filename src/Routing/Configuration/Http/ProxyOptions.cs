@@ -26,15 +26,27 @@ public sealed record ProxyOptions : IValidated
     /// <summary>As in gRPC: every connection, with or without TLS, is a tunnel through <c>HTTPS_PROXY</c>.</summary>
     internal bool IsForGrpc { get; init; }
 
+    /// <summary>As in Go, the password ends at the last <c>@</c> before the path, and <c>socks5h</c> means
+    /// <c>socks5</c>.</summary>
+    /// <returns>Null if the text is not a URL.</returns>
+    internal static Uri? ParseUrl(string text)
+    {
+        if (text.Split("://", 2) is not [var scheme, var rest]) return null;
+        if (scheme.Equals("socks5h", StringComparison.OrdinalIgnoreCase)) scheme = "socks5";
+        var authority = rest.Split('/', '?', '#')[0];
+        var userLength = Math.Max(0, authority.LastIndexOf('@'));
+        var user = rest[..userLength].Replace("@", "%40", StringComparison.Ordinal);
+        return Uri.TryCreate($"{scheme}://{user}{rest[userLength..]}", UriKind.Absolute, out var url) ? url : null;
+    }
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        var isProxy = Uri.TryCreate(Url, UriKind.Absolute, out var url)
-            && url.Scheme is ("http" or "https" or "socks5");
+        var isProxy = ParseUrl(Url)?.Scheme is "http" or "https" or "socks5";
         if (Url.Length > 0 && !isProxy)
         {
             problems.Add("proxy_url", "it must be an http://, https:// or socks5:// address",
-                Url.Contains('@') ? "in a password, write / as %2F, ? as %3F, # as %23 and @ as %40" : null);
+                Url.Contains('@') ? "in a password, write / as %2F, ? as %3F and # as %23" : null);
         }
         if (FromEnvironment && Url.Length > 0)
             problems.Add("proxy_from_environment", "proxy_from_environment and proxy_url are mutually exclusive");

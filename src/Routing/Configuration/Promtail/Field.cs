@@ -40,6 +40,9 @@ internal enum FieldKind : byte
     /// <summary>A map of names to a text or a list of texts.</summary>
     TextListMap,
 
+    /// <summary>The same, or with each header's <c>values</c>, <c>secrets</c> and <c>files</c>.</summary>
+    Headers,
+
     /// <summary>A map that becomes a block.</summary>
     Block,
 
@@ -54,9 +57,6 @@ internal enum FieldKind : byte
 
     /// <summary>Has no equivalent, but little depends on it: a warning.</summary>
     Missed,
-
-    /// <summary>Has no equivalent, and what is collected depends on it: an error.</summary>
-    Refused,
 }
 
 /// <summary>One field of a section of Promtail's file, and what it becomes.</summary>

@@ -45,6 +45,9 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
     /// <summary>As they stand in the text.</summary>
     public IReadOnlyList<AlloyBlock> Blocks => _file.Blocks;
 
+    /// <summary><c>server.http_path_prefix</c>, after <see cref="Convert"/>.</summary>
+    public string PathPrefix { get; private set; } = "";
+
     /// <returns>The text, not formatted, where Promtail listened, and where it kept its positions.</returns>
     public (string Text, string? ListenAddress, string PositionsFile) Convert()
     {
@@ -83,6 +86,9 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             tls.CopyAll(HttpTls, http.Add("tls"));
             _file.Append(http);
         }
+        PathPrefix = server.Text("http_path_prefix") ?? "";
+        if (PathPrefix.Length > 0)
+            _file.Header($"For Promtail's path prefix, use weir run --server.http.ui-path-prefix={PathPrefix}");
         var host = ListenHost(server);
         var port = server.Canonical(new Field("http_listen_port", FieldKind.Integer));
         server.CopyAll([.. ServerFields.Main.Where(field => !Logging.Any(known => known.Name == field.Name))],

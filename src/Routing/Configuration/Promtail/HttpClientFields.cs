@@ -26,14 +26,12 @@ internal static class HttpClientFields
     [
         new("bearer_token", Text), new("bearer_token_file", Text), .. Proxy,
         new("follow_redirects", Flag) { Default = "true" }, new("enable_http2", Flag) { Default = "true" },
-        new("http_headers", TextListMap),
+        new("http_headers", Headers),
         new("basic_auth", Block)
         {
             Fields =
             [
-                new("username", Text),
-                new("username_file", Refused) { Hint = "set username directly, or read it with local.file" },
-                new("password", Text), new("password_file", Text),
+                new("username", Text), new("username_file", Text), new("password", Text), new("password_file", Text),
             ],
         },
         new("authorization", Block)

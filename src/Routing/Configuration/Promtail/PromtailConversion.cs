@@ -14,6 +14,9 @@ public sealed record PromtailConversion(
 {
     internal BlockOrigins Origins { get; init; } = BlockOrigins.None;
 
+    /// <summary><c>server.http_path_prefix</c>; "" if there is none.</summary>
+    internal string PathPrefix { get; init; } = "";
+
     /// <summary>Findings about the converted text as findings about the fields of the file that it was made of.
     /// </summary>
     public IReadOnlyList<Diagnostic> InFile(IEnumerable<Diagnostic> findings)

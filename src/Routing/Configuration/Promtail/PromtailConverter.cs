@@ -79,6 +79,7 @@ public static class PromtailConverter
         return new PromtailConversion(alloy, address, positions, MaskedFile.Compose(written))
         {
             Origins = new BlockOrigins(converter.Blocks, new SourceFile(source.Name, alloy)),
+            PathPrefix = converter.PathPrefix,
         };
     }
 }

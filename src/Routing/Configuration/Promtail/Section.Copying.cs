@@ -40,15 +40,11 @@ internal sealed partial class Section
         switch (field.Kind)
         {
             case FieldKind.Needless:
-            case FieldKind.Missed or FieldKind.Refused
-                when entry.Value is YamlScalar scalar && scalar.Text == field.Default:
+            case FieldKind.Missed when entry.Value is YamlScalar scalar && scalar.Text == field.Default:
                 break;
             case FieldKind.Missed:
                 diagnostics.Warning(entry.Key.Place, $"{path} has no equivalent and is ignored", field.Hint,
                     LeftOut);
-                break;
-            case FieldKind.Refused:
-                diagnostics.Error(entry.Key.Place, $"{path} has no equivalent", field.Hint, LeftOut);
                 break;
             case FieldKind.Block:
                 if (Sub(field.Name) is { } sub) CopyBlock(sub, field, block);
@@ -58,6 +54,10 @@ internal sealed partial class Section
                 break;
             case FieldKind.Inline:
                 Sub(field.Name)?.CopyAll(field.Fields, block);
+                break;
+            case FieldKind.Headers:
+                if (TextListMap(field, entry) is { } values) block.Set(field.Attribute, values);
+                CopyHeaderFiles(entry, block);
                 break;
             default:
                 if (Expression(field, entry) is { } expression) block.Set(field.Attribute, expression);
@@ -189,21 +189,36 @@ internal sealed partial class Section
         }
         var fields = new List<(string, string)>();
         foreach (var one in lists.Entries)
-            if (ReadHeader(one.Value, $"{field.Name}.{one.Key.Text}") is { } texts)
+            if (ReadHeader(one.Value, $"{field.Name}.{one.Key.Text}", field.Kind) is { } texts)
                 fields.Add((one.Key.Text, Literal.Texts(texts)));
         return Literal.Map(fields);
     }
 
+    private void CopyHeaderFiles(YamlEntry entry, AlloyBlock block)
+    {
+        if (entry.Value is not YamlMap headers) return;
+        var fields = new List<(string, string)>();
+        foreach (var (header, origins) in headers.Entries)
+        {
+            var files = (origins as YamlMap)?.Entries.FirstOrDefault(origin => origin.Key.Text == "files")?.Value;
+            if (files is null or YamlScalar { IsNull: true }) continue;
+            var paths = TextsOf(files, $"{entry.Key.Text}.{header.Text}") ?? [];
+            if (paths.Count > 0) fields.Add((header.Text, Literal.Texts(paths)));
+        }
+        if (fields.Count > 0) block.Set("http_header_files", Literal.Map(fields));
+    }
+
     /// <summary>Prometheus groups the values of a header by their origin.</summary>
-    private IReadOnlyList<string>? ReadHeader(YamlNode node, string field)
+    private IReadOnlyList<string>? ReadHeader(YamlNode node, string field, FieldKind kind)
     {
         if (node is not YamlMap origins) return TextsOf(node, field);
         var texts = new List<string>();
         foreach (var (origin, list) in origins.Entries.OrderBy(entry => entry.Key.Text != "values"))
         {
             if (list is YamlScalar { IsNull: true } or YamlList { Items.Count: 0 }) continue;
+            if (origin.Text == "files" && kind == FieldKind.Headers) continue;
             if (origin.Text is "values" or "secrets") texts.AddRange(TextsOf(list, field) ?? []);
-            else diagnostics.Error(origin.Place, $"invalid {PathOf(field)}: only values and secrets are supported");
+            else diagnostics.Error(origin.Place, $"invalid {PathOf(field)}: expected values, secrets or files");
         }
         return texts;
     }

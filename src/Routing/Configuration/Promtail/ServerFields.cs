@@ -53,10 +53,6 @@ internal static class ServerFields
         new("http_server_write_timeout", Missed) { Hint = AdminHint },
         new("http_server_idle_timeout", Missed) { Hint = AdminHint },
         new("graceful_shutdown_timeout", Missed) { Hint = "undelivered data stays in the spool at shutdown" },
-        new("http_path_prefix", Refused)
-        {
-            Hint = "/ready, /metrics and the other routes have no prefix; update their clients", Default = "",
-        },
         new("external_url", Missed) { Default = "" },
         new("health_check_target", Missed) { Hint = "/-/ready reports component readiness", Default = "true" },
         new("enable_runtime_reload", Missed) { Hint = "POST /-/reload and SIGHUP always reload", Default = "false" },

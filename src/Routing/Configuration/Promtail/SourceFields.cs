@@ -25,7 +25,7 @@ internal static class SourceFields
                 new("client_ca", Text),
             ],
         },
-        new("http_path_prefix", Refused) { Hint = "configure senders to push without the prefix" },
+        new("http_path_prefix", Text, "path_prefix") { Default = "" },
         new("graceful_shutdown_timeout", Needless),
         .. ServerFields.WithoutEffect,
     ];

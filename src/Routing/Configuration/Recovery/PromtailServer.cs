@@ -22,7 +22,7 @@ internal static class PromtailServer
         ("log_format", "write logging { format = VALUE }"),
         ("log_source_ips", "remove it: Weir logs no requests"), ("log_request", "remove it: Weir logs no requests"),
         ("http_tls_config", TlsHint), ("tls", TlsHint),
-        ("http_path_prefix", "remove it: /metrics, /-/ready and the other routes have no prefix"),
+        ("http_path_prefix", "remove it; start weir with --server.http.ui-path-prefix=VALUE"),
         ("http_server_", NoTimeouts), ("http_listen_conn_limit", NoTimeouts), ("http_listen_network", NoTimeouts),
         ("grpc", NoGrpc),
         ("graceful_shutdown_timeout", "remove it: undelivered data stays in the spool at shutdown"),

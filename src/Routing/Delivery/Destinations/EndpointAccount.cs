@@ -27,13 +27,16 @@ internal static class EndpointAccount
     /// result.</summary>
     public static long Hash(string scope, IReadOnlyDictionary<string, string> headers, HttpClientOptions http)
     {
+        var user = http.BasicAuth?.Username + http.BasicAuth?.UsernameFile;
         string?[] parts =
         [
-            scope, http.BasicAuth?.Username, http.BearerToken?.Reveal(), http.BearerTokenFile,
+            scope, user, http.BearerToken?.Reveal(), http.BearerTokenFile,
             http.Authorization?.Credentials?.Reveal(), http.Authorization?.CredentialsFile, http.OAuth2?.ClientId,
             http.Tls?.CertificateFile,
             .. headers.Select(header => $"{header.Key}={header.Value}").Order(StringComparer.Ordinal),
             .. http.HttpHeaders.SelectMany(header => header.Value.Select(value => $"{header.Key}={value.Reveal()}"))
+                .Order(StringComparer.Ordinal),
+            .. http.HttpHeaderFiles.SelectMany(header => header.Value.Select(path => $"{header.Key}<{path}"))
                 .Order(StringComparer.Ordinal),
         ];
         return BinaryPrimitives.ReadUInt32LittleEndian(

@@ -175,6 +175,7 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
             Tls = Tls?.ToOptions(),
             EnableHttp2 = ForceAttemptHttp2,
             Proxy = new ProxyOptions { Url = ProxyUrl, FromEnvironment = ProxyUrl.Length == 0 },
+            AlwaysSendsHost = true,
             Connections = new ConnectionOptions
             {
                 CountMax = ConnectionsPerHostMax,

@@ -46,8 +46,13 @@ internal sealed class SignalDestination(
     protected override ValueTask ApplyAsync(OtlpEndpointOptions options, CancellationToken cancel) =>
         SetEndpointAsync(options, passed: null);
 
-    private protected override long? GetAccount(OtlpEndpointOptions endpoint) =>
-        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, EndpointTenantOptions.None);
+    private protected override long? GetAccount(OtlpEndpointOptions endpoint)
+    {
+        // Existing spools have this hash without the username_file of otelcol.auth.basic.
+        var http = endpoint.Http;
+        if (http.BasicAuth is { } basic) http = http with { BasicAuth = basic with { UsernameFile = "" } };
+        return EndpointAccount.Hash(endpoint, endpoint.Headers, http, EndpointTenantOptions.None);
+    }
 
     protected override EndpointSettings Open(OtlpEndpointOptions endpoint, string name, string host) => new()
     {

@@ -47,7 +47,7 @@ public sealed record TenantCredentialOptions : IValidated
     internal IEnumerable<string> SecretFiles => new[]
     {
         BasicAuth?.PasswordFile, Authorization?.CredentialsFile, OAuth2?.ClientSecretFile, BearerTokenFile,
-        Tls?.CertificateFile, Tls?.KeyFile,
+        BasicAuth?.UsernameFile, Tls?.CertificateFile, Tls?.KeyFile,
     }.OfType<string>().Where(path => path.Length > 0);
 
     /// <inheritdoc/>
@@ -67,7 +67,7 @@ public sealed record TenantCredentialOptions : IValidated
     /// <summary>A header of <c>http_headers</c> replaces the one that names each request's tenant.</summary>
     internal static void CheckTenantHeader(HttpClientOptions endpoint, OptionProblems problems)
     {
-        if (!endpoint.HttpHeaders.Keys.Any(IsTenantHeader)) return;
+        if (!endpoint.HttpHeaders.Keys.Concat(endpoint.HttpHeaderFiles.Keys).Any(IsTenantHeader)) return;
         problems.Add(
             "endpoint", $"{TenantHeader} in http_headers would send all tenants as one", "use tenant_id instead");
     }

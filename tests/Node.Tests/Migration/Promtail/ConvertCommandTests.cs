@@ -8,7 +8,7 @@ public sealed class ConvertCommandTests : IDisposable
     private const string Valid = "clients: [{url: http://loki:3100/loki/api/v1/push}]\n"
         + "scrape_configs: [{job_name: j, journal: {}}]\n";
 
-    private const string Lossy = Valid + "server: {http_path_prefix: /x}\n";
+    private const string Lossy = Valid + "server: {http_prefix: /x}\n";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("weir-convert");
 
@@ -72,8 +72,8 @@ public sealed class ConvertCommandTests : IDisposable
 
         Assert.Equal(1, code);
         Assert.Empty(output);
-        Assert.Contains("promtail.yaml:3:10: error: server.http_path_prefix", error, StringComparison.Ordinal);
-        Assert.Contains("promtail.yaml:3:10: error: server.http_path_prefix", await File.ReadAllTextAsync(report),
+        Assert.Contains("promtail.yaml:3:10: error: unknown field", error, StringComparison.Ordinal);
+        Assert.Contains("promtail.yaml:3:10: error: unknown field", await File.ReadAllTextAsync(report),
             StringComparison.Ordinal);
         Assert.False(File.Exists(result));
     }

@@ -254,9 +254,6 @@ public sealed class FileConversionTests
         "1:1: warning: there are no scrape_configs, so nothing is collected (add scrape_configs:)")]
     [InlineData(Client + Job + "servr: {}",
         "3:1: error: unknown field \"servr\" in the file (did you mean \"server\"?)")]
-    [InlineData(Client + Job + "server: {http_path_prefix: /x}",
-        "3:10: error: server.http_path_prefix has no equivalent (/ready, /metrics and the other routes have no prefix; "
-        + "update their clients)")]
     [InlineData(Client + Job + "server: {profiling_enabled: true}", "3:10: warning: server.profiling_enabled has no "
         + "equivalent and is ignored (Weir has no profiling endpoint)")]
     [InlineData(Client + Job + "server: {log_level: loud}",

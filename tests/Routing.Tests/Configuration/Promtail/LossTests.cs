@@ -55,8 +55,6 @@ public sealed class LossTests
     }
 
     [Theory]
-    [InlineData("consul_sd_configs: [{server: c, basic_auth: {username_file: /u, password: hunter2}}]",
-        "consul_sd_configs.basic_auth.username_file has no equivalent")]
     [InlineData("consul_sd_configs: [{server: c, token_file: hunter2}]",
         "unknown field \"token_file\" in consul_sd_configs")]
     [InlineData("foo_sd_configs: [{password: hunter2}]", "unknown field \"foo_sd_configs\" in scrape_configs")]

@@ -78,7 +78,7 @@ internal sealed class ConfiguredProxy : IWebProxy
         user = null;
         if (text.Length == 0) return null;
         if (!text.Contains("://", StringComparison.Ordinal)) text = "http://" + text;
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var address)) return null;
+        if (ProxyOptions.ParseUrl(text) is not { } address) return null;
         user = UserInfo.Of(address);
         return UserInfo.Without(address);
     }

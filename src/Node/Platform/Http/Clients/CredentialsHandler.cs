@@ -10,11 +10,21 @@ internal sealed class CredentialsHandler(Credentials? credentials, HttpClientOpt
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         foreach (var (name, _) in options.HttpHeaders) request.Headers.Remove(name);
+        foreach (var (name, _) in options.HttpHeaderFiles) request.Headers.Remove(name);
         request.Headers.Remove(AwsSignature.TokenHeader);
         if (RedirectHandler.LeftOrigin(request)) return await base.SendAsync(request, cancel);
         if (credentials is not null) await credentials.AddToAsync(request, cancel);
         foreach (var (name, values) in options.HttpHeaders)
-            request.Headers.TryAddWithoutValidation(name, values.Select(value => value.Reveal()));
+            if (values.Count > 0) request.Headers.TryAddWithoutValidation(name, values.Select(value => value.Reveal()));
+        foreach (var (name, paths) in options.HttpHeaderFiles)
+        {
+            foreach (var path in paths)
+            {
+                var value = await new SecretFile($"the header {name}", inline: null, path).ReadAsync(cancel);
+                request.Headers.TryAddWithoutValidation(name, value);
+            }
+        }
+
         HeaderValues.Trim(request.Headers);
 
         var response = await base.SendAsync(request, cancel);

@@ -33,14 +33,7 @@ internal sealed class OAuth2Credentials : TokenCredentials
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try
         {
-            using var answer = await AskAsync(_inForm, either.Token);
-            if (answer.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest) || _inForm)
-                return await ReadAsync(answer, either.Token);
-            // Some servers know the client's secret in the form only; what works is kept.
-            using var second = await AskAsync(inForm: true, either.Token);
-            var token = await ReadAsync(second, either.Token);
-            _inForm = true;
-            return token;
+            return await NegotiateAsync(either.Token);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
@@ -49,6 +42,24 @@ internal sealed class OAuth2Credentials : TokenCredentials
         catch (HttpRequestException fault) when (fault is not CredentialException)
         {
             throw new CredentialException($"oauth2: {FailureText.Of(fault)}");
+        }
+    }
+
+    /// <summary>Some servers accept the client's secret only in the form, and reject the header with any status. Like
+    /// Go's client, this tries both ways, and keeps the form once it has worked.</summary>
+    private async Task<Expiring<AuthenticationHeaderValue>> NegotiateAsync(CancellationToken cancel)
+    {
+        using var answer = await AskAsync(_inForm, cancel);
+        try
+        {
+            return await ReadAsync(answer, cancel);
+        }
+        catch (CredentialException) when (!_inForm)
+        {
+            using var second = await AskAsync(inForm: true, cancel);
+            var token = await ReadAsync(second, cancel);
+            _inForm = true;
+            return token;
         }
     }
 

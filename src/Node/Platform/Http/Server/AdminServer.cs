@@ -122,7 +122,7 @@ public sealed class AdminServer : IAsyncDisposable
             .Any(path => path.StartsWith($"{prefix}/", StringComparison.OrdinalIgnoreCase));
         if (!hidesRoutes) return prefix;
         _access.Log?.Write(LogSeverity.Warn, "admin",
-            $"{PrefixFlag} is ignored because the API uses that path: choose another, or let the proxy strip it",
+            "the path prefix is ignored because the API uses that path: choose another, or let the proxy strip it",
             new LogField("path", PathPrefix));
         return PathString.Empty;
     }

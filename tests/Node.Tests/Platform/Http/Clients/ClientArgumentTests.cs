@@ -41,6 +41,10 @@ public sealed class ClientArgumentTests : IAsyncLifetime
     [InlineData("authorization {\n type = \"\"\n credentials = \"c\"\n}", "Authorization", "Bearer c")]
     [InlineData("authorization {\n type = \"Api Key\"\n credentials = \"c\"\n}", "Authorization", "Api Key c")]
     [InlineData("http_headers = {\"X-A\" = [local.file.secret.content], \"X-B\" = [\"b\"]}", "X-B", "b")]
+    [InlineData("basic_auth {\n username_file = \"FOLDER/secret\"\n password = \"p\"\n}", "Authorization",
+        "Basic czM6cA==")]
+    [InlineData("http_headers = {\"X-A\" = [\"a\"]}\nhttp_header_files = {\"X-A\" = [\"FOLDER/secret\"]}", "X-A",
+        "a, s3")]
     public async Task The_server_gets_the_header(string client, string header, string expected)
     {
         await _graph.LoadAsync(Remote(Url, client));
