@@ -44,10 +44,11 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
             cancel.ThrowIfCancellationRequested();
             return Failed(QueryOutcome.Failed, FailureText.Of(fault));
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException late)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(QueryOutcome.Failed, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
+            var detail = FailureText.AddStep(_server.TimedOut, late);
+            return Failed(QueryOutcome.Failed, detail) with { Failure = EndpointFaults.Timeout };
         }
     }
 

@@ -59,13 +59,20 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             return Failed(content, FailureText.Of(fault)) with
             {
                 Failure = RequestFailures.Classify(fault),
-                Proxy = ProxyException.FindIn(fault)?.Proxy,
+                Proxy = FailureText.Find<ProxyException>(fault)?.Proxy,
             };
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException late)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
+            // The request may have got another connection than the one that was being opened for it.
+            if (content.HasBegun) return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
+            var proxy = FailureText.Find<UnconnectedException>(late)?.Proxy;
+            return Failed(content, FailureText.AddStep(_server.TimedOut, late)) with
+            {
+                Failure = proxy is null ? EndpointFaults.Timeout : EndpointFaults.ProxyFailed,
+                Proxy = proxy,
+            };
         }
     }
 

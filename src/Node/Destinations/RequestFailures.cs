@@ -13,6 +13,7 @@ internal static class RequestFailures
     {
         null => EndpointFaults.Failed,
         ProxyException => EndpointFaults.ProxyFailed,
+        _ when FailureText.Find<ClientCertificateException>(failure) is not null => EndpointFaults.ClientCertificate,
         CredentialException => EndpointFaults.NoCredentials,
         HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } => EndpointFaults.Unresolved,
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
@@ -24,7 +25,7 @@ internal static class RequestFailures
             SocketError.TimedOut => EndpointFaults.Timeout,
             _ => EndpointFaults.Failed,
         },
-        // With TLS 1.3, a server rejects a client certificate after the handshake, and OpenSSL reports the alert.
+        // With TLS 1.3, an alert can arrive after the handshake.
         CryptographicException => EndpointFaults.Tls,
         _ => Classify(failure.InnerException),
     };

@@ -83,10 +83,11 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         {
             throw new CollectorException(RolloutFaults.ServerFails, shown, $"cannot be used: {unusable.Message}");
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (OperationCanceledException cancelled) when (!cancel.IsCancellationRequested)
         {
             throw new CollectorException(
-                RolloutFaults.ServerFails, shown, $"gave no response within {AnswerTimeout.TotalSeconds} s");
+                RolloutFaults.ServerFails, shown,
+                FailureText.AddStep($"gave no response within {AnswerTimeout.TotalSeconds} s", cancelled));
         }
     }
 

@@ -234,9 +234,10 @@ internal sealed class KubernetesApi(
         {
             throw new KubernetesException($"{Asked(path, method)}: {FailureText.Of(malformed)}", cause: malformed);
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (OperationCanceledException cancelled) when (!cancel.IsCancellationRequested)
         {
-            throw new KubernetesException($"{Asked(path, method)}: no response within {AnswerTimeout.TotalSeconds} s");
+            throw new KubernetesException(FailureText.AddStep(
+                $"{Asked(path, method)}: no response within {AnswerTimeout.TotalSeconds} s", cancelled));
         }
     }
 

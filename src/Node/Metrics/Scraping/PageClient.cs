@@ -72,10 +72,10 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
                 ? await AskExporterAsync(target, options, page, either.Token)
                 : await AskServerAsync(target, options, page, either.Token);
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (OperationCanceledException late) when (!cancel.IsCancellationRequested)
         {
-            return PageAnswer.Failed(ScrapeFailure.Timeout,
-                $"no complete response within scrape_timeout, {target.Timeout.TotalSeconds} s");
+            return PageAnswer.Failed(ScrapeFailure.Timeout, FailureText.AddStep(
+                $"no complete response within scrape_timeout, {target.Timeout.TotalSeconds} s", late));
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException or InvalidDataException)
         {

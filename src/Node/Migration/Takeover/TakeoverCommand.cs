@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using Weir.Node.Configuration;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
@@ -142,7 +143,8 @@ internal static class TakeoverCommand
     {
         var host = listens.Address.Equals(IPAddress.Any) || listens.Address.Equals(IPAddress.IPv6Any)
             ? IPAddress.Loopback : listens.Address;
-        using var client = new HttpClient { BaseAddress = new Uri($"http://{new IPEndPoint(host, listens.Port)}") };
+        using var client = new HttpClient(Dialer.CreateHandler());
+        client.BaseAddress = new Uri($"http://{new IPEndPoint(host, listens.Port)}");
         using var late = new CancellationTokenSource(DeliveryTime);
         try
         {

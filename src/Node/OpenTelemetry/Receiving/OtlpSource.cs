@@ -119,7 +119,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     {
         _ = ListenAddress.TryParse(text, out var address); // checked when the options were
         var endpoint = await address!.ResolveAsync(cancel);
-        var server = new ApiServer(endpoint, settings with { Progress = _progress }, map);
+        var server = new ApiServer(endpoint, settings with { Progress = _progress, Log = Log }, map);
         try
         {
             await server.StartAsync(cancel);

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Push;
 
@@ -42,6 +43,9 @@ internal sealed record ListenerSettings
     /// <summary>Records the failures of senders.</summary>
     public ListenerProgress? Progress { get; init; }
 
+    /// <summary>Receives rejected client certificates.</summary>
+    public IProcessLog? Log { get; init; }
+
     public static ListenerSettings Of(IPushListenerOptions options) => new()
     {
         BodyBytesMax = options.MessageSizeMax.Bytes,
@@ -75,7 +79,7 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         _stopTimeout = settings.StopTimeout < StopTimeoutMax ? settings.StopTimeout : StopTimeoutMax;
         _time = settings.Time;
-        var tls = settings.Tls is null ? null : AdminTls.Load(settings.Tls);
+        var tls = settings.Tls is null ? null : AdminTls.Load(settings.Tls, settings.Log);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {

@@ -74,7 +74,7 @@ internal abstract class PushSource<TOptions>(
     {
         var endpoint = await address.ResolveAsync(cancel);
         var routes = MakeRoutes(intake, new PushAccess(options.Http.Auth));
-        var settings = ListenerSettings.Of(options) with { Time = Time, Progress = _progress };
+        var settings = ListenerSettings.Of(options) with { Time = Time, Progress = _progress, Log = Log };
         await using var server = new ApiServer(endpoint, settings, routes.Map);
         await server.StartAsync(cancel);
         _server = server;

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Foundation.Faults;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
@@ -71,7 +72,9 @@ internal static class SenderObserver
         var hasFailed = settings.Tls is null
             ? first == TlsHandshake || (first == 'P' && second == 'O' && settings.Protocols == HttpProtocols.Http2)
             : first is TlsHandshake or (byte)'P' && !connection.Items.ContainsKey(Established);
-        if (hasFailed) progress.FailHandshake(Format((connection.RemoteEndPoint as IPEndPoint)?.Address));
+        if (!hasFailed) return;
+        connection.Items.TryGetValue(AdminTls.Rejection, out var reason);
+        progress.FailHandshake(Format((connection.RemoteEndPoint as IPEndPoint)?.Address), reason as string);
     }
 
     /// <summary>Runs after a successful TLS handshake.</summary>

@@ -18,7 +18,7 @@ internal static class EndpointTest
     [
         EndpointFaults.Unresolved, EndpointFaults.ConnectionRefused, EndpointFaults.NoRoute, EndpointFaults.ProxyFailed,
         EndpointFaults.Timeout, EndpointFaults.Tls, EndpointFaults.NoCredentials, EndpointFaults.Failed,
-        EndpointFaults.Unauthorized, EndpointFaults.LookupFailed,
+        EndpointFaults.Unauthorized, EndpointFaults.LookupFailed, EndpointFaults.ClientCertificate,
     ];
 
     public static readonly TimeSpan Within = TimeSpan.FromSeconds(5);

@@ -42,8 +42,9 @@ internal static class EndpointFaults
         Meaning = "The proxy from `proxy_url`, `HTTPS_PROXY` or `HTTP_PROXY` cannot be reached, or refuses to connect "
             + "to the endpoint.",
         Cause = OnPath,
-        Remedy = "check that the proxy[[ {proxy}]] is running and allows the endpoint's host and port; to connect "
-            + "directly, add the host to NO_PROXY in Weir's environment and restart Weir, or remove proxy_url",
+        Remedy = "check that the proxy[[ {proxy}]] is running, accepts the user and password in its URL, and allows "
+            + "the endpoint's host and port; to connect directly, add the host to NO_PROXY in Weir's environment and "
+            + "restart Weir, or remove proxy_url",
         Runbook = Late,
     };
 
@@ -64,7 +65,17 @@ internal static class EndpointFaults
         Meaning = "The TLS handshake with the endpoint failed.",
         Cause = OnPath,
         Remedy = "check ca_file and server_name in the endpoint's tls_config, and that the server uses TLS on this "
-            + "port",
+            + "port; if a certificate is outside its validity period, renew it or correct this host's clock",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind ClientCertificate = new("endpoint.tls_client_certificate", FaultLevel.Error)
+    {
+        Meaning = "The endpoint rejects Weir's client certificate or requires one, or it closes the connection right "
+            + "after the TLS handshake.",
+        Cause = OnPath,
+        Remedy = "set cert_file and key_file in the endpoint's TLS settings to a valid certificate from a CA that the "
+            + "server trusts, followed by its intermediates; the server's log has the exact reason",
         Runbook = Late,
     };
 

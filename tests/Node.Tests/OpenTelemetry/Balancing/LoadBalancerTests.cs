@@ -181,7 +181,7 @@ public sealed class LoadBalancerTests : IAsyncLifetime
         var headers = server.Seen.First().Headers;
         Assert.Equal("tempo.example identity shop Bearer open",
             $"{headers.Host} {headers["grpc-encoding"]} {headers["team"]} {headers.Authorization}");
-        Assert.Equal("no answer within 0.2 s", _rig.Lanes.Single().LastError);
+        Assert.StartsWith("no answer within 0.2 s", _rig.Lanes.Single().LastError, StringComparison.Ordinal);
     }
 
     private static byte[] TraceOf(string span) =>

@@ -94,10 +94,10 @@ public sealed class LossTests
             var text = string.Create(CultureInfo.InvariantCulture, $"leaf{leaves.Count}x");
             var value = field.Kind switch
             {
-                FieldKind.Text or FieldKind.Missed or FieldKind.Refused => text,
+                FieldKind.Text or FieldKind.Missed => text,
                 FieldKind.Texts or FieldKind.JoinedTexts => $"[{text}]",
                 FieldKind.TextMap or FieldKind.Labels => $"{{key: {text}}}",
-                FieldKind.TextListMap => $"{{key: [{text}]}}",
+                FieldKind.TextListMap or FieldKind.Headers => $"{{key: [{text}]}}",
                 FieldKind.Block or FieldKind.Inline => Map(field.Fields, leaves),
                 FieldKind.Blocks => $"[{Map(field.Fields, leaves)}]",
                 _ => null,

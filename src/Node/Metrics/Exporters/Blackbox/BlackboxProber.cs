@@ -78,10 +78,10 @@ internal sealed class BlackboxProber(
         {
             isGood = await RunAsync(module, probe, either.Token);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException cancelled)
         {
             cancel.ThrowIfCancellationRequested();
-            probe.Fail($"timed out after {limit.TotalSeconds} s");
+            probe.Fail(FailureText.AddStep($"timed out after {limit.TotalSeconds} s", cancelled));
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException or SocketException
             or AuthenticationException or ComponentException or UnauthorizedAccessException)

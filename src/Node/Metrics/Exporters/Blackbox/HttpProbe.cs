@@ -1,6 +1,4 @@
 using System.Net;
-using System.Net.Security;
-using System.Net.Sockets;
 using System.Text;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Expressions.Patterns;
@@ -38,12 +36,7 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         "Returns the Last-Modified HTTP response header in unixtime");
 
     private readonly TlsFacts _tls = new();
-    private readonly ConfiguredProxy? _proxy = ConfiguredProxy.From(options.Client.Proxy);
-    private byte[] _body = [];
-    private (double Resolve, double Connect, double Tls, double Processing, double Transfer) _phases;
-    private IPAddress? _first; // the target's, looked up once
-    private string _firstHost = "";
-    private long _mark; // when the connection was open, then when it was ready
+    private double _resolveSeconds, _transferSeconds;
     private int _redirects;
     private long _bodyLength;
 
@@ -53,110 +46,58 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
     {
         var text = probe.Target.Contains("://", StringComparison.Ordinal) ? probe.Target : "http://" + probe.Target;
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url)) return probe.Fail($"{text} is not a valid URL");
-        if (!options.LeavesNameToProxy || _proxy is null)
+        IPAddress? address = null;
+        if (!options.LeavesNameToProxy || ConfiguredProxy.From(options.Client.Proxy) is null)
         {
-            _firstHost = url.IdnHost.Trim('[', ']');
-            (_first, _phases.Resolve) = await probe.ResolveAsync(_firstHost, options.Route, cancel);
-            if (_first is null) return false;
+            (address, _resolveSeconds) = await probe.ResolveAsync(url.IdnHost, options.Route, cancel);
+            if (address is null) return false;
         }
 
-        _body = options.BodyFile.Length > 0
+        var body = options.BodyFile.Length > 0
             ? await File.ReadAllBytesAsync(options.BodyFile, cancel) : Encoding.UTF8.GetBytes(options.Body);
-        var target = url;
-        using var client = CreateClient();
+        var hop = new ProbeHop(url, new HttpMethod(options.Method.ToUpperInvariant()), body);
+        var connections = new ProbeConnections(options, probe, url, address, _tls);
+        using var client = new HttpMessageInvoker(
+            new CredentialsHandler(Credentials.From(options.Client, TimeProvider.System), options.Client, connections));
         HttpResponseMessage? answer = null;
         try
         {
             while (true)
             {
-                using var request = RequestFor(UserInfo.Without(url));
-                if (RedirectHandler.IsSameServer(target, url)) Authorize(request, target);
-                else if (!IsInDomainOf(target, request))
+                using var request = RequestFor(hop);
+                if (RedirectHandler.IsSameServer(url, hop.Url)) Authorize(request, url);
+                else if (!IsInDomainOf(url, request))
                 {
                     RedirectHandler.WithholdCredentials(request);
                     request.Headers.Remove("Cookie");
                 }
 
-                _mark = probe.Now;
+                if (!hop.KeepsHost) request.Headers.Host = null;
                 answer?.Dispose();
                 answer = await client.SendAsync(request, cancel);
-                _phases.Processing += probe.SecondsSince(_mark);
-                if (NextOf(answer, url) is not { } next) break;
+                var follows = options.Client.FollowRedirects && !options.StaysPut && _redirects < RedirectsMax;
+                if (!follows || hop.Follow(answer) is not { } next) break;
                 _redirects++;
-                url = next;
+                hop = next;
             }
 
-            return await JudgeAsync(answer, url, cancel);
+            return await JudgeAsync(answer, hop.Url, cancel);
         }
         finally
         {
-            AddTo(probe.Page, answer, url);
+            AddTo(probe.Page, answer, hop.Url, connections);
             answer?.Dispose();
         }
     }
 
-    private HttpMessageInvoker CreateClient()
+    private HttpRequestMessage RequestFor(ProbeHop hop)
     {
-        var tls = new TlsMaterial(options.Client.Tls ?? new()).ToClientOptions();
-        var sockets = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            AutomaticDecompression = options.Compression switch
-            {
-                ProbeCompression.Br => DecompressionMethods.Brotli,
-                ProbeCompression.Deflate => DecompressionMethods.Deflate,
-                ProbeCompression.Identity => DecompressionMethods.None,
-                _ => DecompressionMethods.GZip,
-            },
-            ActivityHeadersPropagator = null,
-            SslOptions = _tls.Watch(tls),
-            Proxy = _proxy,
-            UseProxy = _proxy is not null,
-            ConnectCallback = ConnectAsync,
-            PlaintextStreamFilter = (context, _) =>
-            {
-                if (context.PlaintextStream is SslStream secure)
-                {
-                    _phases.Tls += probe.SecondsSince(_mark);
-                    _tls.Note(secure);
-                }
-
-                _mark = probe.Now;
-                return ValueTask.FromResult(context.PlaintextStream);
-            },
-        };
-        return new HttpMessageInvoker(new CredentialsHandler(
-            Credentials.From(options.Client, TimeProvider.System), options.Client, sockets));
-    }
-
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
-    {
-        _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
-        var (host, started) = (context.DnsEndPoint.Host.Trim('[', ']'), probe.Now);
-        var address = _first;
-        if (host != _firstHost)
-        {
-            // A redirect led elsewhere, or there is a proxy.
-            address = (await Dns.GetHostAddressesAsync(host, cancel))[0];
-            _phases.Resolve += probe.SecondsSince(started);
-            started = probe.Now;
-        }
-
-        var to = new IPEndPoint(address!, context.DnsEndPoint.Port);
-        var socket = await Probe.ConnectAsync(to, options.Route, ProtocolType.Tcp, cancel);
-        _phases.Connect += probe.SecondsSince(started);
-        _mark = probe.Now;
-        return new NetworkStream(socket, ownsSocket: true);
-    }
-
-    private HttpRequestMessage RequestFor(Uri url)
-    {
-        var request = new HttpRequestMessage(new HttpMethod(options.Method.ToUpperInvariant()), url)
+        var request = new HttpRequestMessage(hop.Method, UserInfo.Without(hop.Url))
         {
             Version = HttpClients.VersionOf(options.Client),
             VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
         };
-        if (_body.Length > 0) request.Content = new ByteArrayContent(_body);
+        if (!hop.Body.IsEmpty) request.Content = new ReadOnlyMemoryContent(hop.Body);
         foreach (var (name, value) in options.Headers)
         {
             if (!request.Headers.TryAddWithoutValidation(name, value))
@@ -165,7 +106,6 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
 
         if (!request.Headers.NonValidated.Contains("User-Agent"))
             request.Headers.TryAddWithoutValidation("User-Agent", HttpClients.UserAgent);
-        _proxy?.Authorize(request);
         return request;
     }
 
@@ -186,20 +126,12 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
             $".{request.RequestUri!.IdnHost}".EndsWith($".{domain}", StringComparison.OrdinalIgnoreCase);
     }
 
-    private Uri? NextOf(HttpResponseMessage answer, Uri from)
-    {
-        var isRedirect = answer.StatusCode is HttpStatusCode.MovedPermanently or HttpStatusCode.Found
-            or HttpStatusCode.SeeOther or HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect;
-        var follows = options.Client.FollowRedirects && !options.StaysPut && _redirects < RedirectsMax;
-        return isRedirect && follows && answer.Headers.Location is { } to ? new Uri(from, to) : null;
-    }
-
     private async ValueTask<bool> JudgeAsync(HttpResponseMessage answer, Uri url, CancellationToken cancel)
     {
         var started = probe.Now;
         var hasPatterns = options.UnwantedBodies.Count + options.WantedBodies.Count > 0;
         var body = await ReadAsync(answer, hasPatterns, cancel);
-        _phases.Transfer = probe.SecondsSince(started);
+        _transferSeconds = probe.SecondsSince(started);
         var status = (int)answer.StatusCode;
         var isValid = options.ValidStatusCodes.Count == 0
             ? answer.IsSuccessStatusCode : options.ValidStatusCodes.Contains(status);
@@ -256,13 +188,13 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
             : $"header {match.Header} {(isWanted ? "does not match" : "matches")} {match.Pattern}";
     }
 
-    private void AddTo(FamilyPage page, HttpResponseMessage? answer, Uri url)
+    private void AddTo(FamilyPage page, HttpResponseMessage? answer, Uri url, ProbeConnections connections)
     {
-        page.Add(Duration, _phases.Resolve, ("phase", "resolve"));
-        page.Add(Duration, _phases.Connect, ("phase", "connect"));
-        page.Add(Duration, _phases.Tls, ("phase", "tls"));
-        page.Add(Duration, _phases.Processing, ("phase", "processing"));
-        page.Add(Duration, _phases.Transfer, ("phase", "transfer"));
+        page.Add(Duration, _resolveSeconds + connections.ResolveSeconds, ("phase", "resolve"));
+        page.Add(Duration, connections.ConnectSeconds, ("phase", "connect"));
+        page.Add(Duration, connections.TlsSeconds, ("phase", "tls"));
+        page.Add(Duration, connections.ProcessingSeconds, ("phase", "processing"));
+        page.Add(Duration, _transferSeconds, ("phase", "transfer"));
         page.Add(StatusCode, answer is null ? 0 : (int)answer.StatusCode);
         page.Add(ContentLength, answer is null ? 0 : answer.Content.Headers.ContentLength ?? -1);
         page.Add(BodyLength, _bodyLength);

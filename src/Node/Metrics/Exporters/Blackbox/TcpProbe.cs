@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using Weir.Node.Platform.Http.Clients;
@@ -86,10 +85,9 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
 
     private async ValueTask<Stream> SecureAsync(Stream stream, string host, CancellationToken cancel)
     {
-        var tls = _tls.Watch(new TlsMaterial(options.Tls).ToClientOptions());
+        var tls = new TlsMaterial(options.Tls) { Observer = _tls }.ToClientOptions();
         if (string.IsNullOrEmpty(tls.TargetHost)) tls.TargetHost = host;
-        var secure = new SslStream(stream);
-        await secure.AuthenticateAsClientAsync(tls, cancel);
+        var secure = await Dialer.SecureAsync(stream, tls, cancel);
         _tls.Note(secure);
         return secure;
     }

@@ -3,11 +3,12 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Weir.Node.Platform.Http.Clients;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
 /// <summary>What a server shows of itself in a TLS handshake: above all, when its certificate ends.</summary>
-internal sealed class TlsFacts
+internal sealed class TlsFacts : IHandshakeObserver
 {
     private const string AlternativeNames = "2.5.29.17";
 
@@ -36,18 +37,6 @@ internal sealed class TlsFacts
     /// <summary>A handshake was completed.</summary>
     public bool IsKnown { get; private set; }
 
-    /// <summary>Notes the certificates that the callback of these options is asked about.</summary>
-    public SslClientAuthenticationOptions Watch(SslClientAuthenticationOptions options)
-    {
-        var decide = options.RemoteCertificateValidationCallback;
-        options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
-        {
-            if (certificate is X509Certificate2 leaf && chain is not null) Note(leaf, chain, errors);
-            return decide?.Invoke(sender, certificate, chain, errors) ?? errors == SslPolicyErrors.None;
-        };
-        return options;
-    }
-
     /// <summary>The handshake is done.</summary>
     public void Note(SslStream stream) =>
         (IsKnown, _protocol, _cipher) = (true, stream.SslProtocol, stream.NegotiatedCipherSuite);
@@ -66,14 +55,14 @@ internal sealed class TlsFacts
         if (_leaf.Length > 0) page.Add(ChainInfo, 1, _leaf);
     }
 
-    private void Note(X509Certificate2 leaf, X509Chain chain, SslPolicyErrors errors)
+    public void NoteVerified(DateTime chainExpiry) => _chain = chainExpiry;
+
+    public void NotePresented(X509Certificate2 leaf, X509Certificate2Collection others)
     {
-        // The server's own certificates; the chain also has those of this host.
-        var first = chain.ChainPolicy.ExtraStore.Append(leaf).MinBy(certificate => certificate.NotAfter)!;
+        var first = others.Append(leaf).MinBy(certificate => certificate.NotAfter)!;
         _earliest = first.NotAfter;
         _lifetime = first.NotAfter - first.NotBefore;
-        _chain = errors == SslPolicyErrors.None
-            ? chain.ChainElements.Min(element => element.Certificate.NotAfter) : null;
+        _chain = null;
         var names = leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()
             ?? (leaf.Extensions[AlternativeNames] is { } raw
                 ? new X509SubjectAlternativeNameExtension(raw.RawData, raw.Critical) : null);

@@ -29,11 +29,11 @@ internal sealed class ConfiguredProxy : IWebProxy
 
     /// <summary>Gives a request that the proxy reads its password at once: after a 407 the body would travel
     /// twice.</summary>
-    public void Authorize(HttpRequestMessage request)
+    /// <param name="isProxied">False if the request goes directly, or through a tunnel of Weir's own.</param>
+    public void Authorize(HttpRequestMessage request, bool isProxied)
     {
         var server = request.RequestUri!;
-        var isRead = server.Scheme == Uri.UriSchemeHttp && !IsBypassed(server)
-            && _forHttp!.Scheme is "http" or "https";
+        var isRead = isProxied && server.Scheme == Uri.UriSchemeHttp && _forHttp!.Scheme is "http" or "https";
         // A request that was redirected still has the header, and the proxy may not be there to take it out.
         if (_forHttp is not null && BasicOf(_forHttp) is { } basic)
             request.Headers.ProxyAuthorization = isRead ? basic : null;
@@ -62,10 +62,6 @@ internal sealed class ConfiguredProxy : IWebProxy
         string Read(string name) =>
             variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";
     }
-
-    /// <returns>The proxy that has this address; null if it is another server's.</returns>
-    public Uri? FindAt(DnsEndPoint address) => Array.Find(
-        [_forHttp, _forHttps], proxy => proxy?.IdnHost == address.Host && proxy.Port == address.Port);
 
     public Uri? GetProxy(Uri destination) => destination.Scheme == Uri.UriSchemeHttps ? _forHttps : _forHttp;
 

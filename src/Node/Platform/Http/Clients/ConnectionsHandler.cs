@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Actors;
@@ -11,7 +10,7 @@ namespace Weir.Node.Platform.Http.Clients;
 /// <c>tls_config</c> has changed, a request to their server got no answer, or it keeps answering 5xx.</summary>
 /// <remarks>HTTP/2 keeps a connection when a request on it times out, so a silent one would be used again and again.
 /// Pings find that too, but servers of gRPC send a client away that pings more often than every five minutes.</remarks>
-internal sealed class ConnectionsHandler : HttpMessageHandler
+internal sealed class ConnectionsHandler : HttpMessageHandler, IConnector
 {
     /// <summary>Servers with a pool of their own. With one more, all pools begin anew.</summary>
     private const int ServersApartMax = 256;
@@ -40,7 +39,6 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     private readonly HttpClientOptions _options;
     private readonly TlsOptions _tls;
     private readonly bool _pings;
-    private readonly ConfiguredProxy? _proxy;
     private readonly WatchedFiles _files;
 
     // The runtime cannot close the connections to one server of a pool. So that server moves to a pool of its own,
@@ -57,16 +55,12 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     public ConnectionsHandler(HttpClientOptions options, bool pings)
     {
         (_options, _tls, _pings) = (options, options.Tls ?? new TlsOptions(), pings);
-        _proxy = ConfiguredProxy.From(options.Proxy);
         _files = TlsMaterial.Watch(_tls);
         _material = new TlsMaterial(_tls);
     }
 
     /// <summary>Paces all connections; null if they are not paced.</summary>
     public ReadTick? Tick { get; init; }
-
-    private bool DialsItself => _options.Proxy.ConnectHeaders.Count > 0 || _tls.ServerName.Length > 0
-        || (_options.Proxy.IsForGrpc && _proxy is not null);
 
     /// <summary>Each request that the work makes, with any client, gets a new connection. An open connection can
     /// outlive a change of the firewall or of DNS.</summary>
@@ -78,7 +72,6 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
-        if (!DialsItself) _proxy?.Authorize(request);
         var server = (request.RequestUri!.IdnHost, request.RequestUri.Port);
         var pool = Enter(server);
         try
@@ -91,12 +84,6 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         {
             SetApart(server, pool); // HTTP/1.1 closes its connection with the request
             throw;
-        }
-        catch (HttpRequestException refused) when (refused.HttpRequestError == HttpRequestError.ProxyTunnelError)
-        {
-            SetApart(server, pool); // the runtime would ask again on that connection, without the password
-            if (refused is ProxyException || _proxy?.GetProxy(request.RequestUri) is not { } proxy) throw;
-            throw new ProxyException(proxy, refused);
         }
         finally
         {
@@ -187,10 +174,17 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         _shared = null;
     }
 
-    private Pool CreatePool(TlsMaterial material)
+    private Pool CreatePool(TlsMaterial material) => new(new Transport(_options.Proxy, material, this));
+
+    void IConnector.Configure(SocketsHttpHandler sockets)
     {
-        var sockets = CreateSockets(material.ToClientOptions());
-        if (_options.Connections is not { } own) return new Pool(sockets);
+        sockets.EnableMultipleHttp2Connections = true; // a server allows so many requests on one, and logs are followed
+        sockets.PooledConnectionLifetime = ConnectionLifetime;
+        sockets.PooledConnectionIdleTimeout = ConnectionIdleMax;
+        sockets.KeepAlivePingDelay = _pings ? PingDelay : Timeout.InfiniteTimeSpan;
+        sockets.KeepAlivePingTimeout = PingTimeout;
+        sockets.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
+        if (_options.Connections is not { } own) return;
 
         sockets.UseCookies = own.KeepsCookies;
         if (own.CountMax > 0) sockets.MaxConnectionsPerServer = own.CountMax;
@@ -199,46 +193,25 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         if (own.PingDelay > TimeSpan.Zero) sockets.KeepAlivePingDelay = PingTimes.Round(own.PingDelay);
         if (own.PingTimeout > TimeSpan.Zero) sockets.KeepAlivePingTimeout = PingTimes.Round(own.PingTimeout);
         if (own.PingsIdle) sockets.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always;
-        return new Pool(sockets);
     }
 
-    private SocketsHttpHandler CreateSockets(SslClientAuthenticationOptions tls) => new()
+    async Task<Stream> IConnector.ConnectAsync(DnsEndPoint target, IPAddress[] addresses, CancellationToken cancel)
     {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        ActivityHeadersPropagator = null,
-        EnableMultipleHttp2Connections = true, // a server allows so many requests on one, and logs are followed
-        PooledConnectionLifetime = ConnectionLifetime,
-        PooledConnectionIdleTimeout = ConnectionIdleMax,
-        KeepAlivePingDelay = _pings ? PingDelay : Timeout.InfiniteTimeSpan,
-        KeepAlivePingTimeout = PingTimeout,
-        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-        SslOptions = tls,
-        ConnectCallback = DialsItself ? new Dialer(_proxy, _options, tls, Tick).ConnectAsync : ConnectAsync,
-        UseProxy = _proxy is not null && !DialsItself,
-        Proxy = DialsItself ? null : _proxy,
-    };
-
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
-    {
-        _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
-        var proxy = _proxy?.FindAt(context.DnsEndPoint);
-        if (proxy is not null) return await Dialer.DialProxyAsync(proxy, Tick, cancel);
-        var stream = await Dialer.DialAsync(context.DnsEndPoint, Tick, cancel);
+        var stream = await Dialer.DialAsync(addresses, target.Port, Tick, cancel);
         if (stream is NetworkStream { Socket.RemoteEndPoint: IPEndPoint remote })
-            _dialled = new Dialled(context.DnsEndPoint.Host, remote.Address.ToString());
+            _dialled = new Dialled(target.Host, remote.Address.ToString());
         return stream;
     }
 
     private sealed record Dialled(string Host, string Address);
 
     /// <summary>Connections that are closed when their last user has left. Answers that have begun go on.</summary>
-    private sealed class Pool(SocketsHttpHandler sockets)
+    private sealed class Pool(Transport transport)
     {
         // The handler is the first, and each request that waits for its answer is one. Under the handler's gate.
         private int _users = 1;
 
-        public HttpMessageInvoker Connections { get; } = new(sockets);
+        public HttpMessageInvoker Connections { get; } = new(transport);
 
         public void Enter() => _users++;
 

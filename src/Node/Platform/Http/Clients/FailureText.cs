@@ -8,8 +8,10 @@ internal static class FailureText
 {
     public static string Of(Exception fault)
     {
+        if (Find<ClientCertificateException>(fault) is { } rejected) return rejected.Message;
         var text = fault switch
         {
+            ProxyException => fault.Message,
             // "Resource temporarily unavailable" alone does not tell that a name server was asked.
             HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } =>
                 $"the host name cannot be resolved: {fault.Message}",
@@ -20,12 +22,21 @@ internal static class FailureText
         };
         for (var inner = fault.InnerException; inner is not null; inner = inner.InnerException)
         {
-            if (!text.Contains(inner.Message, StringComparison.Ordinal) && !OnlyPointsOn(inner))
-                text += text.Length == 0 ? inner.Message : ": " + inner.Message;
+            var message = inner is ObjectDisposedException ? "the connection was closed" : inner.Message;
+            if (!text.Contains(message, StringComparison.Ordinal) && !OnlyPointsOn(inner))
+                text += text.Length == 0 ? message : ": " + message;
         }
 
         return text;
     }
+
+    /// <summary>Adds the step that a request was waiting for, unless that was the response.</summary>
+    public static string AddStep(string timedOut, OperationCanceledException cancelled) =>
+        Find<UnconnectedException>(cancelled) is { } step ? $"{timedOut}: {step.Message}" : timedOut;
+
+    /// <returns>The outermost exception of this type; null if there is none.</returns>
+    public static T? Find<T>(Exception? failure)
+        where T : Exception => failure is null ? null : failure as T ?? Find<T>(failure.InnerException);
 
     private static bool OnlyPointsOn(Exception fault) =>
         fault.InnerException is not null

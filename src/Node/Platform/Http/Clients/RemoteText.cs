@@ -51,9 +51,10 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
         {
             throw new ComponentException($"{shown} cannot be read: {FailureText.Of(fault)}");
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (OperationCanceledException cancelled) when (!cancel.IsCancellationRequested)
         {
-            throw new ComponentException($"{shown}: no response within {options.PollTimeout.TotalSeconds} s");
+            throw new ComponentException(FailureText.AddStep(
+                $"{shown}: no response within {options.PollTimeout.TotalSeconds} s", cancelled));
         }
     }
 

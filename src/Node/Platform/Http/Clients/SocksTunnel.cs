@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -27,8 +28,7 @@ internal static class SocksTunnel
             proxy, [PasswordVersion, .. Counted(user.UserName), .. Counted(user.Password)], 2, cancel))[1] == Success);
         if (!isLetIn) throw new HttpRequestException("the proxy rejected the user name and password in its URL");
 
-        byte[] request =
-            [Version, Connect, 0, Name, .. Counted(target.Host), (byte)(target.Port >> 8), (byte)target.Port];
+        byte[] request = [Version, Connect, 0, .. Encode(target.Host), (byte)(target.Port >> 8), (byte)target.Port];
         var answer = await AskAsync(proxy, request, 5, cancel);
         if (answer[1] != Success) throw new HttpRequestException($"the proxy refused to connect: code {answer[1]}");
         // The rest of the proxy's own address, and its port.
@@ -42,6 +42,10 @@ internal static class SocksTunnel
         await proxy.ReadExactlyAsync(answer, cancel);
         return answer;
     }
+
+    private static byte[] Encode(string host) => IPAddress.TryParse(host, out var address)
+        ? [address.AddressFamily == AddressFamily.InterNetwork ? IPv4 : IPv6, .. address.GetAddressBytes()]
+        : [Name, .. Counted(host)];
 
     private static byte[] Counted(string text) => Encoding.UTF8.GetBytes(text) is { Length: <= byte.MaxValue } bytes
         ? [(byte)bytes.Length, .. bytes]

@@ -2,16 +2,25 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Weir.Node.Platform.Http.Certificates;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
+/// <summary>Learns which certificates a server has.</summary>
+internal interface IHandshakeObserver
+{
+    /// <summary>Called before the verification.</summary>
+    void NotePresented(X509Certificate2 leaf, X509Certificate2Collection others);
+
+    void NoteVerified(DateTime chainExpiry);
+}
+
 /// <summary>Certificates and trust of one client or listener, as they were when this was made.</summary>
 internal sealed class TlsMaterial
 {
-    private const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
-    private const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
+    private static readonly CertificateTrust SystemTrust = new(anchors: null, CertificateTrust.ServerPurpose);
 
     private readonly TlsOptions _options;
     private readonly SslStreamCertificateContext? _own;
@@ -25,6 +34,11 @@ internal sealed class TlsMaterial
         if (options.CaPem.Length > 0 || options.CaFile.Length > 0) _authorities = Load(ReadAuthorities, options.CaFile);
     }
 
+    /// <summary>Null for all clients but probes.</summary>
+    public IHandshakeObserver? Observer { get; init; }
+
+    public X509Certificate2? OwnCertificate => _own?.TargetCertificate;
+
     /// <summary>Tells when it is time for new material. Call it before the first one is made.</summary>
     public static WatchedFiles Watch(TlsOptions options) =>
         new(options.CaFile, options.CertificateFile, options.KeyFile);
@@ -33,68 +47,72 @@ internal sealed class TlsMaterial
     {
         TargetHost = _options.ServerName.Length > 0 ? _options.ServerName : null,
         EnabledSslProtocols = Protocols(_options.VersionMin) & ~NewerThan(_options.VersionMax),
-        RemoteCertificateValidationCallback = IsTrusted,
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            VerifyServer(certificate, chain, errors, _options.TrustsSystemToo, Observer),
+        CertificateChainPolicy = SystemTrust.CreatePolicy(),
+        AllowTlsResume = Observer is null, // a resumed session would hide a renewed certificate
         ClientCertificateContext = _own,
         // For the broker's client library, which takes a certificate and no chain.
         LocalCertificateSelectionCallback = _own is null ? null : (_, _, _, _, _) => _own.TargetCertificate,
     };
 
+    /// <summary>For an HTTPS proxy. Its certificate may come from the endpoint's CA or from the system's.</summary>
+    public SslClientAuthenticationOptions ToProxyOptions(string host)
+    {
+        var options = ToClientOptions();
+        options.TargetHost = host;
+        options.EnabledSslProtocols |= Protocols(TlsVersion.Default);
+        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            VerifyServer(certificate, chain, errors, trustsSystemToo: true, observer: null);
+        return options;
+    }
+
     /// <summary>For a listener: its certificate and, with authorities, the proof of clients.</summary>
-    public SslServerAuthenticationOptions ToServerOptions() => new()
+    public SslServerAuthenticationOptions ToServerOptions()
     {
-        EnabledSslProtocols = Protocols(_options.VersionMin),
-        ServerCertificateContext = _own,
-        ClientCertificateRequired = _authorities is not null,
-        AllowTlsResume = _authorities is null, // a resumed session has forgotten the client's intermediate authorities
-        RemoteCertificateValidationCallback = _authorities is null ? null : IsClientTrusted,
-    };
+        var trust = new CertificateTrust(_authorities, CertificateTrust.ClientPurpose);
+        return new SslServerAuthenticationOptions
+        {
+            EnabledSslProtocols = Protocols(_options.VersionMin),
+            ServerCertificateContext = _own,
+            ClientCertificateRequired = _authorities is not null,
+            AllowTlsResume = _authorities is null, // a resumed session has forgotten the client's intermediates
+            CertificateChainPolicy = trust.CreatePolicy(),
+            RemoteCertificateValidationCallback = _authorities is null ? null : (_, certificate, chain, _) =>
+                trust.FindClientProblem(certificate, chain) is { } problem
+                    ? throw new UntrustedCertificateException(problem) : true,
+        };
+    }
 
-    /// <inheritdoc cref="IsTrusted"/>
-    private bool IsClientTrusted(
-        object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
-        ProblemOf(certificate, chain, ClientPurpose) is not { } problem ? true
-            : throw new AuthenticationException($"the client's certificate is not trusted: {problem}");
-
-    /// <exception cref="AuthenticationException">It is not, and why: for a false .NET would say no more than that this
-    /// method was asked.</exception>
-    private bool IsTrusted(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    /// <param name="errors">Of the name, and of the runtime's chain to the system's roots.</param>
+    /// <exception cref="AuthenticationException">Says why it is rejected, which a false would not.</exception>
+    private bool VerifyServer(
+        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool trustsSystemToo,
+        IHandshakeObserver? observer)
     {
+        if (certificate is not X509Certificate2 leaf)
+            throw new AuthenticationException("the server presented no certificate");
+        observer?.NotePresented(leaf, chain!.ChainPolicy.ExtraStore);
+        var trustsSystem = trustsSystemToo || _authorities is null;
+        if (trustsSystem && errors == SslPolicyErrors.None)
+        {
+            observer?.NoteVerified(chain!.ChainElements.Min(element => element.Certificate.NotAfter));
+            return true;
+        }
+
         if (_options.InsecureSkipVerify) return true;
-        if (certificate is null) throw new AuthenticationException("the server presented no certificate");
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
-            throw new AuthenticationException($"the server's certificate is for other names: {NamesOf(certificate)}");
-        if (_options.TrustsSystemToo && errors == SslPolicyErrors.None) return true;
-        var problem = _authorities is not null ? ProblemOf(certificate, chain, ServerPurpose)
-            : errors == SslPolicyErrors.None ? null : TextOf(chain);
-        return problem is null ? true
-            : throw new AuthenticationException($"the server's certificate is not trusted: {problem}");
-    }
+        {
+            throw new AuthenticationException($"the server's certificate {CertificateText.Describe(leaf)} is for other "
+                + $"names: {CertificateText.ListNames(leaf)}");
+        }
 
-    private static string NamesOf(X509Certificate certificate)
-    {
-        using var leaf = new X509Certificate2(certificate);
-        var names = leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-        return names is null ? leaf.Subject : string.Join(", ",
-            names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(address => address.ToString())));
+        var own = new CertificateTrust(_authorities, CertificateTrust.ServerPurpose);
+        CertificateTrust[] trusts = trustsSystem && _authorities is not null ? [own, SystemTrust] : [own];
+        var expiry = CertificateTrust.VerifyServer(trusts, leaf, chain);
+        observer?.NoteVerified(expiry);
+        return true;
     }
-
-    /// <param name="purpose">Server or client authentication.</param>
-    /// <returns>Null where one of our authorities has issued it.</returns>
-    private string? ProblemOf(X509Certificate? certificate, X509Chain? chain, string purpose)
-    {
-        if (certificate is null) return "none was presented";
-        using var own = new X509Chain();
-        own.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        own.ChainPolicy.CustomTrustStore.AddRange(_authorities!);
-        own.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        own.ChainPolicy.ApplicationPolicy.Add(new Oid(purpose));
-        if (chain is not null) own.ChainPolicy.ExtraStore.AddRange(chain.ChainPolicy.ExtraStore);
-        using var presented = new X509Certificate2(certificate);
-        return own.Build(presented) ? null : TextOf(own);
-    }
-
-    private static string TextOf(X509Chain? chain) =>
-        chain?.ChainStatus is [var first, ..] ? first.StatusInformation.TrimEnd('.') : "its issuer is not known";
 
     /// <param name="files">Named where their contents are of no use.</param>
     private static T Load<T>(Func<T> read, params string[] files)

@@ -88,7 +88,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>Nobody can ask anything but the probes: an operator has to set a token.</summary>
     public bool IsShut => isPublic && !token.IsSet && _options.Auth?.Basic is null;
 
-    public HttpsConnectionAdapterOptions Tls() => AdminTls.Load(_tls!);
+    public HttpsConnectionAdapterOptions Tls() => AdminTls.Load(_tls!, Log);
 
     /// <summary>Whether the listener would have to start again to do as the block says.</summary>
     public bool NeedsRestartFor(HttpBlockOptions changed) =>

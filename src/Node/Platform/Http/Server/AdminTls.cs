@@ -2,13 +2,19 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Weir.Node.Platform.Http.Certificates;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Http.Server;
 
 /// <summary>TLS of the admin listener, from the <c>http.tls</c> block.</summary>
 internal static class AdminTls
 {
+    /// <summary>The key in a connection's items for the reason why its client certificate was rejected.</summary>
+    public static readonly object Rejection = new();
+
     private static readonly string[] VersionNames = ["TLS10", "TLS11", "TLS12", "TLS13"];
 
 #pragma warning disable SYSLIB0039, CA5397, CA5398 // the operator's file asks for these versions by name
@@ -21,30 +27,50 @@ internal static class AdminTls
     /// <exception cref="IOException">A certificate or key cannot be read, is malformed, or they do not
     /// match.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read a file.</exception>
-    public static HttpsConnectionAdapterOptions Load(HttpTlsOptions options)
+    /// <param name="log">Receives rejected client certificates, rate-limited.</param>
+    public static HttpsConnectionAdapterOptions Load(HttpTlsOptions options, IProcessLog? log = null)
     {
         _ = TryParseClientAuth(options.ClientAuthType, out var mode, out var verify);
         _ = TryParseVersions(options.MinVersion, options.MaxVersion, out var protocols);
         var (gate, files) = (new Lock(), new WatchedFiles(options.CertFile, options.KeyFile, options.ClientCaFile));
         var current = Read(options);
         var ciphers = CipherSuites.CreatePolicy(options.CipherSuites);
+        var logged = new RequestRate(perSecond: 1.0 / 60, burst: 5, TimeProvider.System);
         return new HttpsConnectionAdapterOptions
         {
-            // Kestrel wants to be given a certificate. The context takes its place.
-            ServerCertificate = current.Own.TargetCertificate,
-            OnAuthenticate = (_, handshake) =>
+            // Kestrel wants a certificate or a selector, and would download the issuers of a certificate.
+            ServerCertificateSelector = (_, _) => null,
+            OnAuthenticate = (connection, handshake) =>
             {
                 lock (gate) current = files.HaveChanged() ? TryRead(options) ?? current : current;
-                (handshake.ServerCertificate, handshake.ServerCertificateContext) = (null, current.Own);
+                handshake.ServerCertificateSelectionCallback = null;
+                handshake.ServerCertificateContext = current.Own;
                 // A resumed session has forgotten the client's intermediate authorities.
                 handshake.AllowTlsResume = !verify;
                 handshake.CipherSuitesPolicy = ciphers;
+                handshake.ClientCertificateRequired = mode != ClientCertificateMode.NoCertificate;
+                handshake.CertificateChainPolicy = current.Trust.CreatePolicy();
+                handshake.RemoteCertificateValidationCallback = (_, client, chain, _) =>
+                    Admit(connection, client, chain);
             },
-            ClientCertificateMode = mode,
             SslProtocols = protocols,
-            ClientCertificateValidation = (certificate, shown, _) =>
-                !verify || IsTrusted(certificate, shown, current.Authorities),
         };
+
+        bool Admit(ConnectionContext connection, X509Certificate? client, X509Chain? chain)
+        {
+            var isChecked = client is null ? mode == ClientCertificateMode.RequireCertificate : verify;
+            if (!isChecked || current.Trust.FindClientProblem(client, chain) is not { } problem) return true;
+            connection.Items[Rejection] = problem;
+            // Health checks and scans present no certificate.
+            if (client is not null && logged.TryTake())
+            {
+                log?.Write(LogSeverity.Warn, "tls", "rejected a client certificate",
+                    new("listener", $"{connection.LocalEndPoint}"), new("client", $"{connection.RemoteEndPoint}"),
+                    new("reason", problem));
+            }
+
+            return false;
+        }
     }
 
     public static bool TryParseClientAuth(string name, out ClientCertificateMode mode, out bool verify)
@@ -81,7 +107,10 @@ internal static class AdminTls
         {
             var pem = options.CertPem.Length > 0 ? options.CertPem : File.ReadAllText(options.CertFile);
             var key = options.KeyPem.IsEmpty ? File.ReadAllText(options.KeyFile) : options.KeyPem.Reveal();
-            return new Material(CertificateChain.Of(pem, key), Authorities(options));
+            var authorities = Authorities(options);
+            // Senders often present their server certificate, so any purpose is accepted.
+            var trust = new CertificateTrust(authorities.Count > 0 ? authorities : null, purpose: null);
+            return new Material(CertificateChain.Of(pem, key), trust);
         }
         catch (CryptographicException unusable)
         {
@@ -113,18 +142,5 @@ internal static class AdminTls
             $"http.tls: {place} contains no certificate: expected the client CA in PEM format");
     }
 
-    /// <param name="shown">Has the intermediate authorities that the client has sent.</param>
-    private static bool IsTrusted(
-        X509Certificate2 certificate, X509Chain? shown, X509Certificate2Collection authorities)
-    {
-        using var chain = new X509Chain();
-        // Without authorities of its own, those of the host count.
-        if (authorities.Count > 0) chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        if (shown is not null) chain.ChainPolicy.ExtraStore.AddRange(shown.ChainPolicy.ExtraStore);
-        return chain.Build(certificate);
-    }
-
-    private sealed record Material(SslStreamCertificateContext Own, X509Certificate2Collection Authorities);
+    private sealed record Material(SslStreamCertificateContext Own, CertificateTrust Trust);
 }

@@ -32,6 +32,7 @@ internal static class AnswerFaults
         401 or 403 => EndpointFaults.Unauthorized,
         404 when answer.Detail.Contains(StoreFlag, StringComparison.Ordinal) => EndpointFaults.StoreDisabled,
         < 400 or 404 or 405 => EndpointFaults.WrongUrl,
+        407 => EndpointFaults.ProxyFailed,
         408 => EndpointFaults.Timeout,
         429 when Rejections.Classify(answer.Detail) == RejectionFaults.StreamLimit => RejectionFaults.StreamLimit,
         429 => EndpointFaults.RateLimited,

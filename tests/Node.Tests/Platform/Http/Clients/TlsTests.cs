@@ -53,7 +53,8 @@ public sealed class TlsTests : IDisposable
             "TLS handshake failed: the server's certificate is not trusted: ", answers[0].Detail,
             StringComparison.Ordinal);
         Assert.Equal(
-            "TLS handshake failed: the server's certificate is for other names: elsewhere.example", answers[1].Detail);
+            "TLS handshake failed: the server's certificate \"CN=elsewhere.example\" "
+            + "(valid until 2099-01-01 00:00 UTC) is for other names: elsewhere.example", answers[1].Detail);
     }
 
     [Fact]

@@ -2,17 +2,26 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Weir.Node.Platform.Http;
+namespace Weir.Node.Platform.Http.Certificates;
 
 /// <summary>What one side of a TLS connection shows of itself.</summary>
 internal static class CertificateChain
 {
+    private const string Ed25519 = "1.3.101.112", Ed448 = "1.3.101.113";
+
     /// <param name="pem">The certificate, then the intermediate authorities that the other side may not know.</param>
     /// <exception cref="CryptographicException">One is malformed, or the key is not the certificate's.</exception>
     public static SslStreamCertificateContext Of(string pem, string? key)
     {
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(pem);
+        var algorithm = chain.Count > 0 ? chain[0].GetKeyAlgorithm() : "";
+        if (algorithm is Ed25519 or Ed448)
+        {
+            throw new CryptographicException($"{(algorithm == Ed448 ? "Ed448" : "Ed25519")} keys are not supported: "
+                + "use a certificate with an RSA or ECDSA (P-256, P-384, P-521) key");
+        }
+
         try
         {
             return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(pem, key), chain, offline: true);

@@ -1,0 +1,27 @@
+using System.Net;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>One request of an HTTP probe. Redirects change it by the rules of Go's client.</summary>
+internal sealed record ProbeHop(Uri Url, HttpMethod Method, ReadOnlyMemory<byte> Body)
+{
+    /// <summary>Whether the module's <c>Host</c> header is sent. It survives only relative redirects.</summary>
+    public bool KeepsHost { get; init; } = true;
+
+    /// <returns>Null if the response is not a redirect that can be followed.</returns>
+    public ProbeHop? Follow(HttpResponseMessage response)
+    {
+        var location = response.Headers.Location;
+        if (location is null || !Uri.TryCreate(Url, location, out var url) || url.Scheme is not ("http" or "https"))
+            return null;
+        var isRelative = !location.IsAbsoluteUri && url.Authority == Url.Authority;
+        var next = this with { Url = url, KeepsHost = KeepsHost && isRelative };
+        return response.StatusCode switch
+        {
+            HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect => next,
+            HttpStatusCode.MovedPermanently or HttpStatusCode.Found or HttpStatusCode.SeeOther =>
+                next with { Method = Method == HttpMethod.Head ? Method : HttpMethod.Get, Body = default },
+            _ => null,
+        };
+    }
+}

@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Weir.Node.Platform.Http.Certificates;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Chooses how a request connects. In two cases, Weir's first choice is not what Go's client does, and users
+/// depend on each: a <c>Host</c> header names the TLS server, and some settings tunnel plain HTTP through the proxy. If
+/// the first choice is refused, nothing has been sent, and the request is repeated in Go's way.</summary>
+internal sealed class FallbackHandler(HttpClientOptions options, HttpMessageHandler inner) : DelegatingHandler(inner)
+{
+    /// <summary>With more servers, all are tried anew.</summary>
+    private const int ServersMax = 4096;
+
+    private readonly ConcurrentDictionary<string, Choice> _choices = new(concurrencyLevel: 1, capacity: 1);
+    private readonly string _serverName = options.Tls?.ServerName ?? "";
+    private readonly bool _hasConnectHeaders = options.Proxy.ConnectHeaders.Count > 0;
+
+    private enum Choice
+    {
+        Untried,
+
+        /// <summary>The first choice has worked.</summary>
+        First,
+
+        /// <summary>The latest request has succeeded in Go's way.</summary>
+        Fallback,
+    }
+
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
+    {
+        var url = request.RequestUri!;
+        var isSecure = url.Scheme == Uri.UriSchemeHttps;
+        new ConnectionAttempt
+        {
+            ServerName = _serverName.Length == 0 && _hasConnectHeaders ? url.IdnHost : _serverName,
+            AlwaysTunnels = options.Proxy.IsForGrpc || _hasConnectHeaders || _serverName.Length > 0,
+        }.AttachTo(request);
+        var hasFallback = _hasConnectHeaders || _serverName.Length > 0
+            ? !isSecure : isSecure && request.Headers.Host is not null;
+        // gRPC always tunnels, and verifies the certificate against its authority, which is the Host header.
+        return hasFallback && !options.Proxy.IsForGrpc
+            ? SendEitherWayAsync(request, isSecure, cancel) : base.SendAsync(request, cancel);
+    }
+
+    private async Task<HttpResponseMessage> SendEitherWayAsync(
+        HttpRequestMessage request, bool isSecure, CancellationToken cancel)
+    {
+        var url = request.RequestUri!;
+        var server = $"{url.Scheme}://{url.Authority}";
+        var choice = _choices.GetValueOrDefault(server);
+        if (choice != Choice.Fallback)
+        {
+            try
+            {
+                var first = await base.SendAsync(request, cancel);
+                if (choice != Choice.First) Remember(server, Choice.First);
+                return first;
+            }
+            catch (HttpRequestException failure) when (isSecure ? IsWrongName(failure, choice) : IsNoTunnel(failure))
+            {
+                // Continues in Go's way.
+            }
+        }
+
+        if (isSecure && !options.AlwaysSendsHost) request.Headers.Host = null;
+        new ConnectionAttempt { ServerName = url.IdnHost }.AttachTo(request);
+        var next = Choice.Untried;
+        try
+        {
+            var response = await base.SendAsync(request, cancel);
+            if (response.IsSuccessStatusCode) next = Choice.Fallback;
+            return response;
+        }
+        finally
+        {
+            if (next != choice) Remember(server, next);
+        }
+    }
+
+    /// <summary>A server that does not know a name presents another certificate, sends an alert or hangs up. Once it
+    /// has known the name, its failures must not divert data to another virtual host.</summary>
+    private static bool IsWrongName(HttpRequestException failure, Choice choice) =>
+        choice == Choice.Untried && failure.HttpRequestError == HttpRequestError.SecureConnectionError
+        && failure.InnerException is not (UntrustedCertificateException or ClientCertificateException);
+
+    private static bool IsNoTunnel(HttpRequestException failure) =>
+        failure is ProxyException { Refusal: not TunnelRefusal.None };
+
+    private void Remember(string server, Choice choice)
+    {
+        if (_choices.Count >= ServersMax) _choices.Clear();
+        _choices[server] = choice;
+    }
+}

@@ -1,0 +1,99 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Weir.Node.Platform.Http.Certificates;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Explains a TLS connection that ends before its first byte. With TLS 1.3, the client's handshake is over
+/// before the server checks its certificate, so a rejection surfaces in whichever read or write comes next.</summary>
+/// <param name="own">Null if the client has no certificate.</param>
+internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? own, ConnectionAttempt attempt) : Stream
+{
+    private readonly bool _isHttp2 = inner.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
+    private volatile bool _isAccepted;
+    private volatile bool _isDisposed;
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _isAccepted ? inner.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _isAccepted ? inner.WriteAsync(buffer, cancellationToken) : WriteFirstAsync(buffer, cancellationToken);
+
+    public override int Read(byte[] buffer, int offset, int count) => inner.Read(buffer, offset, count);
+
+    public override void Write(byte[] buffer, int offset, int count) => inner.Write(buffer, offset, count);
+
+    public override void Flush() => inner.Flush();
+
+    public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        _isDisposed = true;
+        if (disposing) inner.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancel)
+    {
+        int read;
+        try
+        {
+            read = await inner.ReadAsync(buffer, cancel);
+        }
+        catch (IOException failure) when (!_isDisposed)
+        {
+            throw Explain(failure);
+        }
+
+        // The runtime waits for data with empty buffers.
+        if (read == 0 && !buffer.IsEmpty) throw Explain(null);
+        _isAccepted = read > 0;
+        return read;
+    }
+
+    private async ValueTask WriteFirstAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancel)
+    {
+        try
+        {
+            await inner.WriteAsync(buffer, cancel);
+        }
+        catch (IOException failure) when (!_isDisposed && !_isAccepted)
+        {
+            throw Explain(failure);
+        }
+    }
+
+    private IOException Explain(IOException? failure) =>
+        attempt.Rejection = ClientCertificateException.FromAlert(failure, own) ?? attempt.Rejection ?? Guess(failure);
+
+    /// <summary>Some servers send no alert, and a reset can overtake one.</summary>
+    private IOException Guess(IOException? failure)
+    {
+        if (failure?.GetBaseException() is CryptographicException) return failure;
+        var text = "the server closed the connection after the TLS handshake, without a response: it may " + (
+            own is null ? "require a client certificate"
+            : $"have rejected our client certificate {CertificateText.Describe(own)}");
+        // An HTTP/2 server speaks first. Over HTTP/1.1, a server that fails at the request looks the same.
+        return own is not null || _isHttp2 ? new ClientCertificateException(text) : new IOException(text);
+    }
+}
