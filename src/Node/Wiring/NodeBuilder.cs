@@ -109,7 +109,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var graph = new Graph(factory.Make, Labels, Events, time);
         var lacksPeers = ExpectsPeers && fleet is NoFleet;
         if (lacksPeers) Log.Write(LogSeverity.Warn, "cluster", UnsharedWork.Fault.Message);
-        shown.AddRange(() => cluster.Shown, () => lacksPeers ? UnsharedWork.Mark(graph.Components) : graph.Components);
+        shown.AddRange(() => cluster.Shown, FollowComponents(graph, lacksPeers));
 
         var host = new Supervisor(Environment.MachineName, "host", Events, time);
         host.Adopt(graph.Supervisor);
@@ -122,6 +122,16 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         };
         shown.AddRange(() => node.FailedTasks, () => alerts?.Shown ?? [], () => ListStoreNotes(copy));
         return await cluster.Exits.WatchAsync(() => use(node));
+    }
+
+    private Func<IEnumerable<ComponentState>> FollowComponents(Graph graph, bool lacksPeers)
+    {
+        var certificates = new OwnCertificates(Time);
+        return () =>
+        {
+            var components = certificates.AddNotes(graph.Components);
+            return lacksPeers ? UnsharedWork.Mark(components) : components;
+        };
     }
 
     private ComponentState FitRemedies(ComponentState component) =>

@@ -24,8 +24,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     /// <summary>A probe's duration varies, so two that are scraped a minute apart can end a little closer.</summary>
     private const double ProbeTolerance = 0.9;
 
-    /// <summary>Of a certificate's lifetime. ACME clients renew when a third is left, or earlier.</summary>
-    private const double WarningShareMax = 0.25, CriticalShareMax = 0.1;
+    /// <summary>Of a certificate's lifetime.</summary>
+    private const double CriticalShareMax = 0.1;
 
     private static readonly TimeSpan CriticalValidity = TimeSpan.FromDays(3);
 
@@ -164,7 +164,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     {
         var threshold = Threshold;
         if (reading.Check == HostCheck.Certificate)
-            return Validity.TotalDays < threshold && ShareLeft < WarningShareMax;
+            return CertificateExpiry.IsDue(Validity, ShareLeft, threshold);
         if (alert?.Threshold != threshold) return reading.Value >= threshold;
         return reading.Check is not (HostCheck.Disk or HostCheck.Inodes)
             || reading.Value >= Math.Max(threshold - ClearPercentBelow, (threshold + 1) / 2);

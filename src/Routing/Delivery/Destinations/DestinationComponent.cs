@@ -18,7 +18,7 @@ namespace Weir.Routing.Delivery.Destinations;
 /// for it; null: there is no cluster.</param>
 public abstract class DestinationComponent<TOptions, TEndpoint>(
     IComponentHost host, NodeDelivery delivery, IClusterWriters? writers, Func<string, bool>? isUndefined)
-    : Component<TOptions>(host)
+    : Component<TOptions>(host), ILoadedOptions
     where TOptions : class
     where TEndpoint : class, IEndpointOptions
 {
@@ -56,6 +56,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     public override object? Status => Lanes.ToList();
 
     internal ISettingFiles Files { get; init; } = new NoSettingFiles();
+
+    IEnumerable<object> ILoadedOptions.LoadedOptions => Tenants.FileEntries;
 
     private TenantDirectory Tenants =>
         field ??= new(Files, new TenantRetries(Files, () => Lanes, Delivery.Pauses), PublishAsync, Time);

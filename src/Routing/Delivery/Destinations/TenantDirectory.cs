@@ -28,6 +28,9 @@ internal sealed class TenantDirectory(
     /// <summary>The first suspect value in the files; null if there is none.</summary>
     public Fault? Note => _files.Values.Select(file => file.Note).FirstOrDefault(note => note is not null);
 
+    /// <summary>The tenants of all files.</summary>
+    public IEnumerable<TenantOptions> FileEntries => _files.Values.SelectMany(file => file.Tenants ?? []);
+
     /// <summary>Loads the tenants of new settings, and publishes both.</summary>
     public async ValueTask ApplyAsync(
         DestinationSettings settings, IReadOnlyList<(EndpointTenants Tenants, EndpointTenantOptions Options)> endpoints)

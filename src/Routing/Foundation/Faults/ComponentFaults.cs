@@ -26,6 +26,15 @@ internal static class ComponentFaults
         Effect = HealthEffect.Blocked,
     };
 
+    public static readonly FaultKind CertificateExpiring = new("component.certificate_expiring", FaultLevel.Note)
+    {
+        Meaning = "A certificate that Weir presents has expired, or has less than 14 days (`certificate_days`) and "
+            + "less than a quarter of its lifetime left.",
+        Cause = "Weir's certificate {name} in {subject} [[{has_expired:if}expired]][[{has_expired:unless}expires]] "
+            + "on {date}",
+        Remedy = "renew the certificate[[{is_inline:unless}; Weir loads the new files without a reload]]",
+    };
+
     public static readonly FaultKind Unclassified = new("component.unclassified", FaultLevel.Error)
     {
         Meaning = "A problem that was reported as text without a code, as nodes of 0.3.0 and earlier do. It is a "

@@ -12,7 +12,8 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 /// <param name="createSocket">Null: the system call.</param>
 internal sealed class BlackboxComponent(
     IComponentHost host, ExporterPages pages,
-    Func<AddressFamily, SocketType, ProtocolType, Socket>? createSocket = null) : Component<BlackboxOptions>(host)
+    Func<AddressFamily, SocketType, ProtocolType, Socket>? createSocket = null)
+    : Component<BlackboxOptions>(host), ILoadedOptions
 {
     private readonly Lock _reporting = new();
     private IcmpSockets? _icmp;
@@ -22,6 +23,9 @@ internal sealed class BlackboxComponent(
 
     /// <inheritdoc/>
     public override object? Status => _prober?.Statuses;
+
+    /// <inheritdoc/>
+    public IEnumerable<object> LoadedOptions { get; private set; } = [];
 
     /// <inheritdoc/>
     public override ValueTask DisposeAsync()
@@ -48,6 +52,7 @@ internal sealed class BlackboxComponent(
         var prober = new BlackboxProber(modules, addresses, options.TimeoutMargin, icmp, Time);
         if (_prober is not null) prober.Succeed(_prober);
         _prober = prober;
+        LoadedOptions = modules.Values;
         var before = _page;
         _page = pages.Add(Id, _prober);
         before?.Dispose();

@@ -1,0 +1,8 @@
+namespace Weir.Routing.Pipeline.Components;
+
+/// <summary>A component with option records outside its arguments, such as the entries of a tenants file.</summary>
+internal interface ILoadedOptions
+{
+    /// <summary>Any thread.</summary>
+    IEnumerable<object> LoadedOptions { get; }
+}
