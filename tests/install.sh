@@ -57,6 +57,7 @@ if [[ ${1:-all} != fast && ${1:-all} != simulations ]]; then
   need /usr/sbin/nginx nginx
   need caddy caddy
   need /usr/sbin/haproxy haproxy
+  need tinyproxy tinyproxy-bin
   need kcat kcat
   need debootstrap debootstrap
   need systemd-nspawn systemd-container

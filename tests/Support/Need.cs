@@ -30,8 +30,10 @@ public enum Need
     Postgres,
     ProcessExporter,
     Prometheus,
+    Promtail,
     Pushgateway,
     RabbitMq,
     Release030,
+    Tinyproxy,
     Tmux,
 }
