@@ -45,6 +45,9 @@ internal sealed class NodeProcess(
     private readonly MetricRegistry _metrics = new();
     private readonly LabelSets _labels = new();
     private readonly ServiceManager _manager = new(Environment.GetEnvironmentVariable, TimeProvider.System);
+    private readonly DockerSocketWatch _docker =
+        new(Environment.GetEnvironmentVariable, Path.Exists, TimeProvider.System);
+
     private volatile string _unready = "the configuration is not loaded yet";
     private ConfigurationState? _state;
 
@@ -230,10 +233,13 @@ internal sealed class NodeProcess(
         }
     }
 
-    private Task WatchConfigurationAsync(LiveConfiguration configuration, CancellationToken stop) =>
-        settings is { WatchesConfiguration: true, Configuration: { } path, Server: null }
+    private Task WatchConfigurationAsync(LiveConfiguration configuration, CancellationToken stop)
+    {
+        if (IsBuiltIn()) return _docker.RunAsync(configuration.ReloadAsync, stop);
+        return settings is { WatchesConfiguration: true, Configuration: { } path, Server: null }
             ? new ConfigurationWatch(path, log, _time).RunAsync(early!.Files, configuration.ReloadAsync, stop)
             : Task.CompletedTask;
+    }
 
     private List<IAdminRoutes> CreateRoutes(
         BuiltNode node, LiveConfiguration configuration, ConfigurationState state, LogStore? store) =>
@@ -252,7 +258,7 @@ internal sealed class NodeProcess(
     private ReadConfiguration Read(AdminServer server, AdminAccess access) => managed is not null ? managed.Read()
         : settings.Configuration is { } path ? reader.ReadPath(path)
         : reader.Read([new SourceFile(BuiltInConfiguration.Name, BuiltInConfiguration.Compose(
-            Environment.GetEnvironmentVariable, Path.Exists,
+            Environment.GetEnvironmentVariable, _docker.CheckSocket,
             settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push").ToString(), access.OwnToken,
             SystemLogChoice.Read(settings.StoragePath)))]);
 
