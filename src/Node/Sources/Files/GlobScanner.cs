@@ -37,7 +37,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
 
     /// <returns>The gap to leave before the next call.</returns>
     public async Task<TimeSpan> ScanAsync(
-        IEnumerable<WatchedGlob> globs, Action<WatchedGlob> scan, CancellationToken cancel)
+        IReadOnlyList<WatchedGlob> globs, Action<WatchedGlob> scan, CancellationToken cancel)
     {
         foreach (var stall in _stalls.Values.Where(stall => stall.Scan.IsCompleted).ToList())
         {
@@ -47,17 +47,15 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
         }
 
         var left = globs.Where(glob => !_stalls.ContainsKey(glob)).ToList();
-        var duration = TimeSpan.Zero;
         while (left.Count > 0)
         {
-            var started = time.GetTimestamp();
-            var stalls = Stalled;
             left = await ScanUntilStallAsync(Choose(left), scan, cancel);
             cancel.ThrowIfCancellationRequested();
-            if (Stalled == stalls) duration = time.GetElapsedTime(started); // a stalled glob has its own gap
         }
 
-        return GetGap(duration);
+        // A stalled glob has a gap of its own.
+        var ticks = globs.Where(glob => !_stalls.ContainsKey(glob)).Sum(glob => glob.Duration.Ticks);
+        return GetGap(TimeSpan.FromTicks(ticks));
     }
 
     private static TimeSpan GetGap(TimeSpan duration) =>
@@ -65,8 +63,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
 
     private TimeSpan GetRest(Stall stall)
     {
-        var ended = stall.Glob.ScannedAt;
-        var rest = GetGap(time.GetElapsedTime(stall.Since, ended) + StalledAfter) - time.GetElapsedTime(ended);
+        var rest = GetGap(stall.Glob.Duration) - time.GetElapsedTime(stall.Glob.ScannedAt);
         return rest > TimeSpan.Zero ? rest : TimeSpan.Zero;
     }
 

@@ -23,6 +23,9 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     /// <summary>The timestamp at which the last scan returned.</summary>
     public long ScannedAt => Volatile.Read(ref _scannedAt);
 
+    /// <summary>How long the last scan took, without the wait for a thread.</summary>
+    public TimeSpan Duration { get; private set; }
+
     public IReadOnlyList<Fault> FindFaults() => _hangs.FindFaults(Path);
 
     /// <summary>Scans that hang have left no thread for it, so it is reported like them.</summary>
@@ -30,12 +33,14 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     {
         if (!_isPostponed) _hangs.SetAccessing(true);
         _isPostponed = true;
+        Duration = TimeSpan.Zero;
     }
 
     /// <summary>Blocks for as long as the file system does.</summary>
     public void Scan(long youngerThan, LogFileSystem fileSystem)
     {
         _isPostponed = false;
+        var started = time.GetTimestamp();
         var result = _hangs.Watch(() =>
         {
             var found = query.Find(youngerThan, fileSystem);
@@ -45,6 +50,7 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
         // Equal names are reused, so that no scan leaves thousands of objects to the older generations.
         var before = _result?.Files ?? [];
         _result = before.SequenceEqual(result.Files) ? result with { Files = before } : result;
+        Duration = time.GetElapsedTime(started);
         Volatile.Write(ref _scannedAt, time.GetTimestamp());
     }
 
