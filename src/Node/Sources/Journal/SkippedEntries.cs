@@ -84,6 +84,8 @@ internal sealed class SkippedEntries(JournalSetting setting, IJournal whole, boo
         // A postponed check also misses files that were read. A single number is a write that journald has repeated.
         var hasAllFiles = !headers.Contains(null) && (!isJournald || JournalAccess.IsOfHost(setting.Options.Path));
         if (!isNumbered || left <= 1 || !hasAllFiles || _isPostponed || from.StoredAt < FollowedSince) return isLoss;
+        // A flush copies the volatile journal under new numbers, and then removes it.
+        if (files.Exists(file => file.First > from.Number && file.FirstAt < from.StoredAt)) return isLoss;
         var removed = Math.Min(left, CountUncovered(files, from.Number, to.Number));
         if (removed > 0) setting.Losses.ReportRemoved(from.Cursor, removed);
         return isLoss || removed > 0;
