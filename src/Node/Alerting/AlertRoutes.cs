@@ -50,6 +50,8 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             .Select(id => node.Cluster.Members.Find(id)?.State)
             .FirstOrDefault(one => one?.Alerting?.IsEvaluating == true);
         var state = service.State.List();
+        if (tenants is not null) // such a reader sees nothing about containers
+            foreach (var copy in state.Events) copy.Annotations.Remove(HostAlerts.DeployAnnotation);
         var shown = settings.IsConfigured || node.IsWriter ? state
             : node.IsHost ? AlertListing.Empty : state.SelectFindings();
         var gaps = tenants is null ? service.Hosts.ListUnchecked() : [];

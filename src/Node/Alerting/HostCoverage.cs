@@ -24,7 +24,11 @@ internal sealed class HostCoverage
     {
         _node = node;
         _state = state;
-        if (machine is not null) _checker = new HostChecker(machine, node.Time, WakeIfAlone) { Traces = node.Traces };
+        if (machine is null) return;
+        _checker = new HostChecker(machine, node.Time, WakeIfAlone)
+        {
+            Traces = node.Traces, Deployed = () => node.Cluster.Presence.Changed(),
+        };
     }
 
     /// <summary>What the node tells the writers.</summary>

@@ -7,11 +7,13 @@ namespace Weir.Node.Docker;
 /// <c>StopTimeout</c> beyond the range of <see cref="TimeSpan"/>.</remarks>
 public sealed record ContainerDetails(
     DateTime Created, long RestartCount, InspectedConfig? Config, InspectedState? State,
-    InspectedHostConfig? HostConfig, string Name = "");
+    InspectedHostConfig? HostConfig, string Name = "", string? Image = null);
 
 public sealed record InspectedConfig(bool Tty, IList<string>? Env, string? Image);
 
-public sealed record InspectedState(string? Status, bool Running, long Pid, string? StartedAt, string? FinishedAt);
+public sealed record InspectedState(
+    string? Status, bool Running, long Pid, string? StartedAt, string? FinishedAt, string? Error = null,
+    bool OOMKilled = false);
 
 public sealed record InspectedHostConfig(
     InspectedLogConfig? LogConfig, bool AutoRemove = false, InspectedRestartPolicy? RestartPolicy = null);

@@ -37,6 +37,17 @@ internal static class DockerAnswers
     public static DateTimeOffset GetFinishedAt(this ContainerDetails container) =>
         ReadTime(container.State?.FinishedAt);
 
+    public static bool HasRestartPolicy(this ContainerDetails container) =>
+        container.HostConfig?.RestartPolicy?.Name is not (null or "" or "no");
+
+    /// <returns>Why its last start has failed, without the prefixes of containerd and runc; "" if it has not.</returns>
+    public static string GetStartError(this ContainerDetails? container)
+    {
+        const string Suffix = ": unknown"; // containerd's class of the error
+        var error = (container?.State?.Error ?? "").Split("unable to start container process: ")[^1];
+        return error.EndsWith(Suffix, StringComparison.Ordinal) ? error[..^Suffix.Length] : error;
+    }
+
     /// <returns>The container that the event is about; "" when it is about none.</returns>
     public static string GetContainerId(this Message change) => change switch
     {

@@ -6,12 +6,11 @@ namespace Weir.Node.HostChecks;
 
 /// <summary>The recent crashes and kills of one engine's containers, and which of them are unhealthy. It decides
 /// without I/O or a clock. One caller at a time.</summary>
-internal sealed class ContainerHistory
+internal sealed class ContainerHistory(EngineRecord record)
 {
     /// <summary>Of each collection. A crash loop adds some 15 incidents in ten minutes.</summary>
     private const int EntriesMax = 4096;
 
-    private readonly List<Incident> _incidents = [];
     private readonly Dictionary<string, ContainerOwner> _unhealthy = [];
 
     /// <summary>The latest kill for lack of memory.</summary>
@@ -36,7 +35,7 @@ internal sealed class ContainerHistory
             case ["start"]:
                 return _unhealthy.Remove(id);
             case ["oom"]:
-                Add(new Incident(HostCheck.Memory, id, owner, at));
+                Add(CreateIncident(HostCheck.Memory, owner, at));
                 return true;
             case ["die"]:
                 return TakeExit(id, owner, classified, at);
@@ -53,43 +52,55 @@ internal sealed class ContainerHistory
     /// <returns>A reading for each check and service.</returns>
     public List<HostReading> Read(DateTimeOffset now)
     {
-        _incidents.RemoveAll(one => now - one.At
-            >= (one.Check == HostCheck.Memory ? HostCheckLimits.KillWindow : HostCheckLimits.CrashWindow));
-        var unhealthy = _unhealthy.Select(one => new Incident(HostCheck.Health, one.Key, one.Value, now));
+        var recent = record.Incidents.Where(incident => IsRecent(incident, now)).ToList();
+        record.Incidents.Clear();
+        record.Incidents.Add(recent);
+        var unhealthy = _unhealthy.Values.Select(owner => CreateIncident(HostCheck.Health, owner, now));
         return
         [
-            .. from incident in _incidents.Concat(unhealthy)
-               group incident by (incident.Check, incident.Owner.Project, incident.Owner.Service) into same
+            .. from incident in recent.Concat(unhealthy)
+               group incident by (incident.Check, incident.Project, incident.Service) into same
                let latest = same.Last()
                select new HostReading
                {
-                   Check = latest.Check, Subject = latest.Owner.Service, Project = latest.Owner.Project,
-                   Container = latest.Owner.Container, Detail = latest.ExitCode, Value = same.Count(),
-                   FirstAt = same.First().At.ToUnixTimeMilliseconds(), LastAt = latest.At.ToUnixTimeMilliseconds(),
+                   Check = latest.Check, Subject = latest.Service, Project = latest.Project,
+                   Container = latest.Container, Detail = latest.ExitCode, Value = same.Count(),
+                   FirstAt = same.First().At, LastAt = latest.At,
                },
         ];
     }
+
+    /// <summary>An incident lies in the future if the clock was set back.</summary>
+    private static bool IsRecent(IncidentRecord incident, DateTimeOffset now)
+    {
+        var window = incident.Check == HostCheck.Memory ? HostCheckLimits.KillWindow : HostCheckLimits.CrashWindow;
+        return Math.Abs(now.ToUnixTimeMilliseconds() - incident.At) < window.TotalMilliseconds;
+    }
+
+    private static IncidentRecord CreateIncident(
+        HostCheck check, ContainerOwner owner, DateTimeOffset at, string exitCode = "") => new()
+    {
+        Check = check, Project = owner.Project, Service = owner.Service, Container = owner.Container,
+        At = at.ToUnixTimeMilliseconds(), ExitCode = exitCode,
+    };
 
     private bool TakeExit(string id, ContainerOwner owner, ClassifiedEvent exit, DateTimeOffset at)
     {
         var wasUnhealthy = _unhealthy.Remove(id);
         var isCrash = exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory;
         // Podman has no event "oom".
-        if (exit.Message.FindAttribute("oomKilled") == "true") Add(new Incident(HostCheck.Memory, id, owner, at));
-        if (isCrash) Add(new Incident(HostCheck.Crashes, id, owner, at, exit.Message.GetExitCode()));
+        if (exit.Message.FindAttribute("oomKilled") == "true") Add(CreateIncident(HostCheck.Memory, owner, at));
+        if (isCrash) Add(CreateIncident(HostCheck.Crashes, owner, at, exit.Message.GetExitCode()));
         return isCrash || wasUnhealthy;
     }
 
     private bool TakeHealth(string id, ContainerOwner owner, string? health) => health == "unhealthy"
         ? _unhealthy.Count < EntriesMax && _unhealthy.TryAdd(id, owner) : _unhealthy.Remove(id);
 
-    private void Add(Incident incident)
+    private void Add(IncidentRecord incident)
     {
-        if (_incidents.Count >= EntriesMax) _incidents.RemoveAt(0);
-        _incidents.Add(incident);
-        if (incident.Check == HostCheck.Memory) KilledAt = incident.At;
+        if (record.Incidents.Count >= EntriesMax) record.Incidents.RemoveAt(0);
+        record.Incidents.Add(incident);
+        if (incident.Check == HostCheck.Memory) KilledAt = DateTimeOffset.FromUnixTimeMilliseconds(incident.At);
     }
-
-    private sealed record Incident(
-        HostCheck Check, string Id, ContainerOwner Owner, DateTimeOffset At, string ExitCode = "");
 }

@@ -1,142 +1,232 @@
 using Weir.Node.Docker;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
 namespace Weir.Node.HostChecks;
 
-internal enum LifeState : byte
+/// <summary>Keeps the containers of an <see cref="EngineRecord"/> up to date, from events and from looks at the engine.
+/// It has no I/O and no clock. One caller at a time.</summary>
+internal sealed class ContainerLives(EngineRecord record)
 {
-    Running,
+    public const int ContainersMax = 4096;
 
-    /// <summary>It has finished or was stopped, or nobody expects it to run.</summary>
-    Ended,
+    private readonly ServiceHistory _services = new(record);
 
-    Crashed,
+    /// <summary>The containers with an event since the look began, which is therefore outdated for them.</summary>
+    private readonly HashSet<string> _changed = [];
 
-    /// <summary>It had exited with an error before the node watched it, which may have been a requested stop.</summary>
-    Unexplained,
-}
+    /// <summary>The containers that this connection found stopped, apparently by a shutdown.</summary>
+    private readonly List<ContainerRecord> _shutDown = [];
 
-internal sealed record ContainerExit(string Code, ExitVerdict Verdict, DateTimeOffset At);
+    private long _lookedAt;
 
-internal sealed record ContainerLife(ContainerOwner Owner, LifeState State, ContainerExit? LastExit)
-{
-    /// <summary>After a crash, the time from which no restart is expected.</summary>
-    public DateTimeOffset DownAt { get; init; }
-}
-
-/// <summary>Which containers of one engine run and how they last ended, and so which services are down. It decides
-/// without I/O or a clock. One caller at a time.</summary>
-internal sealed class ContainerLives
-{
-    private const int ContainersMax = 4096;
-
-    /// <summary>The newest ones. They must leave room for the real findings in a report.</summary>
-    private const int UnexplainedMax = HostCheckLimits.ReadingsMax / 2;
-
-    private Dictionary<string, ContainerLife> _lives = [];
-
-    public ContainerLife? Find(string id) => _lives.GetValueOrDefault(id);
-
-    /// <param name="containers">With those that have stopped, the newest first.</param>
-    public void TakeList(IEnumerable<ContainerListResponse> containers)
+    /// <summary>Call it before the containers are listed.</summary>
+    public void BeginLook(long now)
     {
-        var before = _lives;
-        _lives = [];
-        foreach (var container in containers.OrderByDescending(DockerAnswers.IsRunning).Take(ContainersMax))
-        {
-            var owner = ContainerOwner.Find(container);
-            var life = before.GetValueOrDefault(container.ID) ?? new ContainerLife(owner, LifeState.Running, null);
-            _lives[container.ID] = life with { State = ReadState(container, life) };
-        }
+        _changed.Clear();
+        _lookedAt = now;
     }
 
-    /// <returns>Whether the readings may have changed.</returns>
-    public bool Take(ClassifiedEvent classified, DateTimeOffset at)
+    /// <returns>The ids of the containers to inspect. There are none while the list agrees with the record.</returns>
+    public List<string> ListUnclear(EngineLook look)
     {
-        var id = classified.Message.GetContainerId();
-        var owner = ContainerOwner.Find(classified.Message);
-        var before = Find(id);
-        var hadFailed = HasFailed(owner);
-        switch (classified.Message.Action)
+        var unclear = look.Containers.Where(listed => IsUnclear(listed, look)).ToList();
+        var mayHaveRestarted = look.IsFirst && unclear.Exists(listed => PhaseRules.WasUp(Find(listed.ID)));
+        if (mayHaveRestarted) unclear.AddRange(look.Containers.Where(DockerAnswers.IsRunning).Reverse());
+        return [.. unclear.Select(listed => listed.ID).Distinct()];
+    }
+
+    public void TakeLook(EngineLook look)
+    {
+        if (look.IsFirst) _shutDown.Clear();
+        var gone = record.Containers.Keys.Except(look.Containers.Select(listed => listed.ID)).Except(_changed).ToList();
+        foreach (var id in gone) record.Containers.Remove(id);
+        // The newest running container comes last, and so has the version of its service.
+        foreach (var listed in look.Containers.Reverse().Where(listed => !_changed.Contains(listed.ID)))
+            TakeListed(listed, look);
+        var hasReturned = record.Containers.Values.Any(container =>
+            container.Phase is ContainerPhase.Lost or ContainerPhase.ShutDown && container.PhaseSince == look.At);
+        foreach (var container in record.Containers.Values)
         {
+            if (hasReturned) container.FirstStartAt = 0;
+            if (container.FirstStartAt == 0 && container.IsUp()) container.FirstStartAt = look.At;
+        }
+
+        if (record.Since == 0) record.Since = look.At;
+        record.LeftAt = 0;
+        _services.Update(look.At);
+    }
+
+    /// <summary>The engine has replayed the last known event. Docker keeps events only in memory, so it has not
+    /// restarted.</summary>
+    public void NoteSameEngine()
+    {
+        foreach (var container in _shutDown.Where(container => container.Phase == ContainerPhase.ShutDown))
+            container.Phase = ContainerPhase.Stopping;
+        _shutDown.Clear();
+    }
+
+    /// <summary>Whether <see cref="Take"/> needs the container's details with this event.</summary>
+    public bool NeedsDetails(ClassifiedEvent classified) =>
+        classified.Message.Action == "start" && Find(classified.Message.GetContainerId())?.HasRun != true;
+
+    /// <returns>Whether the event belongs in the record.</returns>
+    public bool Take(ClassifiedEvent classified, ContainerDetails? details, long at)
+    {
+        var message = classified.Message;
+        var id = message.GetContainerId();
+        var owner = ContainerOwner.Find(message);
+        var known = Find(id);
+        switch (message.Action)
+        {
+            case "create" when known is null:
+                GetOrAdd(id, owner, at);
+                break;
             case "start":
-                Put(id, new ContainerLife(owner, LifeState.Running, before?.LastExit));
+                TakeStart(GetOrAdd(id, owner, at), message.Actor?.Attributes, details, at);
                 break;
             case "die":
-                Put(id, CreateEnded(classified, owner, before?.LastExit, at));
+                TakeExit(GetOrAdd(id, owner, at), classified, at);
                 break;
             // A container that is stopped while it waits for its restart has no further exit.
-            case "stop" when before is not null && IsFailed(before):
-                Put(id, before with { State = LifeState.Ended });
+            case "stop" when known is not null && (known.HasFailed() || known.Phase == ContainerPhase.Restarting):
+                SetPhase(known, ContainerPhase.Ended, at);
                 break;
             case "destroy" or "remove":
-                _lives.Remove(id);
+                record.Containers.Remove(id);
                 break;
             default:
-                return false;
+                return message.Action == "oom";
         }
 
-        return hadFailed || HasFailed(owner);
+        if (_changed.Count >= ContainersMax) _changed.Clear();
+        _changed.Add(id);
+        _services.Update(at);
+        return true;
     }
 
-    /// <returns>When a service can next go down without any event; null if none can.</returns>
-    public DateTimeOffset? FindNextChange(DateTimeOffset now) => _lives.Values
-        .Where(life => life.State == LifeState.Crashed && life.DownAt > now).Min(life => (DateTimeOffset?)life.DownAt);
-
-    /// <summary>An unknown reading raises no alert and ends none, so a finding outlasts a restart of Weir.</summary>
-    public IEnumerable<HostReading> Read(DateTimeOffset now)
+    /// <summary>Docker has no event for its own shutdown, and none for a start that fails.</summary>
+    /// <returns>When the engine has to be asked; null while nothing is open.</returns>
+    public long? FindNextLook() => record.Containers.Values.Min(container => container.Phase switch
     {
-        var unexplained = 0;
-        foreach (var service in _lives.Values.GroupBy(life => life.Owner.Key))
+        ContainerPhase.Stopping => container.PhaseSince + PhaseRules.ConfirmAfterMs,
+        ContainerPhase.Created when IsAwaited(container) =>
+            Math.Max(container.PhaseSince, _lookedAt) + PhaseRules.ConfirmAfterMs,
+        _ => (long?)null,
+    });
+
+    private static void SetPhase(ContainerRecord container, ContainerPhase phase, long at)
+    {
+        container.Phase = phase;
+        container.PhaseSince = at;
+        container.StartError = "";
+    }
+
+    private ContainerRecord? Find(string id) => record.Containers.GetValueOrDefault(id);
+
+    private bool IsAwaited(ContainerRecord created) => created.MayBeService()
+        && record.Expects(created) && _lookedAt - created.PhaseSince < ServiceHistory.ReplacementWithinMs;
+
+    private bool IsUnclear(ContainerListResponse listed, EngineLook look)
+    {
+        var known = Find(listed.ID);
+        var owner = ContainerOwner.Find(listed);
+        if (listed.State == "created")
+            return known is null || (known.Phase == ContainerPhase.Created && (!look.IsFirst || IsAwaited(known)));
+        if (known?.HasRun != true && record.Services.ContainsKey(owner.Key)) return true;
+        if (listed.IsRunning() || owner.Kind is OwnerKind.ComposeRun or OwnerKind.Swarm) return false;
+        if (known is null) return listed.GetExitCode() != "0";
+        return PhaseRules.WasUp(known) || known.ExitCode != listed.GetExitCode()
+            || (known.Phase == ContainerPhase.Crashed && !known.LacksRestartPolicy);
+    }
+
+    private void TakeListed(ContainerListResponse listed, EngineLook look)
+    {
+        var container = GetOrAdd(listed.ID, ContainerOwner.Find(listed), look.At);
+        var details = look.Details.GetValueOrDefault(listed.ID);
+        if (details is not null) container.LacksRestartPolicy = !details.HasRestartPolicy();
+        container.PhaseSince = Math.Min(container.PhaseSince, look.At); // the clock can be set back
+        var phase = PhaseRules.Decide(container, listed, look, record.LeftAt);
+        var code = listed.GetExitCode();
+        var isUnseenExit = !listed.IsRunning() && (container.IsUp() || code != container.ExitCode);
+        if (isUnseenExit)
         {
-            if (service.Any(life => life.State == LifeState.Running)) continue;
-            // If the last replica was stopped on purpose, an earlier crash of another is not why none runs.
-            var last = service.OrderByDescending(life => life.LastExit?.At).ThenByDescending(IsFailed).First();
-            if (!IsFailed(last)) continue;
-            var exit = last.State == LifeState.Crashed ? last.LastExit : null;
-            if (exit is null && ++unexplained > UnexplainedMax) continue;
-            var at = exit?.At.ToUnixTimeMilliseconds() ?? 0;
-            yield return new HostReading
-            {
-                Check = HostCheck.Down, Subject = last.Owner.Service, Project = last.Owner.Project,
-                Container = last.Owner.Container, Detail = exit?.Code ?? "", FirstAt = at, LastAt = at,
-                Value = service.Count(life => life.State == LifeState.Crashed),
-                IsUnknown = exit is null || now < last.DownAt,
-            };
+            container.ExitCode = code;
+            container.ExitReason = "";
+            container.ExitAt = 0;
         }
-    }
 
-    private static bool IsFailed(ContainerLife life) => life.State is LifeState.Crashed or LifeState.Unexplained;
-
-    private static LifeState ReadState(ContainerListResponse container, ContainerLife known)
-    {
-        if (container.IsRunning()) return LifeState.Running;
-        if (known.State != LifeState.Running) return known.State;
-        var mayBeService = known.Owner.Kind is OwnerKind.None or OwnerKind.Compose;
-        return mayBeService && container.GetExitCode() is not ("" or "0") ? LifeState.Unexplained : LifeState.Ended;
-    }
-
-    private static ContainerLife CreateEnded(
-        ClassifiedEvent exit, ContainerOwner owner, ContainerExit? previous, DateTimeOffset at)
-    {
-        var isService = owner.Kind == OwnerKind.Compose || (owner.Kind == OwnerKind.None && exit.HasRestartPolicy);
-        var state = isService && exit.IsCertainCrash ? LifeState.Crashed : LifeState.Ended;
-        // Docker delays the restarts of a crash loop by up to a minute, which must not make the finding flap.
-        var isLoop = exit.HasRestartPolicy && at - previous?.At < HostCheckLimits.CrashWindow;
-        return new ContainerLife(owner, state, new ContainerExit(exit.Message.GetExitCode(), exit.Verdict, at))
+        if (phase != container.Phase)
         {
-            DownAt = at + (isLoop ? HostCheckLimits.RestartDelayMax : HostCheckLimits.DownAfter),
+            // A confirmed stop keeps its time, which says whether it came after the crash of another replica.
+            var isConfirmed = container.Phase == ContainerPhase.Stopping && phase == ContainerPhase.Ended;
+            SetPhase(container, phase, isConfirmed ? container.PhaseSince : look.At);
+            if (phase == ContainerPhase.ShutDown) _shutDown.Add(container);
+            if (phase == ContainerPhase.FailedToStart)
+                container.StartError = FaultText.Cut(details.GetStartError(), HostCheckLimits.TextLengthMax);
+        }
+
+        if (container.IsUp()) _services.NoteRunning(container, look.At);
+        if (container.HasRun || listed.State == "created") return;
+        container.HasRun = true;
+        var version = Deploys.CreateVersion(details?.Config?.Image ?? listed.Image, listed.ImageID, listed.Labels);
+        var startedAt = details?.RestartCount == 0 ? details.GetStartedAt() : listed.Created.ToMoment();
+        _services.NoteFirstStart(container, version, Math.Min(startedAt.ToUnixTimeMilliseconds(), look.At));
+    }
+
+    private void TakeStart(
+        ContainerRecord container, IDictionary<string, string>? labels, ContainerDetails? details, long at)
+    {
+        const long EventDelayMsMax = 10_000;
+        SetPhase(container, ContainerPhase.Running, at);
+        if (container.FirstStartAt == 0) container.FirstStartAt = at;
+        // A container can log before the engine reports its start. A larger difference is that of two clocks.
+        var delayMs = at - details?.GetStartedAt().ToUnixTimeMilliseconds();
+        var startedAt = delayMs is > 0 and < EventDelayMsMax ? at - delayMs.Value : at;
+        _services.NoteRunning(container, startedAt);
+        if (details is null || container.HasRun) return;
+        container.HasRun = true;
+        container.LacksRestartPolicy = !details.HasRestartPolicy();
+        var version = Deploys.CreateVersion(details.Config?.Image, details.Image, labels);
+        _services.NoteFirstStart(container, version, startedAt);
+    }
+
+    private void TakeExit(ContainerRecord container, ClassifiedEvent exit, long at)
+    {
+        if (exit.IsCertainCrash) container.LacksRestartPolicy = !exit.HasRestartPolicy;
+        var phase = exit.IsCertainCrash ? ContainerPhase.Crashed : ContainerPhase.Stopping;
+        SetPhase(container, container.MayBeService() ? phase : ContainerPhase.Ended, at);
+        container.IsInCrashLoop =
+            exit.HasRestartPolicy && at - container.ExitAt < HostCheckLimits.CrashWindow.TotalMilliseconds;
+        container.ExitAt = at;
+        container.ExitCode = exit.Message.GetExitCode();
+        container.ExitReason = exit.Verdict switch
+        {
+            ExitVerdict.Intended => "stopped",
+            ExitVerdict.Finished => "finished",
+            ExitVerdict.OutOfMemory => "out_of_memory",
+            _ => "crashed",
         };
+        if (exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory) _services.NoteCrash(container, at);
     }
 
-    private bool HasFailed(ContainerOwner owner) =>
-        _lives.Values.Any(life => IsFailed(life) && life.Owner.Service == owner.Service);
-
-    private void Put(string id, ContainerLife life)
+    private ContainerRecord GetOrAdd(string id, ContainerOwner owner, long now)
     {
-        if (_lives.Count >= ContainersMax && !_lives.ContainsKey(id))
-            _lives.Remove(_lives.MinBy(known => known.Value.State is LifeState.Running or LifeState.Crashed).Key);
-        _lives[id] = life;
+        var all = record.Containers;
+        if (!all.TryGetValue(id, out var container))
+        {
+            if (all.Count >= ContainersMax)
+                all.Remove(all.MinBy(known => known.Value.Phase != ContainerPhase.Ended).Key);
+            container = new ContainerRecord { PhaseSince = now };
+            all[id] = container;
+        }
+
+        // Compose creates a replacement under a temporary name.
+        container.Kind = owner.Kind;
+        container.Project = owner.Project;
+        container.Service = owner.Service;
+        container.Name = owner.Container;
+        return container;
     }
 }

@@ -1,11 +1,9 @@
 using Weir.Node.Docker;
+using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks;
-
-/// <summary>What has started a container.</summary>
-internal enum OwnerKind : byte { None, Compose, ComposeRun, Swarm }
 
 /// <summary>The service that a container belongs to, by the labels of its engine.</summary>
 /// <param name="Service">The container's name, if it belongs to none.</param>
@@ -17,6 +15,10 @@ internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Pro
 
     public static string GetName(ContainerListResponse container) =>
         container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID;
+
+    /// <summary>Unlike <see cref="Project"/>, also that of a run of Compose.</summary>
+    public static string GetProject(ContainerListResponse container) =>
+        container.Labels?.TryGetValue("com.docker.compose.project", out var project) == true ? project ?? "" : "";
 
     public static ContainerOwner Find(ContainerListResponse container) => Find(container.Labels, GetName(container));
 

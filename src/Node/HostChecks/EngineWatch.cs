@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Google.Protobuf;
 using Weir.Node.Docker;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
@@ -8,26 +10,62 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Follows the events of one container engine. It has a stream of its own, so that it depends neither on the
-/// targets of a component nor on backpressure. Any thread.</summary>
-/// <param name="changed">Is set when the readings have changed.</param>
-internal sealed class EngineWatch(string address, HttpClientOptions http, Signal changed, TimeProvider time)
+/// <summary>Follows the events of one container engine, and keeps its record. It has a stream of its own, so that it
+/// depends neither on the targets of a component nor on backpressure. Any thread.</summary>
+internal sealed class EngineWatch
 {
-    /// <summary>The engine replays past events for at most this long after a stream has opened.</summary>
+    /// <summary>In one look.</summary>
+    private const int InspectedMax = 512;
+
+    /// <summary>The newest ones. They must leave room for the real findings in a report.</summary>
+    private const int UnexplainedMax = HostCheckLimits.ReadingsMax / 2;
+
+    /// <summary>The events of this time share a write and a look.</summary>
+    private static readonly TimeSpan UpdateGap = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>The engine replays past events for at most this long after a stream has opened, or after the
+    /// previous one.</summary>
     private static readonly TimeSpan ReplayWithin = TimeSpan.FromSeconds(5);
 
     private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
 
     private readonly Lock _gate = new();
-    private readonly ContainerHistory _history = new();
-    private readonly ContainerLives _lives = new();
-    private readonly long _startedAt = time.GetTimestamp();
-    private long _latest = UnixNanoseconds.Of(time.GetUtcNow() - HostCheckLimits.CrashWindow);
+    private readonly Signal _recordChanged = new();
+    private readonly string _address;
+    private readonly Signal _changed;
+    private readonly TimeProvider _time;
+    private readonly RecordFile _file;
+    private readonly EngineRecord _record;
+    private readonly ContainerHistory _history;
+    private readonly ContainerLives _lives;
+    private long _latest;
     private long? _connectedAt;
     private string? _error;
     private volatile bool _hasConnected;
+    private volatile bool _isLookRequested;
 
-    public HttpClientOptions Http => http;
+    /// <param name="changed">Is set when the readings have changed.</param>
+    /// <param name="folder">Has the record; null keeps it only in memory.</param>
+    public EngineWatch(string address, HttpClientOptions http, Signal changed, TimeProvider time, string? folder = null)
+    {
+        Http = http;
+        _address = address;
+        _changed = changed;
+        _time = time;
+        _file = new RecordFile(folder, address);
+        _record = _file.Load();
+        _history = new ContainerHistory(_record);
+        _lives = new ContainerLives(_record);
+        if (_record.LastEventNs == 0) _record.LastEventNs = CrashWindowStart;
+        _latest = _record.LastEventNs;
+    }
+
+    public HttpClientOptions Http { get; }
+
+    /// <summary>Is called at once when there may be a new deploy.</summary>
+    public Action? Deployed { get; init; }
 
     /// <summary>Whether the engine has answered since this watch began.</summary>
     public bool HasConnected => _hasConnected;
@@ -41,75 +79,70 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
         }
     }
 
-    public Task RunAsync(CancellationToken cancel) =>
-        new EngineEventFeed(FollowAsync, NoteOutcome, time).RunAsync(cancel);
+    private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public ContainerLife? FindLife(string id)
+    private long CrashWindowStart => UnixNanoseconds.Of(_time.GetUtcNow() - HostCheckLimits.CrashWindow);
+
+    public async Task RunAsync(CancellationToken cancel)
     {
-        lock (_gate) return _lives.Find(id);
+        try
+        {
+            await new EngineEventFeed(FollowAsync, NoteOutcome, _time).RunAsync(cancel);
+        }
+        finally
+        {
+            if (_hasConnected) Save();
+        }
     }
 
-    /// <inheritdoc cref="ContainerLives.FindNextChange"/>
+    public EngineRecord CopyRecord()
+    {
+        lock (_gate) return _record.Clone();
+    }
+
+    /// <returns>They never change.</returns>
+    public List<Deploy> ListDeploys()
+    {
+        var from = Now - Deploys.KeptMs;
+        lock (_gate)
+            return [.. _record.Services.Values.SelectMany(known => known.Deploys).Where(deploy => deploy.At > from)];
+    }
+
+    /// <summary>Somebody has seen a change for which the engine has no event.</summary>
+    public void RequestLook()
+    {
+        _isLookRequested = true;
+        _recordChanged.Set();
+    }
+
+    /// <returns>When a service can next go down without any event; null if none can.</returns>
     public DateTimeOffset? FindNextChange(DateTimeOffset after)
     {
-        lock (_gate) return _lives.FindNextChange(after);
+        lock (_gate)
+        {
+            return OutageRules.Decide(_record, Now)
+                .Where(outage => outage.AlertAt > after.ToUnixTimeMilliseconds() && outage.AlertAt != OutageRules.Never)
+                .Min(outage => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(outage.AlertAt));
+        }
     }
 
     public HostReport Read()
     {
         lock (_gate)
         {
-            var now = time.GetUtcNow();
-            var report = new HostReport { Readings = { _history.Read(now), _lives.Read(now) } };
+            var report = new HostReport { Readings = { _history.Read(_time.GetUtcNow()), ReadOutages(Now) } };
+            var services = new ServiceHistory(_record);
+            foreach (var reading in report.Readings) services.AddTo(reading);
             if (_connectedAt is null) report.Unsettled.Add([HostCheck.Health, HostCheck.Down]);
-            // An engine keeps only its last 256 events, so crashes from before this watch may be unknown.
-            var isNew = time.GetElapsedTime(_startedAt) < HostCheckLimits.CrashWindow;
-            if (isNew || _connectedAt is null
-                || time.GetElapsedTime(_connectedAt.Value) < HostCheckLimits.RestartDelayMax)
+            // An engine keeps only its last 256 events, so incidents from before the record may be unknown.
+            var age = TimeSpan.FromMilliseconds(_record.Since == 0 ? 0 : Math.Abs(Now - _record.Since));
+            if (age < HostCheckLimits.CrashWindow || _connectedAt is null
+                || _time.GetElapsedTime(_connectedAt.Value) < HostCheckLimits.RestartDelayMax)
                 report.Unsettled.Add(HostCheck.Crashes);
-            if (_error is not null)
-                report.Gaps.Add(new HostGap { Subject = new DisplayUrl(address).Bare, Reason = _error });
+            report.KnowsContainerKills = age >= HostCheckLimits.KillWindow;
+            report.Gaps.Add(ListGaps(age)
+                .Select(reason => new HostGap { Subject = new DisplayUrl(_address).Bare, Reason = reason }));
             return report;
-        }
-    }
-
-    private async Task FollowAsync(Action opened, CancellationToken cancel)
-    {
-        using var engine = Connect();
-        var containers = await engine.ListContainersAsync(all: true, Unfiltered, cancel);
-        lock (_gate)
-        {
-            _history.TakeList(containers);
-            _lives.TakeList(containers);
-        }
-
-        changed.Set();
-        var resumed = _latest;
-        var replay = new Deadline(time, TimeSpan.Zero);
-        await new ClassifiedEvents(engine, TakeAsync, time).FollowAsync(resumed, NoteOpened, cancel);
-
-        void NoteOpened()
-        {
-            replay = new Deadline(time, ReplayWithin);
-            opened();
-        }
-
-        ValueTask TakeAsync(ClassifiedEvent one, CancellationToken _)
-        {
-            var now = time.GetUtcNow();
-            var sentAt = one.Message.TimeNano is (long nanoseconds and > 0) ? nanoseconds : UnixNanoseconds.Of(now);
-            var isReplayed = replay.Left > TimeSpan.Zero;
-            if (isReplayed && sentAt <= resumed) return default;
-            _latest = sentAt;
-            // The clock of a remote engine can differ, so only a replay relies on it.
-            var at = isReplayed && sentAt < UnixNanoseconds.Of(now) ? UnixNanoseconds.ToTime(sentAt) : now;
-            lock (_gate)
-            {
-                if (_history.Take(one, at)) changed.Set();
-                if (_lives.Take(one, at)) changed.Set();
-            }
-
-            return default;
         }
     }
 
@@ -118,7 +151,7 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
     {
         try
         {
-            return DockerEngine.Connect(address, http, time);
+            return DockerEngine.Connect(_address, Http, _time);
         }
         catch (ComponentException unusable)
         {
@@ -126,14 +159,186 @@ internal sealed class EngineWatch(string address, HttpClientOptions http, Signal
         }
     }
 
+    /// <returns>Null if the container is gone, if a socket proxy denies the request, or if the container hangs.
+    /// </returns>
+    private static async Task<ContainerDetails?> InspectAsync(DockerEngine engine, string id, CancellationToken cancel)
+    {
+        try
+        {
+            return await engine.InspectAsync(id, cancel);
+        }
+        catch (DockerException failure)
+            when (failure.Status is not null || failure.InnerException is TimeoutException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    private IEnumerable<string> ListGaps(TimeSpan recordAge)
+    {
+        if (_error is not null) yield return _error;
+        if (_file.Error is not null) yield return $"cannot store which services should be running: {_file.Error}";
+        if (_file.WasUnreadable && recordAge < HostCheckLimits.KillWindow)
+            yield return "the record of its services was unreadable, so only those that run now are expected";
+    }
+
+    private IEnumerable<HostReading> ReadOutages(long now)
+    {
+        var unexplained = 0;
+        foreach (var outage in Enumerable.Reverse(OutageRules.Decide(_record, now)))
+        {
+            if (outage.AlertAt == OutageRules.Never && ++unexplained > UnexplainedMax) continue;
+            yield return outage.ToReading(isKnown: _connectedAt is not null && now >= outage.AlertAt);
+        }
+    }
+
+    private async Task FollowAsync(Action opened, CancellationToken cancel)
+    {
+        using var engine = Connect();
+        await LookAsync(engine, isFirst: true, cancel);
+        // Podman keeps its events on disk, with one for each health check.
+        if (engine.Kind == EngineKind.Podman && !_hasConnected) _latest = Math.Max(_latest, CrashWindowStart);
+        // A look ends with the stream, because systemd's socket would keep its request for the next engine.
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task[] loops = [ReadEventsAsync(engine, opened, both.Token), UpdateRecordAsync(both.Token)];
+        var ended = await Task.WhenAny(loops);
+        await both.CancelAsync();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate) _record.LeftAt = Now;
+        await ended;
+    }
+
+    private Task ReadEventsAsync(DockerEngine engine, Action opened, CancellationToken cancel)
+    {
+        var resumed = _latest;
+        var openedAt = UnixNanoseconds.Of(_time.GetUtcNow());
+        var replay = new Deadline(_time, TimeSpan.Zero);
+        // The last known event is requested again, to see whether the engine still has it.
+        return new ClassifiedEvents(engine, ReceiveAsync, _time).FollowAsync(resumed - 1, NoteOpened, cancel);
+
+        void NoteOpened()
+        {
+            replay = new Deadline(_time, ReplayWithin);
+            opened();
+        }
+
+        async ValueTask ReceiveAsync(ClassifiedEvent classified, CancellationToken stop)
+        {
+            var now = UnixNanoseconds.Of(_time.GetUtcNow());
+            var sentAt = classified.Message.TimeNano is (long nanoseconds and > 0) ? nanoseconds : now;
+            var isReplayed = replay.Left > TimeSpan.Zero;
+            if (sentAt == resumed)
+            {
+                lock (_gate) _lives.NoteSameEngine();
+                _recordChanged.Set();
+                return;
+            }
+
+            if (isReplayed && sentAt < resumed) return;
+            // The clock of a remote engine can differ, so only a replay relies on it.
+            var at = UnixNanoseconds.ToTime(isReplayed ? Math.Min(sentAt, now) : now);
+            bool needsDetails;
+            lock (_gate) needsDetails = _lives.NeedsDetails(classified);
+            var details = needsDetails ? await InspectAsync(engine, classified.Message.GetContainerId(), stop) : null;
+            _latest = sentAt;
+            Take(classified, details, at);
+            if (details is not null) Deployed?.Invoke();
+            if (isReplayed && sentAt < openedAt) replay = new Deadline(_time, ReplayWithin);
+        }
+    }
+
+    private void Take(ClassifiedEvent classified, ContainerDetails? details, DateTimeOffset at)
+    {
+        var project = ContainerOwner.Find(classified.Message).Project;
+        lock (_gate)
+        {
+            if (_history.Take(classified, at)) _changed.Set();
+            var hadFailure = HasFailure();
+            if (!_lives.Take(classified, details, at.ToUnixTimeMilliseconds())) return;
+            _record.LastEventNs = _latest;
+            _recordChanged.Set();
+            if (hadFailure || HasFailure()) _changed.Set();
+        }
+
+        bool HasFailure() => _record.Containers.Values.Any(known => known.HasFailed() && known.Project == project);
+    }
+
+    /// <summary>Saves the record, and asks the engine what its events leave open. It sleeps on a quiet host.</summary>
+    private async Task UpdateRecordAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            Save();
+            await Task.Delay(UpdateGap, _time, cancel);
+            long? dueInMs;
+            lock (_gate) dueInMs = _isLookRequested ? 0 : _lives.FindNextLook() - Now;
+            if (dueInMs <= 0)
+            {
+                await LookAgainAsync(cancel);
+                continue;
+            }
+
+            var rest = _file.Error is null ? Timeout.InfiniteTimeSpan : RetryAfter;
+            if (dueInMs > 0) rest = TimeSpan.FromMilliseconds(Math.Min(dueInMs.Value, PhaseRules.ConfirmAfterMs));
+            var hasChanged = await _recordChanged.WaitAsync(rest, _time, cancel);
+            if (!hasChanged && dueInMs > 0) await LookAgainAsync(cancel);
+        }
+    }
+
+    private async Task LookAgainAsync(CancellationToken cancel)
+    {
+        try
+        {
+            _isLookRequested = false;
+            // While Docker shuts down, it still serves the connections that are open, but accepts no new one.
+            using var engine = Connect();
+            await LookAsync(engine, isFirst: false, cancel);
+        }
+        catch (IOException)
+        {
+            await _recordChanged.WaitAsync(RetryAfter, _time, cancel); // the event stream reports a lasting failure
+        }
+    }
+
+    private async Task LookAsync(DockerEngine engine, bool isFirst, CancellationToken cancel)
+    {
+        var now = Now;
+        lock (_gate) _lives.BeginLook(now);
+        var containers = await engine.ListContainersAsync(all: true, Unfiltered, cancel);
+        var look = new EngineLook(containers, now) { IsFirst = isFirst, IsPodman = engine.Kind == EngineKind.Podman };
+        List<string> unclear;
+        lock (_gate) unclear = _lives.ListUnclear(look);
+        foreach (var id in unclear.Take(InspectedMax))
+        {
+            var details = await InspectAsync(engine, id, cancel);
+            if (details is not null) look.Details[id] = details;
+        }
+
+        lock (_gate)
+        {
+            if (isFirst) _history.TakeList(containers);
+            _lives.TakeLook(look);
+        }
+
+        _changed.Set();
+        Deployed?.Invoke();
+    }
+
+    private void Save()
+    {
+        byte[] content;
+        lock (_gate) content = _record.ToByteArray();
+        _file.Save(content);
+    }
+
     private void NoteOutcome(IOException? failure)
     {
         var error = failure is null ? null : $"cannot follow its containers: {failure.Message}";
         lock (_gate)
         {
-            _connectedAt = failure is null ? _connectedAt ?? time.GetTimestamp() : null;
+            if (error != _error || (failure is null && _connectedAt is null)) _changed.Set();
+            _connectedAt = failure is null ? _connectedAt ?? _time.GetTimestamp() : null;
             if (failure is null) _hasConnected = true;
-            if (error != _error) changed.Set();
             _error = error;
         }
     }

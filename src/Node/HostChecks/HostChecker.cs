@@ -25,6 +25,10 @@ internal sealed class HostChecker
     /// <summary>After a boot, file systems can be mounted and components configured this much later.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
 
+    /// <summary>A report has the deploys of this time, because a new error can reach the evaluator late.</summary>
+    private const long DeployAgeMsMax = 2 * Deploys.MentionedMs;
+
+    private readonly Lock _publishing = new();
     private readonly Dictionary<string, RunningWatch> _engines = [];
     private readonly Signal _changed = new();
     private readonly TimeProvider _time;
@@ -32,7 +36,9 @@ internal sealed class HostChecker
     private readonly MemoryCheck _memory;
     private readonly Action _reported;
     private readonly string _bootId;
+    private readonly string? _recordFolder;
     private readonly long _startedAt;
+    private HostReport? _published;
     private volatile ByteString _report = ByteString.Empty;
     private volatile EngineWatch[] _watches = [];
     private DateTimeOffset _publishedAt;
@@ -45,6 +51,7 @@ internal sealed class HostChecker
         _disks = new DiskCheck(machine, files, time);
         _memory = new MemoryCheck(machine, files, time);
         _reported = reported;
+        _recordFolder = machine.RecordFolder;
         _bootId = files.TryReadText($"{machine.Proc}/sys/kernel/random/boot_id", out var id) ? id : "";
         _startedAt = time.GetTimestamp();
     }
@@ -56,6 +63,9 @@ internal sealed class HostChecker
     public IReadOnlyList<EngineWatch> Engines => _watches;
 
     public ContainerTraces? Traces { get; init; }
+
+    /// <summary>Is called when the report has a new deploy.</summary>
+    public Action? Deployed { get; init; }
 
     private TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
 
@@ -139,7 +149,7 @@ internal sealed class HostChecker
 
         foreach (var (address, http) in wanted.Where(engine => !_engines.ContainsKey(engine.Key)))
         {
-            var watch = new EngineWatch(address, http, _changed, _time);
+            var watch = new EngineWatch(address, http, _changed, _time, _recordFolder) { Deployed = () => Publish() };
             var stop = new CancellationTokenSource();
             var loop = supervisor.CreateChild(new DisplayUrl(address).Bare, "stream", "host checks/engine")
                 .RunAsync(watch.RunAsync, RestartPolicy.Forever, stop.Token);
@@ -178,6 +188,10 @@ internal sealed class HostChecker
         var report = new HostReport { BootId = _bootId };
         report.Unsettled.Add(
             Uptime < WarmUp ? Enum.GetValues<HostCheck>() : parts.SelectMany(part => part.Unsettled).Distinct());
+        // An engine's list of containers needs no warm-up.
+        var knowsContainers = _engines.Count > 0 && !parts.Exists(part => part.Unsettled.Contains(HostCheck.Down));
+        if (knowsContainers && Uptime >= SecondLookAfter) report.Unsettled.Remove(HostCheck.Down);
+        report.KnowsContainerKills = parts.Exists(part => part.KnowsContainerKills);
         if (Uptime < HostCheckLimits.KillWindow) report.Unsettled.Add(HostCheck.Memory);
         foreach (var readings in parts.SelectMany(part => part.Readings).GroupBy(reading => reading.Check))
             AddWorst(report, readings);
@@ -185,8 +199,30 @@ internal sealed class HostChecker
             .Select(gap => new HostGap { Subject = Cut(gap.Subject), Reason = Cut(gap.Reason) }));
         if (Traces is not null) await Traces.AddToAsync(report);
         foreach (var reading in report.Readings.Where(IsAheadOfItsLines).ToList()) report.Readings.Remove(reading);
-        _report = report.ToByteString();
+        Publish(report);
         _reported();
+    }
+
+    /// <summary>A deploy does not wait for the next readings: it has to reach the evaluator before the first error of
+    /// the new version does. Any thread.</summary>
+    /// <param name="report">Null keeps the readings.</param>
+    private void Publish(HostReport? report = null)
+    {
+        lock (_publishing)
+        {
+            var before = _published?.LastDeployAt;
+            _published = report ?? _published;
+            if (_published is null) return;
+            var from = _time.GetUtcNow().ToUnixTimeMilliseconds() - DeployAgeMsMax;
+            var all = _watches.SelectMany(watch => watch.ListDeploys()).OrderByDescending(deploy => deploy.At).ToList();
+            _published.LastDeployAt = all.FirstOrDefault()?.At ?? 0;
+            _published.Deploys.Clear();
+            _published.Deploys.Add(all.Where(deploy => deploy.At > from).Take(HostCheckLimits.ReadingsMax));
+            _report = _published.ToByteString();
+            if (_published.LastDeployAt == (before ?? 0)) return;
+        }
+
+        Deployed?.Invoke();
     }
 
     /// <summary>After a start, an engine replays its exits sooner than the sources read the errors before them.

@@ -12,6 +12,9 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// <summary>The file of <see cref="PoolSizes"/>.</summary>
     public string? PoolSizesPath { get; init; }
 
+    /// <summary>Has a <see cref="RecordFile"/> for each engine.</summary>
+    public string? RecordFolder { get; init; }
+
     /// <param name="folder">Where the checks keep their state.</param>
     public static HostMachine Find(string folder)
     {
@@ -19,6 +22,7 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
         return new HostMachine("/proc", host.Proc, host.Root.TrimEnd('/'), LinuxHost.ReadFileSystem)
         {
             PoolSizesPath = Path.Combine(folder, PoolSizes.FileName),
+            RecordFolder = folder,
         };
     }
 }

@@ -63,10 +63,15 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
             var isContainer = reading.Container.Length > 0 && value.TrimStart('/') == reading.Container;
             if (isContainer && name.Contains("container", StringComparison.Ordinal)) return CreateTerm(name, value);
             if (name != ServiceName.Name) continue;
+            if (isContainer && value != reading.Subject && reading.HasNamesake) return CreateTerm("service", value);
             if (isContainer || value == reading.Subject) filter = CreateTerm("service", value);
         }
 
-        return filter;
+        if (filter is null || !reading.HasNamesake) return filter;
+        // The name alone would find the lines of another project.
+        var label = ServiceOrigin.ProjectLabels.FirstOrDefault(
+            name => counts.Labels.ContainsKey(new Label(name, reading.Project)));
+        return label is null ? null : $"{filter} {CreateTerm(label, reading.Project)}";
     }
 
     private static string CreateTerm(string name, string value) =>

@@ -7,7 +7,7 @@ namespace Weir.Node.Tests.HostChecks;
 
 public sealed class ContainerHistoryTests
 {
-    private readonly ContainerHistory _history = new();
+    private readonly ContainerHistory _history = new(new());
     private readonly ExitClassifier _classifier = new();
     private InspectedHostConfig _settings = new(null);
     private DateTimeOffset _now = DateTimeOffset.UnixEpoch;

@@ -1,76 +1,157 @@
-using Weir.Node.Docker;
 using Weir.Node.HostChecks;
-using Weir.Protocol.Time;
-using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
-using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.Tests.HostChecks;
 
+/// <summary>The steps are those of <see cref="SimulatedLife"/>. Each life also runs with a restart of Weir after each
+/// single step, and after all of them.</summary>
 public sealed class ContainerLivesTests
 {
-    private const string Compose = "com.docker.compose.service=db";
-
-    private readonly ContainerLives _lives = new();
-    private readonly ExitClassifier _classifier = new();
-    private DateTimeOffset _now = DateTimeOffset.UnixEpoch.AddDays(1);
-
-    /// <param name="events">A number is a pause in seconds, and <c>b:</c> marks a second container.</param>
-    [Theory]
-    [InlineData("start die=1 30", Compose, "no", "down")]
-    [InlineData("start die=1 29", Compose, "no", "unknown")]
-    [InlineData("start die=1 90000", Compose, "no", "down")]
-    [InlineData("start oom die=137 30", Compose, "no", "down")]
-    [InlineData("start kill=10 600 die=1 30", Compose, "no", "down")]
-    [InlineData("start die=1 30 start", Compose, "no", "")]
-    [InlineData("start die=1 30 destroy", Compose, "no", "")]
-    [InlineData("start die=0 30", Compose, "no", "")]
-    [InlineData("start kill=15 600 die=1 30", Compose, "no", "")]
-    [InlineData("start die=1 stop 30", Compose, "always", "")]
-    [InlineData("start b:start die=1 30", Compose, "no", "")]
-    [InlineData("start b:start die=1 5 b:kill=15 b:die=143 30", Compose, "no", "")]
-    [InlineData("start die=1 start die=1 60", Compose, "always", "unknown")]
-    [InlineData("start die=1 start die=1 70", "a=b", "on-failure", "down")]
-    [InlineData("start die=1 30", "a=b", "no", "")]
-    [InlineData("start die=1 30", Compose + " com.docker.compose.oneoff=True", "no", "")]
-    [InlineData("start die=1 30", "com.docker.swarm.service.name=db", "no", "")]
-    [InlineData("start die=1 30", Compose + " podId=", "no", "")]
-    public void A_service_is_down_only_after_a_certain_crash(string events, string labels, string policy, string state)
-    {
-        foreach (var action in events.Split(' ')) Play(action, labels, policy);
-
-        Assert.Equal(state, Read());
-    }
+    private const string Compose = "com.docker.compose.project=shop com.docker.compose.service=db";
+    private const string Podman = Compose + " podId=";
+    private const string Plain = "a=b";
 
     [Theory]
-    [InlineData(false, "exited", "Exited (1) 2 days ago", "unknown")]
-    [InlineData(false, "exited", "Exited (0) 2 days ago", "")]
-    [InlineData(true, "exited", "Exited (1) 1 minute ago", "down")]
-    [InlineData(true, "running", "Up 2 seconds", "")]
-    public void A_list_ends_a_finding_but_starts_none(bool sawCrash, string state, string status, string expected)
-    {
-        if (sawCrash) Play("die=1", Compose, "no");
-        _now += HostCheckLimits.DownAfter;
+    [InlineData("start die=1 30", "Crashed")]
+    [InlineData("start die=1 90000", "Crashed")]
+    [InlineData("start oom die=137 30", "Crashed")]
+    [InlineData("start kill=10 600 die=1 30", "Crashed")]
+    [InlineData("start die=1 30 reboot 1", "Crashed")]
+    [InlineData("start off die=1 30 on 1", "Crashed")]
+    [InlineData("start die=1 start die=1 70", "Crashed", "on-failure", Plain)]
+    [InlineData("start b:create=2 stop destroy b:break b:start 45", "FailedToStart")]
+    [InlineData("start stop destroy 500 create=2 90 break start 45", "FailedToStart")]
+    [InlineData("start stop break start 45", "FailedToStart")]
+    [InlineData("start break cut 30", "FailedToStart", "always")]
+    [InlineData("start break reboot 30", "FailedToStart", "unless-stopped", Plain)]
+    [InlineData("start cut 61", "Lost")]
+    [InlineData("start cut 90000 reboot 1", "Lost")]
+    [InlineData("start web:start cut 30 web:die=1 web:start 31", "Lost")]
+    [InlineData("start web:start reboot 61", "ShutDown")]
+    [InlineData("start web:start engine 61", "ShutDown", "on-failure")]
+    [InlineData("start web:start stop 5 reboot 61", "ShutDown")]
+    [InlineData("start x:start reboot 900 x:start 61", "ShutDown")]
+    public void A_service_that_should_be_running_is_a_finding(
+        string steps, string cause, string policy = "no", string labels = Compose) =>
+        Assert.All(Play(steps, policy, labels), life => Assert.Equal($"alert {cause}", Describe(life)));
 
-        _lives.TakeList([new ContainerListResponse { ID = "a", State = state, Status = status }]);
+    [Theory]
+    [InlineData("start die=0 30 web:start cut 400", "")]
+    [InlineData("start stop=1 400", "")]
+    [InlineData("start kill=15 600 die=1 30", "")]
+    [InlineData("start stop destroy 400 reboot 400", "")]
+    [InlineData("start stop=137 3 start 400", "")]
+    [InlineData("start b:create=2 stop destroy 900 b:start 400", "")]
+    [InlineData("start b:start b:stop b:destroy 400", "")]
+    [InlineData("start b:start die=1 400", "")]
+    [InlineData("start b:start die=1 5 b:stop=143 400", "")]
+    [InlineData("start web:start stop=137 11 reboot 400 cut 400", "")]
+    [InlineData("start web:start stop reboot 400", "", "unless-stopped")]
+    [InlineData("start die=1 stop 400", "", "always")]
+    [InlineData("start die=1 start die=1 off stop reboot on 400", "", "unless-stopped")]
+    [InlineData("start cut 400", "", "always")]
+    [InlineData("start web:start off stop forget on 400", "")]
+    [InlineData("start web:start off 900 stop 900 reboot on 400", "")]
+    [InlineData("start x:start y:start cut 50 x:start 50 y:start 50 start 400", "")]
+    [InlineData("start x:start reboot 900 x:start 50 start 400", "")]
+    [InlineData("start web:start off stop forget upgrade on reboot 400", "")]
+    [InlineData("start off die=1 stop forget upgrade on 400", "", "unless-stopped")]
+    [InlineData("start die=1 400", "", "no", Plain)]
+    [InlineData("start cut 400", "", "no", Plain)]
+    [InlineData("start die=1 start cut 400", "", "no", Compose + " com.docker.compose.oneoff=True")]
+    [InlineData("start die=1 400", "", "no", "com.docker.swarm.service.name=db")]
+    [InlineData("start die=1 400", "", "no", Podman)]
+    [InlineData("start web:start reboot 400", "", "no", Podman)]
+    [InlineData("start web:start cut 400", "held Unexplained", "no", Podman)]
+    [InlineData("start die=1 29", "listed Crashed")]
+    [InlineData("start die=1 start die=1 69", "listed Crashed", "on-failure")]
+    [InlineData("start reboot 59", "held ShutDown")]
+    [InlineData("start reboot 61", "listed ShutDown")]
+    [InlineData("start engine 86000", "listed ShutDown")]
+    [InlineData("start reboot 86401", "")]
+    [InlineData("off create break start on 400", "listed FailedToStart")]
+    [InlineData("start stop destroy 601 off create break start on 400", "listed FailedToStart")]
+    [InlineData("off start die=1 forget on 400", "held Unexplained")]
+    [InlineData("start web:start off die=255 forget on 400", "held Unexplained")]
+    public void Other_lives_raise_no_alert_at_any_time(
+        string steps, string result, string policy = "no", string labels = Compose) =>
+        Assert.All(Play(steps, policy, labels), life =>
+            Assert.Equal((result, false), (Describe(life), life.HasAlerted)));
 
-        Assert.Equal(expected, Read());
-    }
+    [Theory]
+    [InlineData("start die=1 30 start")]
+    [InlineData("start die=1 30 destroy")]
+    [InlineData("start die=1 30 off start forget on")]
+    [InlineData("start cut 61 start stop 11")]
+    [InlineData("start cut 61 off destroy forget on")]
+    [InlineData("start stop destroy create=2 break start 45 b:create=1 destroy b:start")]
+    public void A_finding_ends_when_a_container_runs_or_is_removed(string steps) =>
+        Assert.All(Play(steps), life => Assert.Equal(("", true), (Describe(life), life.HasAlerted)));
 
-    private string Read() => string.Concat(_lives.Read(_now).Select(found => found.IsUnknown ? "unknown" : "down"));
+    [Theory]
+    [InlineData("start 9 stop start b:start cut start stop destroy start", "")]
+    [InlineData("off start stop b:start=2 on", "")]
+    [InlineData("start 9 b:create=2 b:break b:start 20", "")]
+    [InlineData("start 9 b:start=2 stop start stop destroy start=2", "db:1>db:2")]
+    [InlineData("start 9 stop destroy start=1.b", "db:1>db:1")]
+    [InlineData("start stop destroy 90000 start=2 9 stop destroy start=1", "db:1>db:2 db:2>db:1")]
+    [InlineData("start off 9 stop destroy start=2 forget on", "db:1>db:2")]
+    [InlineData("start 9 b:start=2 2600000 stop", "")]
+    public void A_deploy_is_the_first_start_of_another_version(string steps, string deploys) =>
+        Assert.All(Play(steps), life => Assert.Equal(deploys, string.Join(
+            ' ', life.Record.Services["shop/db"].Deploys.Select(deploy => $"{deploy.From.Image}>{deploy.To.Image}"))));
 
-    private void Play(string action, string labels, string policy)
-    {
-        if (int.TryParse(action, out var seconds)) _now += TimeSpan.FromSeconds(seconds);
-        var parts = action.Split(':')[^1].Split('=');
-        var attributes = $"{labels} exitCode={parts[^1]} signal={parts[^1]}".Split(' ')
-            .Select(label => label.Split('=')).ToDictionary(label => label[0], label => label[1]);
-        var message = new Message
+    [Theory]
+    [InlineData("start 9 stop destroy start=2 40 die=1 start 300 die=1", 40L)]
+    [InlineData("start 9 stop destroy start=2 1801 die=1", null)]
+    [InlineData("start 9 stop destroy start=2 40 die=1 start 900 die=1", null)]
+    [InlineData("start 9 die=1 destroy start=2 40 die=1", null)]
+    [InlineData("start 9 die=1 destroy start=2 9 stop destroy start=3 5 die=1", 5L)]
+    [InlineData("start 40 die=1", null)]
+    public void Only_crashes_that_began_after_a_deploy_name_it(string steps, long? seconds) =>
+        Assert.All(Play(steps), life =>
         {
-            Type = "container", Action = parts[0], TimeNano = UnixNanoseconds.Of(_now),
-            Actor = new() { ID = action.Contains(':') ? "b" : "a", Attributes = attributes },
-        };
-        var settings = new InspectedHostConfig(null, RestartPolicy: new InspectedRestartPolicy(policy));
-        _classifier.Add(message, _classifier.NeedsSettings(message) ? settings : null);
-        while (_classifier.TakeNext(isSilent: true) is { } next) _lives.Take(next, _now);
+            var reading = life.FindOutage()!.ToReading(isKnown: true);
+
+            new ServiceHistory(life.Record).AddTo(reading);
+
+            Assert.Equal(seconds, (reading.CrashesBeganAt - reading.Deploy?.At) / 1000);
+        });
+
+    [Fact]
+    public void A_quiet_host_costs_no_request_and_a_reconnection_only_the_list()
+    {
+        var life = Play("start web:start x:start x:die=1 y:start y:stop b:create 700").First();
+        var requests = life.Requests;
+        var record = life.Record.Clone();
+
+        life.Play("90000");
+        life.RestartWeir();
+
+        Assert.Equal(requests + 1, life.Requests);
+        Assert.Equal(record, life.Record);
+    }
+
+    private static string Describe(SimulatedLife life)
+    {
+        var outage = life.FindOutage();
+        if (outage is null) return "";
+        if (outage.AlertAt <= life.Now) return $"alert {outage.Container.Phase}";
+        return $"{(outage.ListedAt <= life.Now ? "listed" : "held")} {outage.Container.Phase}";
+    }
+
+    private static IEnumerable<SimulatedLife> Play(string text, string policy = "no", string labels = Compose)
+    {
+        var steps = text.Split(' ');
+        for (var restart = -1; restart <= steps.Length; restart++)
+        {
+            var life = new SimulatedLife(labels, policy);
+            foreach (var (i, step) in steps.Index())
+            {
+                life.Play(step);
+                if (restart == i || restart == steps.Length) life.RestartWeir();
+            }
+
+            yield return life;
+        }
     }
 }

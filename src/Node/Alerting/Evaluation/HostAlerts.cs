@@ -12,6 +12,8 @@ internal sealed class HostAlerts(
     AlertMemory memory, AlertSettings settings, Dictionary<string, CheckedNode> nodes, Func<string, bool> isExpected,
     long now)
 {
+    public const string DeployAnnotation = "deploy";
+
     /// <summary>How long the findings of a node that is away are kept, if it is retired and if it is expected.
     /// </summary>
     private const long RetiredMsMax = 10 * TimeSpan.MillisecondsPerMinute, AwayMsMax = TimeSpan.MillisecondsPerDay;
@@ -37,9 +39,30 @@ internal sealed class HostAlerts(
                 {
                     KeepsExample = settings.Options.ExampleLines, HasCentralStore = hasCentralStore,
                 })))
-            .ToLookup(one => one.Check, one => one.Finding);
+            .ToLookup(one => one.Check == HostCheck.Absent ? HostCheck.Down : one.Check, one => one.Finding);
         foreach (var kind in HostCheckKind.All) Update(kind, findings[kind.Check]);
         _tracker.Trim();
+        MentionDeploys();
+    }
+
+    /// <summary>Adds to each new error the deploy before it on its node. An image may be another tenant's.</summary>
+    private void MentionDeploys()
+    {
+        var events = memory.Snapshot.Events.Where(alert => now - alert.FiredAt < SkewMsMax
+            && alert.Node.Length > 0 && !alert.Annotations.ContainsKey(DeployAnnotation)).ToList();
+        if (events.Count == 0 || memory.HostsHaveSeveralTenants || memory.HasSeveralTenants) return;
+        var byName = nodes.Values.ToLookup(node => node.Name);
+        foreach (var alert in events)
+        {
+            // An event has no project, so a name that two projects use says too little.
+            var service = alert.Labels.GetValueOrDefault(RuleLabels.Service, "").TrimStart('/');
+            var own = byName[alert.Node].SelectMany(node => node.Report.Deploys)
+                .Where(deploy => deploy.Container == service || (deploy.Service == service && !deploy.HasNamesake));
+            var before = Deploys.FindBefore(own, alert.ActiveAt);
+            if (before is null) continue;
+            alert.Annotations[DeployAnnotation] = Deploys.DescribeOnset(before, alert.ActiveAt);
+            memory.NoteChange();
+        }
     }
 
     private bool HaveSeveralTenants(bool areWriters) => nodes.Values.Where(node => node.IsWriter == areWriters)
@@ -87,7 +110,9 @@ internal sealed class HostAlerts(
         {
             if (isMeasured.TryGetValue(alert.Key, out var isKnown)) return !isKnown;
             if (!nodes.TryGetValue(alert.HostId, out var node)) return true;
-            return node.Report.Unsettled.Contains(kind.Check) || IsDown(node, alert);
+            var isStoredKill = kind.Check == HostCheck.Memory && node.Report.KnowsContainerKills
+                && alert.Labels.ContainsKey("service");
+            return node.Report.Unsettled.Contains(isStoredKill ? HostCheck.Crashes : kind.Check) || IsDown(node, alert);
         }
     }
 

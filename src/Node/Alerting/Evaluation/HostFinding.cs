@@ -53,7 +53,10 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         _ => null,
     };
 
-    public string Summary => reading.Check switch
+    public string Summary => reading.Deploy is not null && Deploys.IsValid(reading.Deploy)
+        ? $"{Symptom} This was {Deploys.DescribeOnset(reading.Deploy, reading.CrashesBeganAt)}." : Symptom;
+
+    private string Symptom => reading.Check switch
     {
         HostCheck.Disk => $"{Subject} on {node.Name} is {Usage}.",
         HostCheck.Inodes => $"{Subject} on {node.Name} uses {Usage}.",
@@ -65,6 +68,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             + $"{Amount.Time(HostCheckLimits.KillWindow)}, and the kernel has killed a process.",
         HostCheck.Crashes => $"{Service} on {node.Name} has crashed {Amount.Of(reading.Value, "time")} in "
             + $"{Amount.Time(HostCheckLimits.CrashWindow)}, last with exit code {Cut(reading.Detail)}.",
+        HostCheck.Absent => $"{Service} on {node.Name} has not come back after a restart of the host or the engine.",
+        HostCheck.Down when reading.StartError.Length > 0 =>
+            $"{Service} on {node.Name} is down: it failed to start: {Cut(reading.StartError)}",
         HostCheck.Down => $"{Service} on {node.Name} is down: it crashed with exit code {Cut(reading.Detail)}.",
         HostCheck.Health => $"{Service} on {node.Name} has {Amount.Of(reading.Value, "unhealthy container")}.",
         // A node that has restarted does not know when the failure began.
@@ -112,7 +118,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         HostCheck.Disk => reading.Value >= CriticalPercent && reading.Free < CriticalFreeBytes,
         HostCheck.Inodes => reading.Value >= CriticalPercent,
         HostCheck.Certificate => Validity < CriticalValidity && ShareLeft < CriticalShareMax,
-        HostCheck.Memory or HostCheck.Health => false,
+        HostCheck.Memory or HostCheck.Health or HostCheck.Absent => false,
         _ => true,
     };
 
@@ -139,6 +145,10 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                 HostCheck.Memory when Subject.Length == 0 =>
                     "Find the process with `sudo journalctl -k | grep -i 'killed process'`.",
                 HostCheck.Memory => "Raise its memory limit or the host's memory, or reduce what it uses.",
+                HostCheck.Absent => $"Run `docker start {container}` on {node.Name}; to have it come back by itself, "
+                    + "give it `restart: unless-stopped`; if it is no longer needed, remove the container.",
+                HostCheck.Down when reading.StartError.Length > 0 => "Fix the cause, and deploy it again or run "
+                    + $"`docker start {container}` on {node.Name}; if it is no longer needed, remove the container.",
                 HostCheck.Down => $"Read its last lines with {LogsCommand}; fix the cause, and run "
                     + $"`docker start {container}` on {node.Name}; if it is no longer needed, remove the container.",
                 HostCheck.Crashes when Filter.Length > 0 || !isSwarm => $"Read its last lines with {LogsCommand}.",

@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Logging;
@@ -28,6 +29,8 @@ internal static class ChatText
     public static string CreateSummary(Notification message)
     {
         var summary = Summarize(message.Alerts[0].Annotations);
+        if (message.IsEvent && message.Alerts[0].Annotations.TryGetValue(HostAlerts.DeployAnnotation, out var deploy))
+            summary += $" ({deploy})";
         return Flatten(FaultText.Cut(summary.Length > 0 ? $"{message.Name}: {summary}" : message.Name, LineLengthMax));
     }
 
@@ -104,6 +107,8 @@ internal static class ChatText
         yield return $"Labels: {string.Join(", ", ListLabels(alert))}";
         var place = alert.Node.Length > 0 ? $" on {alert.Node}" : "";
         yield return $"First seen: {Notification.FormatTime(alert.ActiveAt)}{place}";
+        if (alert.Annotations.TryGetValue(HostAlerts.DeployAnnotation, out var deploy))
+            yield return $"Deploy: {deploy}";
         yield return $"Details: {alert.Annotations.GetValueOrDefault("details", "")}";
         foreach (var line in alert.Example.Split('\n', StringSplitOptions.RemoveEmptyEntries))
             yield return $"| {line.Replace("\t", "    ", StringComparison.Ordinal)}";

@@ -1,0 +1,27 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Questions about the stored containers.</summary>
+internal static class ContainerRecords
+{
+    /// <inheritdoc cref="ContainerOwner.Key"/>
+    public static string GetServiceKey(this ContainerRecord container) => $"{container.Project}/{container.Service}";
+
+    public static bool IsUp(this ContainerRecord container) =>
+        container.Phase is ContainerPhase.Running or ContainerPhase.Restarting;
+
+    public static bool HasFailed(this ContainerRecord container) => container.Phase is ContainerPhase.Crashed
+        or ContainerPhase.FailedToStart or ContainerPhase.Lost or ContainerPhase.ShutDown or ContainerPhase.Unexplained;
+
+    /// <summary>Whether it belongs to a Compose service, or has a restart policy or an unknown one.</summary>
+    public static bool MayBeService(this ContainerRecord container) => container.Kind == OwnerKind.Compose
+        || (container.Kind == OwnerKind.None && !container.LacksRestartPolicy);
+
+    public static bool Expects(this EngineRecord record, ContainerRecord container) =>
+        record.Services.GetValueOrDefault(container.GetServiceKey())?.IsRetired == false;
+
+    /// <summary>Whether another project has a service of this name.</summary>
+    public static bool HasNamesake(this EngineRecord record, string project, string service) =>
+        record.Containers.Values.Any(other => other.Service == service && other.Project != project);
+}

@@ -1,0 +1,68 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Compares versions, finds the deploy before an error or a crash, and describes it. Times are milliseconds
+/// since the epoch.</summary>
+internal static class Deploys
+{
+    /// <summary>Of one service.</summary>
+    public const int CountMax = 20;
+
+    public const long KeptMs = 30 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>What is first seen within this time after a deploy mentions it.</summary>
+    public const long MentionedMs = 30 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>Docker notes a start when the process already runs, and alerts round times down to seconds.</summary>
+    private const long EarlyMsMax = 1500;
+
+    private const int ShortIdLength = 12;
+
+    public static ServiceVersion CreateVersion(string? image, string? imageId, IDictionary<string, string>? labels)
+    {
+        string? hash = null;
+        labels?.TryGetValue("com.docker.compose.config-hash", out hash);
+        return new ServiceVersion { Image = Cut(image ?? ""), ImageId = Shorten(imageId), ConfigHash = Shorten(hash) };
+    }
+
+    public static bool IsSame(ServiceVersion first, ServiceVersion second) =>
+        first.ImageId == second.ImageId && first.ConfigHash == second.ConfigHash;
+
+    /// <summary>Checks a deploy from another node.</summary>
+    public static bool IsValid(Deploy deploy) => deploy.From is not null && deploy.To is not null
+        && deploy.At > 0 && deploy.At < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    /// <returns>Null if there was none shortly before that time.</returns>
+    public static Deploy? FindBefore(IEnumerable<Deploy> deploys, long seenAt) => deploys
+        .Where(deploy => IsValid(deploy) && seenAt - deploy.At is >= -EarlyMsMax and <= MentionedMs)
+        .MaxBy(deploy => deploy.At);
+
+    /// <returns>Such as <c>first seen 40 s after shop/api changed from api:41 to api:42</c>.</returns>
+    public static string DescribeOnset(Deploy deploy, long seenAt)
+    {
+        var delay = TimeSpan.FromMilliseconds(Math.Clamp(seenAt - deploy.At, 0, MentionedMs));
+        var name = deploy.Project.Length > 0 ? $"{deploy.Project}/{deploy.Service}" : deploy.Service;
+        return $"first seen {Amount.Time(delay)} after {Cut(name)} {DescribeChange(deploy)}";
+    }
+
+    public static string DescribeChange(Deploy deploy)
+    {
+        var from = Cut(deploy.From.Image);
+        var to = Cut(deploy.To.Image);
+        if (from != to) return $"changed from {from} to {to}";
+        return deploy.From.ImageId == deploy.To.ImageId ? "changed its configuration"
+            : $"changed from {from} ({Shorten(deploy.From.ImageId)}) to {to} ({Shorten(deploy.To.ImageId)})";
+    }
+
+    /// <summary>Podman omits the prefix <c>sha256:</c> in some responses.</summary>
+    private static string Shorten(string? hash)
+    {
+        var digits = (hash ?? "").Split(':')[^1];
+        return digits[..Math.Min(digits.Length, ShortIdLength)];
+    }
+
+    private static string Cut(string text) => FaultText.Cut(text, HostCheckLimits.TextLengthMax);
+}

@@ -1,0 +1,66 @@
+using Weir.Node.Docker;
+using Weir.Protocol.Cluster;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Compares the record of one container with its state in the engine. It is pure.</summary>
+internal static class PhaseRules
+{
+    /// <summary>A stop was planned if the engine still answers this much later.</summary>
+    public const long ConfirmAfterMs = 10_000;
+
+    /// <summary>In a shutdown of the host, containers stop at most this long after Weir.</summary>
+    private const long ShutdownMsMax = 3 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>Docker gives this exit code to a container that it finds dead at its own start.</summary>
+    private const string LostCode = "255";
+
+    /// <summary>Whether it ran when it was last seen, or until just before.</summary>
+    public static bool WasUp(ContainerRecord? known) =>
+        known is not null && (known.IsUp() || known.Phase == ContainerPhase.Stopping);
+
+    /// <param name="leftAt">See <see cref="EngineRecord.LeftAt"/>.</param>
+    public static ContainerPhase Decide(
+        ContainerRecord known, ContainerListResponse listed, EngineLook look, long leftAt)
+    {
+        // Docker can send an exit just before it updates its list. A new start has an event of its own.
+        var hasJustExited = Math.Abs(look.At - known.ExitAt) < ConfirmAfterMs;
+        if (hasJustExited && !look.IsFirst && listed.State == "running") return known.Phase;
+        if (listed.State == "restarting") return ContainerPhase.Restarting;
+        if (listed.IsRunning()) return ContainerPhase.Running;
+        if (!known.MayBeService()) return ContainerPhase.Ended;
+
+        // Podman has no daemon that applies restart policies after a boot, and may not report a stop.
+        var details = look.IsPodman ? null : look.Details.GetValueOrDefault(listed.ID);
+        if (details.GetStartError().Length > 0) return ContainerPhase.FailedToStart;
+        if (listed.State == "created") return WasUp(known) ? ContainerPhase.Ended : known.Phase;
+        // Docker would have started it again, unless somebody had stopped it.
+        if (details?.HostConfig?.RestartPolicy?.Name is "always" or "unless-stopped") return ContainerPhase.Ended;
+
+        var code = listed.GetExitCode();
+        if (look.IsFirst && WasUp(known) && details is not null && !HasSurvivor(look, details.GetFinishedAt()))
+        {
+            if (known.IsUp() && code == LostCode) return ContainerPhase.Lost;
+            var unwatchedMs = leftAt == 0 ? 0 : details.GetFinishedAt().ToUnixTimeMilliseconds() - leftAt;
+            if (unwatchedMs < ShutdownMsMax) return ContainerPhase.ShutDown;
+        }
+
+        if (known.Phase == ContainerPhase.Stopping)
+            return look.At - known.PhaseSince >= ConfirmAfterMs ? ContainerPhase.Ended : ContainerPhase.Stopping;
+        var isKnownExit = known.Phase != ContainerPhase.Created && !known.IsUp() && code == known.ExitCode;
+        return isKnownExit ? known.Phase : DecideUnseenExit(known, code, details);
+    }
+
+    /// <summary>A container that has run through that time shows that the engine did not shut down then.</summary>
+    private static bool HasSurvivor(EngineLook look, DateTimeOffset at) =>
+        look.Details.Values.Any(other => other.State?.Running == true && other.GetStartedAt() < at);
+
+    private static ContainerPhase DecideUnseenExit(ContainerRecord known, string code, ContainerDetails? details) =>
+        code switch
+        {
+            "" or "0" or "129" or "130" or "143" => ContainerPhase.Ended, // success, SIGHUP, SIGINT and SIGTERM
+            "137" when known.IsUp() && details?.State?.OOMKilled == false => ContainerPhase.Ended, // a slow stop
+            _ => ContainerPhase.Unexplained,
+        };
+}

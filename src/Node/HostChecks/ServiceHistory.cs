@@ -1,0 +1,91 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>Keeps the services of an <see cref="EngineRecord"/>: which are expected, and their deploys. It has no I/O
+/// and no clock. One caller at a time.</summary>
+internal sealed class ServiceHistory(EngineRecord record)
+{
+    /// <summary>How long a service stays expected after the removal of its last container.</summary>
+    public const long ReplacementWithinMs = 10 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>Of the services without a container, whose next start may be a deploy.</summary>
+    private const int RemovedMax = 256;
+
+    public void NoteRunning(ContainerRecord container, long at)
+    {
+        if (container.Kind == OwnerKind.ComposeRun) return;
+        var service = Find(container) ?? new ServiceRecord { Since = at };
+        service.RemovedAt = 0;
+        service.IsRetired = false;
+        record.Services[container.GetServiceKey()] = service;
+    }
+
+    public void NoteFirstStart(ContainerRecord container, ServiceVersion version, long at)
+    {
+        var service = Find(container);
+        if (service is null || version.ImageId.Length == 0) return;
+        var before = service.Version;
+        service.Version = version;
+        if (before is null || Deploys.IsSame(before, version) || at <= service.Since) return;
+        if (service.Deploys.Count >= Deploys.CountMax) service.Deploys.RemoveAt(0);
+        service.Deploys.Add(new Deploy
+        {
+            Project = container.Project, Service = container.Service, Container = container.Name, At = at,
+            From = before, To = version, HasNamesake = record.HasNamesake(container.Project, container.Service),
+        });
+    }
+
+    public void NoteCrash(ContainerRecord container, long at)
+    {
+        var service = Find(container);
+        if (service is null) return;
+        var previous = service.LastCrashAt;
+        var deploysBetween = service.Deploys.Count(deploy => deploy.At > previous && deploy.At <= at);
+        if (deploysBetween > 0)
+        {
+            var didFormerVersionCrash = deploysBetween == 1 && at - previous < TimeSpan.MillisecondsPerDay;
+            service.CrashesBeganAt = didFormerVersionCrash ? 0 : at;
+        }
+        else if (at - previous >= HostCheckLimits.CrashWindow.TotalMilliseconds)
+        {
+            service.CrashesBeganAt = 0;
+        }
+
+        service.LastCrashAt = at;
+    }
+
+    /// <summary>Adds to a reading what the record knows about its service.</summary>
+    public void AddTo(HostReading reading)
+    {
+        reading.HasNamesake = record.HasNamesake(reading.Project, reading.Subject);
+        var service = record.Services.GetValueOrDefault($"{reading.Project}/{reading.Subject}");
+        var isCrash = reading.Check != HostCheck.Health && reading.FirstAt > 0;
+        if (service is null || !isCrash || reading.FirstAt > service.LastCrashAt) return;
+        reading.Deploy = Deploys.FindBefore(service.Deploys, service.CrashesBeganAt);
+        if (reading.Deploy is not null) reading.CrashesBeganAt = service.CrashesBeganAt;
+    }
+
+    /// <summary>Notes which services have a container, and forgets what is too old.</summary>
+    public void Update(long now)
+    {
+        var present = record.Containers.Values.Select(ContainerRecords.GetServiceKey).ToHashSet();
+        foreach (var (key, service) in record.Services)
+        {
+            service.IsRetired |= service.RemovedAt > 0 && now - service.RemovedAt >= ReplacementWithinMs;
+            if (present.Contains(key)) service.RemovedAt = 0;
+            else if (service.RemovedAt == 0) service.RemovedAt = now;
+            while (service.Deploys.Count > 0 && now - service.Deploys[0].At >= Deploys.KeptMs)
+                service.Deploys.RemoveAt(0);
+        }
+
+        // Containers without a project are mostly single runs, which must not displace the others.
+        var forgotten = record.Services.Where(known => known.Value.RemovedAt > 0)
+            .OrderBy(known => known.Key.StartsWith('/')).ThenByDescending(known => known.Value.RemovedAt)
+            .Where((known, rank) => rank >= RemovedMax || now - known.Value.RemovedAt >= Deploys.KeptMs).ToList();
+        foreach (var (key, _) in forgotten) record.Services.Remove(key);
+    }
+
+    private ServiceRecord? Find(ContainerRecord container) =>
+        record.Services.GetValueOrDefault(container.GetServiceKey());
+}

@@ -1,0 +1,24 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>The labels of a stream that tell services of the same name apart. A missing one is "".</summary>
+/// <param name="ProjectLabel">The name of the label that has the project.</param>
+internal readonly record struct ServiceOrigin(string Name, string Project, string ProjectLabel, string Container)
+{
+    public static IReadOnlyList<string> ProjectLabels { get; } =
+        ["compose_project", "com_docker_compose_project", "project"];
+
+    /// <param name="name">From <see cref="ServiceName.OfErrors"/>.</param>
+    public static ServiceOrigin Read(string name, LabelSet stream)
+    {
+        var container = stream.TryGet("container", out var value) ? value : "";
+        for (var i = 0; i < ProjectLabels.Count; i++)
+        {
+            var label = ProjectLabels[i];
+            if (stream.TryGet(label, out var project)) return new(name, project, label, container);
+        }
+
+        return new(name, "", "", container);
+    }
+}

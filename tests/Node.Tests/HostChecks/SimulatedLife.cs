@@ -1,0 +1,275 @@
+using System.Globalization;
+using Google.Protobuf;
+using Weir.Node.Docker;
+using Weir.Node.HostChecks;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+using Message = Docker.DotNet.Models.Message;
+
+namespace Weir.Node.Tests.HostChecks;
+
+/// <summary>An engine that behaves as Docker 26 does, and a Weir that keeps its record, without I/O.</summary>
+/// <remarks>The containers <c>a</c> and <c>b</c> belong to the service under test. <c>web</c>, <c>x</c> and <c>y</c>
+/// are other services of its project, and only <c>web</c> has a restart policy.</remarks>
+internal sealed class SimulatedLife
+{
+    private readonly List<Container> _containers = [];
+    private readonly List<Message> _events = [];
+    private readonly string _labels;
+    private readonly string _policy;
+    private DateTimeOffset _now = DateTimeOffset.UnixEpoch.AddDays(1000);
+    private ExitClassifier _classifier = new();
+    private ContainerLives? _lives;
+    private bool _isWeirOn = true;
+    private int _created;
+
+    public SimulatedLife(string labels, string policy)
+    {
+        _labels = labels;
+        _policy = policy;
+        Connect();
+    }
+
+    public EngineRecord Record { get; private set; } = new();
+
+    public long Now => _now.ToUnixTimeMilliseconds();
+
+    public int Requests { get; private set; }
+
+    /// <summary>Whether the service has had a finding at any time.</summary>
+    public bool HasAlerted { get; private set; }
+
+    public Outage? FindOutage() =>
+        OutageRules.Decide(Record, Now).SingleOrDefault(outage => outage.Container.Name is "a" or "b");
+
+    public List<ContainerListResponse> List() => _containers.ConvertAll(container => container.List());
+
+    public void RestartWeir()
+    {
+        Disconnect();
+        Connect();
+    }
+
+    /// <param name="step">Seconds to wait, something that happens to the host, or <c>[CONTAINER:]ACTION[=VALUE]</c>.
+    /// </param>
+    public void Play(string step)
+    {
+        _now += TimeSpan.FromMilliseconds(1);
+        switch (step)
+        {
+            case "off" or "on":
+                _isWeirOn = step == "on";
+                RestartWeir();
+                break;
+            case "upgrade": // from a release without a record
+                Record = new EngineRecord();
+                RestartWeir();
+                break;
+            case "forget": // the engine keeps only 256 events
+                _events.Clear();
+                break;
+            case "cut":
+                _lives = null;
+                Boot();
+                break;
+            case "reboot" or "engine":
+                if (step == "reboot") Disconnect();
+                foreach (var container in _containers.Where(known => known.State == "running"))
+                    Terminate(container, "0");
+                Disconnect();
+                Boot();
+                break;
+            case [>= '0' and <= '9', ..]:
+                Wait(int.Parse(step, CultureInfo.InvariantCulture));
+                break;
+            default:
+                var words = (step.Contains(':') ? step : $"a:{step}").Split(':', '=');
+                Act(words[0], words[1], words.ElementAtOrDefault(2));
+                break;
+        }
+    }
+
+    private void Act(string name, string action, string? value)
+    {
+        var container = _containers.Find(known => known.Name == name) ?? Create(name, value ?? "1");
+        switch (action)
+        {
+            case "create":
+                break;
+            case "start":
+                Start(container);
+                break;
+            case "break":
+                container.IsBroken = true;
+                break;
+            case "die":
+                Exit(container, value!);
+                if (container.Policy is "always" or "unless-stopped") container.State = "restarting";
+                break;
+            case "stop":
+                if (container.State == "running") Terminate(container, value ?? "0");
+                container.State = "exited";
+                container.IsStoppedByHand = true;
+                Send(container, "stop");
+                break;
+            default:
+                if (action == "destroy") _containers.Remove(container);
+                Send(container, action, value);
+                break;
+        }
+    }
+
+    /// <param name="version">The image's tag, and after a dot the hash of the configuration.</param>
+    private Container Create(string name, string version)
+    {
+        var isTested = name is "a" or "b";
+        var labels = isTested ? _labels : $"com.docker.compose.project=shop com.docker.compose.service={name}";
+        var parts = $"{version}.".Split('.');
+        var container = new Container(
+            $"id{_created++}", name, $"db:{parts[0]}", $"{labels} com.docker.compose.config-hash={parts[1]}",
+            isTested ? _policy : name == "web" ? "always" : "no", _now);
+        _containers.Insert(0, container);
+        Send(container, "create");
+        return container;
+    }
+
+    private void Start(Container container)
+    {
+        container.Error = container.IsBroken ? "no such folder" : "";
+        container.Code = container.IsBroken ? "127" : "0";
+        container.IsStoppedByHand = false;
+        if (container.IsBroken) return;
+        container.State = "running";
+        container.StartedAt = _now;
+        Send(container, "start");
+    }
+
+    private void Terminate(Container container, string code)
+    {
+        Send(container, "kill", "15");
+        Exit(container, code);
+    }
+
+    private void Exit(Container container, string code)
+    {
+        container.State = "exited";
+        container.Code = code;
+        container.FinishedAt = _now;
+        Send(container, "die", code);
+    }
+
+    private void Boot()
+    {
+        _now += TimeSpan.FromMinutes(4);
+        foreach (var container in _containers.Where(known => known.State == "running")) Exit(container, "255");
+        _events.Clear();
+        foreach (var container in _containers.Where(known => known.State != "created"))
+        {
+            if (container.Policy == "always" || (container.Policy == "unless-stopped" && !container.IsStoppedByHand))
+                Start(container);
+        }
+
+        Connect();
+    }
+
+    private void Wait(int seconds)
+    {
+        for (var waited = 0; waited < seconds;)
+        {
+            var step = waited < 100 ? 1 : Math.Min(waited / 10, seconds - waited);
+            waited += step;
+            _now += TimeSpan.FromSeconds(step);
+            if (_lives?.FindNextLook() <= Now) Look(isFirst: false);
+            HasAlerted |= _lives is not null && FindOutage()?.AlertAt <= Now;
+        }
+    }
+
+    private void Disconnect()
+    {
+        if (_lives is not null) Record.LeftAt = Now;
+        _lives = null;
+    }
+
+    private void Connect()
+    {
+        if (!_isWeirOn) return;
+        Record = EngineRecord.Parser.ParseFrom(Record.ToByteArray());
+        _lives = new ContainerLives(Record);
+        _classifier = new ExitClassifier();
+        Look(isFirst: true);
+        foreach (var message in _events) Receive(message);
+    }
+
+    private void Look(bool isFirst)
+    {
+        _lives!.BeginLook(Now);
+        var look = new EngineLook(List(), Now)
+        {
+            IsFirst = isFirst, IsPodman = _labels.Contains("podId", StringComparison.Ordinal),
+        };
+        foreach (var id in _lives.ListUnclear(look)) look.Details[id] = Inspect(id)!;
+        Requests += 1 + look.Details.Count;
+        _lives.TakeLook(look);
+    }
+
+    private ContainerDetails? Inspect(string id) => _containers.Find(known => known.Id == id)?.Inspect();
+
+    private void Send(Container container, string action, string? value = null)
+    {
+        _now += TimeSpan.FromMilliseconds(1);
+        var attributes = ParseLabels($"{container.Labels} name={container.Name} exitCode={value} signal={value}");
+        _events.Add(new Message
+        {
+            Type = "container", Action = action, TimeNano = UnixNanoseconds.Of(_now),
+            Actor = new() { ID = container.Id, Attributes = attributes },
+        });
+        Receive(_events[^1]);
+    }
+
+    private void Receive(Message message)
+    {
+        if (_lives is null) return;
+        var details = Inspect(message.GetContainerId());
+        _classifier.Add(message, _classifier.NeedsSettings(message) ? details?.HostConfig : null);
+        var classified = _classifier.TakeNext(isSilent: true)!;
+        var sentAt = message.TimeNano!.Value;
+        if (sentAt == Record.LastEventNs) _lives.NoteSameEngine();
+        if (sentAt <= Record.LastEventNs) return;
+        var at = sentAt / UnixNanoseconds.PerMillisecond;
+        if (_lives.Take(classified, _lives.NeedsDetails(classified) ? details : null, at)) Record.LastEventNs = sentAt;
+    }
+
+    private static Dictionary<string, string> ParseLabels(string text) =>
+        text.Split(' ').Select(label => label.Split('=')).ToDictionary(label => label[0], label => label[1]);
+
+    private sealed record Container(
+        string Id, string Name, string Image, string Labels, string Policy, DateTimeOffset CreatedAt)
+    {
+        public string State { get; set; } = "created";
+
+        public string Code { get; set; } = "0";
+
+        public string Error { get; set; } = "";
+
+        public bool IsBroken { get; set; }
+
+        public bool IsStoppedByHand { get; set; }
+
+        public DateTimeOffset StartedAt { get; set; }
+
+        public DateTimeOffset FinishedAt { get; set; }
+
+        public ContainerListResponse List() => new()
+        {
+            ID = Id, Names = [$"/{Name}"], Image = Image, ImageID = Image, Labels = ParseLabels(Labels), State = State,
+            Created = CreatedAt.UtcDateTime,
+            Status = State switch { "exited" => $"Exited ({Code})", "restarting" => $"Restarting ({Code})", _ => "" },
+        };
+
+        public ContainerDetails Inspect() => new(
+            CreatedAt.UtcDateTime, 0, new InspectedConfig(false, null, Image),
+            new InspectedState(State, State == "running", 1, $"{StartedAt:O}", $"{FinishedAt:O}", Error),
+            new InspectedHostConfig(null, RestartPolicy: new InspectedRestartPolicy(Policy)), Name, Image);
+    }
+}
