@@ -26,6 +26,9 @@ internal sealed class FleetServices(
     private readonly ConcurrentQueue<string> _missing = new();
     private int _olderNodes;
 
+    /// <summary>All rows get their containers, and a node that cannot list them is missing.</summary>
+    public bool IsCheck { get; init; }
+
     public async Task<ServiceList> ListAsync(IReadOnlyList<ServiceFinding> findings, CancellationToken cancel)
     {
         var live = _roster.Running.Where(node => wanted.Tenants.Count == 0
@@ -40,8 +43,7 @@ internal sealed class FleetServices(
         var missing = _missing.Union(absent).Concat(_roster.Gaps).Order(StringComparer.Ordinal).ToList();
         if (missing.Count > ServiceLimits.NamesMax)
             missing = [.. missing.Take(ServiceLimits.NamesMax), $"and {missing.Count - ServiceLimits.NamesMax} more"];
-        var rows = ServiceRows.Merge(_answers, findings, showsDetails: wanted.Name.Length > 0)
-            .FindAll(row => wanted.Name.Length == 0 || row.Name == wanted.Name);
+        var rows = ServiceRows.Merge(_answers, findings, showsDetails: IsCheck || wanted.Name.Length > 0, wanted.Name);
         return new ServiceList(
             [.. rows.Take(ServiceLimits.RowsMax)], Math.Max(0, rows.Count - ServiceLimits.RowsMax), missing,
             [.. ListNotes(rows)]);
@@ -86,6 +88,9 @@ internal sealed class FleetServices(
 
             var report = node.State.ListsServices ? ServiceReport.Parser.ParseFrom(answer.Json.Span)
                 : ReadOlder(node, NodeAnswers.Read<StreamCounts>(answer), since);
+            if (node.State.ListsServices && !report.HasProjects && report.Services.Count == 0 && wanted.Name.Length > 0)
+                report = await AskForAllAsync(node, late);
+            if (IsCheck && !node.State.ListsServices) report.Gaps.Add("runs a release that lists no containers");
             _answers.Enqueue(new NodeServices(name, report));
             foreach (var gap in report.Gaps) _missing.Enqueue($"node {name} {gap}");
         }
@@ -97,6 +102,15 @@ internal sealed class FleetServices(
         {
             _missing.Enqueue($"node {name} returned an invalid response");
         }
+    }
+
+    /// <summary>A node of 0.7.0 finds no service by its project or container.</summary>
+    private async Task<ServiceReport> AskForAllAsync(Member node, CancellationToken late)
+    {
+        var request = new Request { ListServices = new ListServices(wanted) { Name = "" } };
+        var answer = await cluster.Requests.AskAsync(node.Id, request, late);
+        return answer.IsError ? new ServiceReport { Gaps = { $"did not answer: {answer.Error}" } }
+            : ServiceReport.Parser.ParseFrom(answer.Json.Span);
     }
 
     /// <summary>Nodes of 0.6.0 and earlier count lines by stream and hour.</summary>

@@ -10,6 +10,21 @@ internal sealed record ServiceList(
 /// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
 internal sealed record ServiceRow(string Name)
 {
+    /// <summary>"" for none. Like the other fields that can be null, it is missing from a node of 0.7.0.</summary>
+    public string? Project { get; init; }
+
+    /// <summary>Its name, or PROJECT/NAME if another project has that name too.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The terms of a search for its lines.</summary>
+    public IReadOnlyList<string>? Filter { get; init; }
+
+    /// <summary>A container with a generated name that has ended.</summary>
+    public bool IsFinishedRun { get; init; }
+
+    /// <summary>The newest first. Only those of the last hour, unless the service was requested.</summary>
+    public IReadOnlyList<DeployRow>? Deploys { get; init; }
+
     /// <summary>The engine's word for its containers. Without any: logging, quiet or unknown.</summary>
     public string State { get; init; } = "";
 
@@ -55,16 +70,37 @@ internal sealed record ServiceRow(string Name)
     public IReadOnlyList<ServiceRow>? ByHost { get; init; }
 
     public IReadOnlyList<ContainerRow>? Containers { get; init; }
+
+    public string GetId() => Id ?? Name;
 }
+
+/// <summary>A deploy on one host, or a rollout over several.</summary>
+/// <param name="FirstMs">On the first host, since the epoch.</param>
+/// <param name="Change">Such as <c>changed from api:41 to api:42</c>.</param>
+internal sealed record DeployRow(
+    long FirstMs, long LastMs, string FromImage, string ToImage, string Change, int HostCount,
+    IReadOnlyList<string> Hosts);
 
 /// <summary>A finding of the host checks about containers.</summary>
 /// <param name="Service">By the labels of the engine, which the lines need not share.</param>
 internal sealed record ServiceFinding(
     string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example,
-    IReadOnlyList<string>? Commands = null);
+    IReadOnlyList<string>? Commands = null, string? Severity = null);
 
 /// <param name="ExitCode">Of its last exit; "" if that is unknown, as for the reason.</param>
 /// <param name="CpuSeconds">Since its start.</param>
 internal sealed record ContainerRow(
     string Name, string Host, string Image, string State, string Trouble, double? UptimeSeconds, long? Restarts,
-    string ExitCode, string ExitReason, double? ExitAgeSeconds, double? CpuSeconds, long? MemoryBytes);
+    string ExitCode, string ExitReason, double? ExitAgeSeconds, double? CpuSeconds, long? MemoryBytes)
+{
+    /// <summary>One of <see cref="ContainerConditions"/>.</summary>
+    public string? Condition { get; init; }
+
+    /// <summary>Nobody expects it to run: it was replaced, or is a single run.</summary>
+    public bool IsOptional { get; init; }
+
+    public string? StartError { get; init; }
+
+    /// <summary>Set if it has exited, and Weir has no recent lines of it.</summary>
+    public string? LogsCommand { get; init; }
+}

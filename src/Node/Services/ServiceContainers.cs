@@ -1,7 +1,7 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks;
 using Weir.Protocol.Cluster;
-using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Services;
 
@@ -15,60 +15,46 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
     public async Task<List<ContainerPart>?> ListAsync(Func<ContainerPart, bool> needsDetails)
     {
         using var late = new CancellationTokenSource(ServiceLimits.EngineTimeMax, time);
-        List<ContainerPart>? parts = null;
+        ContainerListing? listing = null;
         try
         {
             using var engine = watch.Connect();
             var all = await engine.ListContainersAsync(all: true, Unfiltered, late.Token);
-            var listed = all.OrderByDescending(DockerAnswers.IsRunning).Take(ServiceLimits.ContainersMax).ToList();
-            parts = listed.ConvertAll(Describe);
-            await Task.WhenAll(parts.Zip(listed).Where(pair => needsDetails(pair.First))
+            var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+            listing = new ContainerListing(all, watch.CopyRecord(), now, engine.Kind == EngineKind.Podman);
+            var wanted = listing.Containers.Where(container => container.IsUnclear || needsDetails(container.Part));
+            await Task.WhenAll(wanted.OrderBy(container => (container.Part.IsOptional, !container.IsUnclear))
                 .Take(ServiceLimits.InspectedMax)
-                .Select(pair => AddDetailsAsync(engine, pair.Second.ID, pair.First, late.Token)));
-            return parts;
+                .Select(container => AddDetailsAsync(engine, container, needsDetails(container.Part), late.Token)));
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            return parts; // a socket proxy may deny the details, which then stay unknown
+            // A socket proxy may deny the details, which then stay unknown.
         }
+
+        return listing?.Complete();
     }
 
-    private ContainerPart Describe(ContainerListResponse container)
+    private async Task AddDetailsAsync(
+        DockerEngine engine, ListedContainer container, bool isMeasured, CancellationToken late)
     {
-        var owner = ContainerOwner.Find(container);
-        var life = watch.FindLife(container.ID);
-        var isRunning = container.IsRunning();
-        var part = new ContainerPart
-        {
-            Name = ContainerOwner.GetName(container), Owner = owner.Service, Project = owner.Project,
-            Image = container.Image ?? "", State = container.State ?? "", ExitCode = container.GetExitCode(),
-            IsUnhealthy = isRunning && container.IsUnhealthy(),
-            HasCrashed = !isRunning && life?.State == LifeState.Crashed,
-            IsOneOff = owner.Kind == OwnerKind.ComposeRun || (owner.Kind == OwnerKind.Swarm && !isRunning),
-        };
-        if (life?.LastExit is not { } exit) return part;
-        // Docker forgets the exit code at the next start.
-        if (part.ExitCode.Length == 0) part.ExitCode = exit.Code;
-        part.ExitAgeMs = GetAgeMs(exit.At);
-        part.ExitReason = exit.Verdict switch
-        {
-            ExitVerdict.Intended => "stopped",
-            ExitVerdict.Finished => "finished",
-            ExitVerdict.OutOfMemory => "out_of_memory",
-            _ => "crashed",
-        };
-        return part;
-    }
-
-    private async Task AddDetailsAsync(DockerEngine engine, string id, ContainerPart part, CancellationToken late)
-    {
-        var details = await engine.InspectAsync(id, late);
+        var part = container.Part;
+        var details = await engine.InspectAsync(container.Listed.ID, late);
         if (details is null) return;
         part.Restarts = details.RestartCount;
         if (details.GetFinishedAt() > DateTimeOffset.UnixEpoch) part.ExitAgeMs = GetAgeMs(details.GetFinishedAt());
-        if (part.State is not ("running" or "paused")) return;
+        // Podman also keeps the errors of other commands in that field.
+        var isDocker = engine.Kind != EngineKind.Podman;
+        if (part.State == "created" || (part.State == "exited" && isDocker))
+        {
+            var error = FaultText.Cut(details.GetStartError(), HostCheckLimits.TextLengthMax);
+            if (isDocker && error.Length > 0 && part.StartError.Length == 0 && !part.IsOptional) watch.RequestLook();
+            part.StartError = error;
+        }
+
+        if (!isMeasured || part.State is not ("running" or "paused")) return;
         part.UptimeMs = GetAgeMs(details.GetStartedAt());
-        var usage = await engine.ReadUsageAsync(id, late);
+        var usage = await engine.ReadUsageAsync(container.Listed.ID, late);
         if (usage?.Cpu?.Time?.Nanoseconds > 0) part.CpuNs = usage.Cpu.Time.Nanoseconds;
         if (usage?.Memory?.Bytes > 0) part.MemoryBytes = usage.Memory.GetWorkingSet();
     }

@@ -14,6 +14,9 @@ internal static class ServiceLimits
     /// <summary>Containers of one service and engine whose details are read.</summary>
     public const int InspectedMax = 32;
 
+    /// <summary>In the answer of one node, the newest first.</summary>
+    public const int DeploysMax = 2000;
+
     /// <summary>Rows of an answer, with those in trouble first.</summary>
     public const int RowsMax = 5000;
 

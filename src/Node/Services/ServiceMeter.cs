@@ -13,6 +13,10 @@ internal sealed class ServiceMeter(TimeProvider time)
 {
     private const int CachedStreamsMax = 10_000;
 
+    /// <summary>Lines without a project label are counted by container, which tells their project. Containers come and
+    /// go, so that ends at this number.</summary>
+    private const int CountedContainersMax = 500;
+
     /// <summary>The rate of lines covers up to five minutes.</summary>
     private const int RateBuckets = 2;
 
@@ -31,6 +35,7 @@ internal sealed class ServiceMeter(TimeProvider time)
     private readonly long _startClock = UnixNanoseconds.Of(time.GetUtcNow());
     private TimeSpan? _evictedAt;
     private int _containers;
+    private int _countedContainers;
 
     /// <summary>Services were forgotten within the last hour, because there are too many.</summary>
     public bool IsIncomplete
@@ -40,6 +45,8 @@ internal sealed class ServiceMeter(TimeProvider time)
             lock (_gate) return Now - _evictedAt < ServiceLimits.TrendPeriod;
         }
     }
+
+    private bool IsFull => _volumes.Count - _countedContainers >= ServiceLimits.ServicesMax;
 
     private TimeSpan Now => time.GetElapsedTime(_startedAt);
 
@@ -76,35 +83,54 @@ internal sealed class ServiceMeter(TimeProvider time)
     public void AddEarlier(string destination, string tenant, LabelSet labels)
     {
         lock (_gate)
-            if (_volumes.Count < ServiceLimits.ServicesMax) GetOrAdd(destination, tenant, labels);
+            if (!IsFull) GetOrAdd(destination, tenant, labels);
     }
 
     /// <param name="isWanted">Gets a destination and a tenant.</param>
-    public List<ServicePart> Read(Func<string, string, bool> isWanted)
+    /// <returns>One for each container of a service, with the busiest services last.</returns>
+    public List<ServiceOrigin> ListOrigins(Func<string, string, bool> isWanted)
     {
         lock (_gate)
         {
             var now = Now;
             return
             [
-                .. from known in _volumes
-                   where now - known.Value.SeenAt < ServiceLimits.ListedFor
-                       && isWanted(known.Key.Destination, known.Key.Tenant)
-                   group known by known.Key.Service into service
+                .. from known in Select(isWanted, now)
+                   orderby known.Value.Lines.ReadRate(now, RateBuckets), known.Value.SeenAt
+                   from container in known.Value.Containers.DefaultIfEmpty(known.Key.Origin.Container)
+                   select known.Key.Origin with { Container = container },
+            ];
+        }
+    }
+
+    /// <inheritdoc cref="ListOrigins" path="/param"/>
+    public List<ServicePart> Read(Func<string, string, bool> isWanted, Func<ServiceOrigin, string> getProject)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            return
+            [
+                .. from known in Select(isWanted, now)
+                   group known by (Project: getProject(known.Key.Origin), known.Key.Origin.Name) into service
                    // A line that goes to several destinations was written once.
                    select service.GroupBy(known => known.Key.Destination, known => known.Value)
-                       .Select(volumes => Describe(service.Key, [.. volumes], now))
+                       .Select(volumes => Describe(service.Key.Project, service.Key.Name, [.. volumes], now))
                        .OrderByDescending(part => part.Lines.Sum())
                        .ThenBy(part => part.HasLastLineAgeMs ? part.LastLineAgeMs : long.MaxValue).First(),
             ];
         }
     }
 
-    private ServicePart Describe(string name, List<Volume> volumes, TimeSpan now)
+    private IEnumerable<KeyValuePair<Key, Volume>> Select(Func<string, string, bool> isWanted, TimeSpan now) =>
+        _volumes.Where(known =>
+            now - known.Value.SeenAt < ServiceLimits.ListedFor && isWanted(known.Key.Destination, known.Key.Tenant));
+
+    private ServicePart Describe(string project, string name, List<Volume> volumes, TimeSpan now)
     {
         var part = new ServicePart
         {
-            Name = name, IsRead = true,
+            Project = project, Name = name, IsRead = true,
             LinesPerMinute = volumes.Sum(volume => volume.Lines.ReadRate(now, RateBuckets)) * TimeSpan.SecondsPerMinute,
             BytesPerDay = volumes.Sum(volume => volume.Bytes.ReadRate(now)) * TimeSpan.SecondsPerDay,
             Lines = { ServiceRows.AddUp(volumes.Select(volume => volume.Lines.Read(now))) },
@@ -125,10 +151,11 @@ internal sealed class ServiceMeter(TimeProvider time)
     {
         if (_streams.TryGetValue((destination, tenant, labels.Hash), out var known)) return known;
         if (_streams.Count >= CachedStreamsMax) _streams.Clear();
-        var key = new Key(destination, tenant, ServiceName.OfErrors(labels));
+        var key = CreateKey(destination, tenant, labels);
         if (!_volumes.TryGetValue(key, out var volume))
         {
-            if (_volumes.Count >= ServiceLimits.ServicesMax) EvictSilent();
+            if (IsFull) EvictSilent();
+            if (key.IsOfContainer) _countedContainers++;
             volume = _volumes[key] = new Volume();
         }
 
@@ -136,6 +163,14 @@ internal sealed class ServiceMeter(TimeProvider time)
         var level = LineLevels.OfStream(labels);
         volume.HasLevels |= level is not null;
         return _streams[(destination, tenant, labels.Hash)] = new KnownStream(volume, level);
+    }
+
+    private Key CreateKey(string destination, string tenant, LabelSet labels)
+    {
+        var origin = ServiceOrigin.Read(ServiceName.OfErrors(labels), labels);
+        var key = new Key(destination, tenant, origin);
+        var hasRoom = !key.IsOfContainer || _countedContainers < CountedContainersMax || _volumes.ContainsKey(key);
+        return origin.Project.Length == 0 && hasRoom ? key : key with { Origin = origin with { Container = "" } };
     }
 
     private void AddContainer(Volume volume, string container)
@@ -153,13 +188,18 @@ internal sealed class ServiceMeter(TimeProvider time)
         foreach (var (key, volume) in _volumes.OrderBy(known => known.Value.SeenAt).Take(_volumes.Count / 4))
         {
             _volumes.Remove(key);
+            if (key.IsOfContainer) _countedContainers--;
             if (Now - volume.SeenAt < ServiceLimits.ListedFor) _evictedAt = Now;
         }
 
         _streams.Clear();
     }
 
-    private readonly record struct Key(string Destination, string Tenant, string Service);
+    private readonly record struct Key(string Destination, string Tenant, ServiceOrigin Origin)
+    {
+        /// <summary>It counts one of possibly several containers of a service.</summary>
+        public bool IsOfContainer => Origin.Container.Length > 0 && Origin.Container != Origin.Name;
+    }
 
     private readonly record struct KnownStream(Volume Volume, LineLevel? Level);
 

@@ -12,9 +12,25 @@ internal sealed class ServicePrinter(Screen screen)
     /// <summary>The tenant to which the list is limited; "" for all.</summary>
     public string Tenant { get; init; } = "";
 
-    public void PrintNames(ServiceList list)
+    public void PrintNames(IEnumerable<ServiceRow> services)
     {
-        foreach (var service in list.Services) screen.WriteLine(service.Name);
+        foreach (var name in services.Select(service => service.Name).Distinct()) screen.WriteLine(name);
+    }
+
+    /// <param name="wanted">The NAME of the command. A project gets a list, and anything else gets details.</param>
+    public void Print(ServiceList list, string wanted)
+    {
+        if (wanted.Length == 0 || list.Services.All(service => service.Project == wanted && service.Name != wanted))
+        {
+            PrintList(list);
+            return;
+        }
+
+        foreach (var (i, service) in list.Services.Index())
+        {
+            if (i > 0) screen.WriteLine();
+            PrintDetails(service);
+        }
     }
 
     public void PrintList(ServiceList list)
@@ -27,19 +43,25 @@ internal sealed class ServicePrinter(Screen screen)
             return;
         }
 
-        PrintTable("service", list.Services);
+        // The projects keep the order of their first rows, so those in trouble come first.
+        var rows = list.Services.GroupBy(service => service.Project).SelectMany(project => project).ToList();
+        var isFolded = screen.Width is not null && rows.Count(row => row.IsFinishedRun) > 1;
+        var runs = isFolded ? rows.RemoveAll(row => row.IsFinishedRun) : 0;
+        if (rows.Count > 0) PrintTable("service", rows);
+        if (runs > 0)
+            screen.WriteWrapped($"{runs} finished unnamed runs: {screen.Suggest("weir services -q")} lists all names.");
         if (list.More > 0) screen.WriteLine($"and {list.More} more");
         var troubled = list.Services.Where(service => service.Trouble.Length > 0).ToList();
         if (screen.Width is null || troubled.Count == 0) return;
         screen.WriteLine();
         foreach (var service in troubled)
         {
-            var command = screen.Suggest("weir services", service.Name);
+            var command = screen.Suggest("weir services", service.GetId());
             screen.WriteWrapped($"{DescribeState(service)} See {command}.", Tone.Bad);
         }
     }
 
-    public void PrintDetails(ServiceRow service)
+    private void PrintDetails(ServiceRow service)
     {
         screen.WriteWrapped(DescribeState(service), service.Trouble.Length > 0 ? Tone.Bad : Tone.Heading);
         foreach (var finding in service.Findings)
@@ -53,22 +75,27 @@ internal sealed class ServicePrinter(Screen screen)
         screen.WriteLine();
         // Only the total has the errors in a writer's store.
         var hosts = service.ByHost ?? [];
-        var total = service with { Name = hosts.Count == 1 ? hosts[0].Name : "(all)" };
+        var total = service with { Id = hosts.Count == 1 ? hosts[0].Name : "(all)" };
         PrintTable("host", hosts.Count == 1 ? [total] : [.. hosts, total]);
         foreach (var container in service.Containers ?? []) Print(container);
-        var filter = FilterHints.CreateArgument("service", service.Name);
+        PrintDeploys(service);
+        var hasLines = service.LinesPerMinute is not null || service.Errors is not null;
+        if (!hasLines && service.Containers?.Any(container => container.LogsCommand is not null) == true) return;
+        var filter = service.Filter ?? [FilterHints.CreateArgument("service", service.Name)];
         screen.WriteLine();
         screen.WriteWrapped($"See {screen.Suggest("weir logs", filter)} and {screen.Suggest("weir errors", filter)}.");
     }
 
     private static string DescribeState(ServiceRow service) => service.Trouble switch
     {
-        "down" when service.RunningCount > 0 => $"{service.Name} is partly down.",
-        "crashing" => $"{service.Name} keeps crashing.",
-        "crashed" => $"A container of {service.Name} has crashed.",
-        "out_of_memory" => $"{service.Name} has run out of memory.",
-        "" => $"{service.Name}: {FormatState(service)}",
-        _ => $"{service.Name} is {service.Trouble}.",
+        "down" when service.RunningCount > 0 => $"{service.GetId()} is partly down.",
+        "crashing" => $"{service.GetId()} keeps crashing.",
+        "crashed" => $"A container of {service.GetId()} has crashed.",
+        "out_of_memory" => $"{service.GetId()} has run out of memory.",
+        ContainerConditions.NotBack => $"{service.GetId()} has not come back.",
+        ContainerConditions.FailedToStart => $"A container of {service.GetId()} failed to start.",
+        "" => $"{service.GetId()}: {FormatState(service)}",
+        _ => $"{service.GetId()} is {service.Trouble}.",
     };
 
     private static string FormatState(ServiceRow row) => row.RunningCount > 0 && row.RunningCount < row.ContainerCount
@@ -95,27 +122,50 @@ internal sealed class ServicePrinter(Screen screen)
         var isTerminal = screen.Width is not null;
         var hidesHosts = isTerminal
             && (subject == "host" || rows.SelectMany(row => row.Hosts).Distinct().Count() == 1);
-        var table = new TextTable(
-            new Column(subject) { Wanted = 14 }, new Column("state") { IsWhole = true }, "hosts", "lines/min",
-            new Column("bytes/day") { LeftOut = 1 }, "errors/h", new Column("backlog") { IsWhole = true }, "last line",
-            "trouble") { Wraps = true };
+        // Scripts rely on the piped columns, so there the name has the project if it needs it.
+        var showsProjects = isTerminal && subject != "host" && rows.Any(row => row.Project?.Length > 0);
+        Column[] columns =
+        [
+            new("project") { Wanted = 10 }, new(subject) { Wanted = 14 }, new("state") { IsWhole = true }, "hosts",
+            "lines/min", new("bytes/day") { LeftOut = 1 }, "errors/h", new("backlog") { IsWhole = true }, "last line",
+            "trouble",
+        ];
+        var first = showsProjects ? 0 : 1;
+        var table = new TextTable(columns[first..]) { Wraps = true };
         foreach (var row in rows)
         {
-            table.Add(
-                row.Name, new Cell(FormatState(row), row.Trouble.Length > 0 ? Tone.Bad : Tone.Plain),
+            Cell[] cells =
+            [
+                row.Project?.Length > 0 ? row.Project : "-", showsProjects ? row.Name : row.GetId(),
+                new Cell(FormatState(row), row.Trouble.Length > 0 ? Tone.Bad : Tone.Plain),
                 hidesHosts ? "" : Readable.Count(row.HostCount), FormatNumber(row.LinesPerMinute),
                 row.BytesPerDay is { } bytes ? Readable.Bytes(bytes) : Readable.Unknown,
                 new Cell(FormatNumber(row.Errors, row.HasMoreErrors), row.Errors > 0 ? Tone.Warning : Tone.Plain),
-                FormatBacklog(row), FormatAge(row.LastLineAgeSeconds), isTerminal ? "" : row.Trouble);
+                FormatBacklog(row), FormatAge(row.LastLineAgeSeconds), isTerminal ? "" : row.Trouble,
+            ];
+            table.Add(cells[first..]);
         }
 
         table.Print(screen);
     }
 
+    private void PrintDeploys(ServiceRow service)
+    {
+        if (service.Deploys is null || service.Deploys.Count == 0) return;
+        screen.WriteLine();
+        screen.WriteWrapped("Deploys", Tone.Heading);
+        foreach (var deploy in service.Deploys)
+        {
+            var hosts = deploy.HostCount == 1 ? deploy.Hosts[0] : Amount.Of(deploy.HostCount, "host");
+            var time = DateTimeOffset.FromUnixTimeMilliseconds(deploy.FirstMs);
+            screen.WriteWrapped($"{deploy.Change} on {hosts}", prefix: $"  {time:u}  ");
+        }
+    }
+
     private void Print(ContainerRow container)
     {
         var isTroubled = container.Trouble.Length > 0;
-        var state = container.State + (isTroubled ? $" ({container.Trouble})" : "");
+        var state = container.State + (isTroubled ? $" ({container.Trouble.Replace('_', ' ')})" : "");
         if (container.UptimeSeconds is not null) state += $", up {FormatAge(container.UptimeSeconds)}";
         if (container.Restarts is { } restarts) state += $", {Amount.Of(restarts, "restart")}";
         screen.WriteLine();
@@ -126,5 +176,14 @@ internal sealed class ServicePrinter(Screen screen)
         if (container.ExitCode.Length > 0) exit.Add($"code {container.ExitCode}");
         if (container.ExitAgeSeconds is not null) exit.Add($"{FormatAge(container.ExitAgeSeconds)} ago");
         if (exit.Count > 0) screen.WriteWrapped(string.Join(", ", exit), prefix: "  Last exit: ");
+        if (container.StartError?.Length > 0) screen.WriteWrapped(container.StartError, prefix: "  Error:     ");
+        if (container.Trouble == ContainerConditions.NotBack)
+        {
+            var start = $"`docker start {ShellWord.Quote(container.Name)}`";
+            screen.WriteWrapped($"Run {start}, or remove the container.", prefix: "  Remedy:    ");
+        }
+
+        if (container.LogsCommand is not null)
+            screen.WriteWrapped($"Weir has no recent ones. Run `{container.LogsCommand}`.", prefix: "  Lines:     ");
     }
 }

@@ -8,6 +8,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Services;
@@ -35,17 +36,23 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     public async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
     {
         var wanted = request.ListServices;
+        if (wanted.HasDeploysFrom)
+            return new("", new ServiceReport { Deploys = { ListDeploys(wanted.DeploysFrom) } }.ToByteArray());
         if (!_hasEarlierStreams) await AddEarlierStreamsAsync(cancel);
-        var report = new ServiceReport();
+        var report = new ServiceReport { HasProjects = true };
         var destinations = delivery.Destinations.ToDictionary(known => known.Id, known => known.Settings);
-        var parts = _meter.Read((id, tenant) =>
-            IsWanted(wanted, destinations.GetValueOrDefault(id)?.TenantOf(tenant) ?? tenant))
-            .ToDictionary(part => part.Name);
         var stored = _scans.ListStored().FindAll(service => IsWanted(wanted, service.Tenant));
-        foreach (var service in stored) GetOrAdd(parts, service.Name);
-        await Task.WhenAll(
-            wanted.Tenants.Count == 0 ? AddContainersAsync(parts, wanted.Name, report) : Task.CompletedTask,
-            wanted.OnlyNames ? Task.CompletedTask : _scans.RefreshAsync());
+        List<ServiceOrigin> origins = [.. stored.Select(service => service.Origin), .. _meter.ListOrigins(IsOfTenant)];
+        var index = new ServiceIndex(origins);
+        var listing = ListContainersAsync(index, wanted, report);
+        await Task.WhenAll(listing, wanted.OnlyNames ? Task.CompletedTask : _scans.RefreshAsync());
+        var containers = await listing;
+        index.AddContainers(containers);
+
+        var parts = new Parts(index, _meter.Read(IsOfTenant, index.GetProject));
+        foreach (var origin in origins) parts.GetOrAdd(origin);
+        foreach (var container in containers) parts.GetOrAdd(container).Containers.Add(container);
+        if (wanted.Tenants.Count == 0) AddDeploys(parts, wanted);
         if (!wanted.OnlyNames)
         {
             AddErrors(parts, stored);
@@ -54,18 +61,23 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
             report.HasMoreBacklog = !_scans.Backlog.IsComplete;
         }
 
-        var selected = parts.Values.Where(part => wanted.Name.Length == 0 || part.Name == wanted.Name).ToList();
+        var selected = ServiceSelection.SelectCandidates(wanted.Name, parts.All);
         report.Services.Add(selected.OrderByDescending(part => part.Containers.Count).Take(ServiceLimits.ServicesMax));
         if (_meter.IsIncomplete || selected.Count > ServiceLimits.ServicesMax)
             report.Gaps.Add($"has more than {ServiceLimits.ServicesMax} services, and lists only some");
         return new NodeAnswer("", report.ToByteArray());
+
+        bool IsOfTenant(string destination, string tenant) =>
+            IsWanted(wanted, destinations.GetValueOrDefault(destination)?.TenantOf(tenant) ?? tenant);
     }
 
     public static bool IsWanted(ListServices wanted, string tenant) =>
         wanted.Tenants.Count == 0 || wanted.Tenants.Contains(tenant);
 
-    private static ServicePart GetOrAdd(Dictionary<string, ServicePart> parts, string name) =>
-        parts.TryGetValue(name, out var part) ? part : parts[name] = new ServicePart { Name = name };
+    private IEnumerable<Deploy> ListDeploys(long from) => ListEngines().SelectMany(engine => engine.ListDeploys())
+        .Where(deploy => deploy.At > from).OrderByDescending(deploy => deploy.At)
+        // Two addresses can lead to one engine.
+        .DistinctBy(deploy => (deploy.Container, deploy.Service, deploy.At)).Take(ServiceLimits.DeploysMax);
 
     private async Task AddEarlierStreamsAsync(CancellationToken cancel)
     {
@@ -80,46 +92,80 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         _hasEarlierStreams = true;
     }
 
-    /// <summary>A container belongs to the service of its lines, because the labels are the user's choice.</summary>
-    private async Task AddContainersAsync(Dictionary<string, ServicePart> parts, string detailed, ServiceReport report)
+    private async Task<List<ContainerPart>> ListContainersAsync(
+        ServiceIndex index, ListServices wanted, ServiceReport report)
     {
-        var services = parts.Keys.ToDictionary(name => name);
-        foreach (var part in parts.Values.OrderBy(part => part.LinesPerMinute))
-            foreach (var label in part.ContainerLabels) services[label.TrimStart('/')] = part.Name;
+        if (wanted.Tenants.Count > 0) return [];
         // An address that has never answered beside a working one is a default that was left in the configuration.
         var engines = ListEngines();
         if (engines.Any(engine => engine.HasConnected)) engines = [.. engines.Where(engine => engine.HasConnected)];
         var lists = await Task.WhenAll(engines.Select(engine =>
-            new ServiceContainers(engine, time).ListAsync(container => GetService(container) == detailed)));
+            new ServiceContainers(engine, time).ListAsync(NeedsDetails)));
         if (lists.Contains(null)) report.Gaps.Add("cannot list its containers: the engine does not respond");
-        foreach (var container in lists.SelectMany(list => list ?? []).DistinctBy(container => container.Name))
-            GetOrAdd(parts, GetService(container)).Containers.Add(container);
+        return [.. lists.SelectMany(list => list ?? []).DistinctBy(container => container.Name)];
 
-        string GetService(ContainerPart container) => services.GetValueOrDefault(container.Name, container.Owner);
+        bool NeedsDetails(ContainerPart container) => wanted.Name.Length > 0
+            && (ServiceSelection.HasName(wanted.Name, index.GetName(container))
+                || ServiceSelection.Match(wanted.Name, container) is not (NameMatch.None or NameMatch.Project));
     }
 
-    private void AddErrors(Dictionary<string, ServicePart> parts, List<TenantService> stored)
+    private void AddDeploys(Parts parts, ListServices wanted)
+    {
+        var from = wanted.Name.Length > 0 ? 0 : (time.GetUtcNow() - ServiceLimits.TrendPeriod).ToUnixTimeMilliseconds();
+        var deploys = ListDeploys(from).ToLookup(deploy => (deploy.Project, deploy.Service));
+        foreach (var part in parts.All)
+        {
+            var owners = part.Containers.Select(container => (container.Project, container.Owner));
+            part.Deploys.Add(owners.Append((part.Project, part.Name)).Distinct().SelectMany(owner => deploys[owner]));
+        }
+    }
+
+    private void AddErrors(Parts parts, List<TenantService> stored)
     {
         // A store that no longer gets all lines must give no all-clear.
         var feed = Coverage?.Read();
         if (feed is { IsIdle: true } or { IsBypassed: true }) return;
-        foreach (var tenants in stored.GroupBy(service => service.Name))
+        foreach (var sources in stored.GroupBy(service => parts.GetKey(service.Origin)))
         {
-            parts[tenants.Key].IsCentral = feed?.IsEndpoint == true;
-            var errors = parts[tenants.Key].Errors;
-            errors.Clear();
-            errors.Add(ServiceRows.AddUp(tenants.Select(key => _scans.Errors.Counts.GetValueOrDefault(key, []))));
+            var part = parts.GetOrAdd(sources.First().Origin);
+            part.IsCentral = feed?.IsEndpoint == true;
+            part.Errors.Clear();
+            part.Errors.Add(ServiceRows.AddUp(sources.Select(key => _scans.Errors.Counts.GetValueOrDefault(key, []))));
         }
     }
 
-    private void AddBacklogs(Dictionary<string, ServicePart> parts, ListServices wanted)
+    private void AddBacklogs(Parts parts, ListServices wanted)
     {
-        foreach (var part in parts.Values) part.BacklogLines = 0;
+        foreach (var part in parts.All) part.BacklogLines = 0;
         foreach (var (service, lines) in _scans.Backlog.Counts.Where(count => IsWanted(wanted, count.Key.Tenant)))
         {
-            var part = GetOrAdd(parts, service.Name);
+            var part = parts.GetOrAdd(service.Origin);
             part.IsRead = true;
             part.BacklogLines += lines;
         }
+    }
+
+    /// <summary>The services of one answer, by project and name.</summary>
+    private sealed class Parts(ServiceIndex index, List<ServicePart> metered)
+    {
+        private readonly Dictionary<(string Project, string Name), ServicePart> _parts =
+            metered.ToDictionary(part => (part.Project, part.Name));
+
+        public ICollection<ServicePart> All => _parts.Values;
+
+        public (string Project, string Name) GetKey(ServiceOrigin origin) => (index.GetProject(origin), origin.Name);
+
+        public ServicePart GetOrAdd(ServiceOrigin origin)
+        {
+            var part = GetOrAdd(GetKey(origin));
+            if (origin.ProjectLabel.Length > 0) part.ProjectLabel = origin.ProjectLabel;
+            return part;
+        }
+
+        public ServicePart GetOrAdd(ContainerPart container) =>
+            GetOrAdd((index.GetProject(container), index.GetName(container)));
+
+        private ServicePart GetOrAdd((string Project, string Name) key) => _parts.TryGetValue(key, out var part)
+            ? part : _parts[key] = new ServicePart { Project = key.Project, Name = key.Name };
     }
 }

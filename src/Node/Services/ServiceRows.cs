@@ -1,4 +1,8 @@
+using System.Text.RegularExpressions;
+using Weir.Node.Operations.Requests;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;
 
@@ -9,7 +13,11 @@ internal sealed record NodeServices(string Host, ServiceReport Report);
 internal static class ServiceRows
 {
     /// <summary>The worst first.</summary>
-    public static readonly string[] Troubles = ["down", "crashing", "crashed", "out_of_memory", "unhealthy"];
+    public static readonly string[] Troubles =
+    [
+        "down", ContainerConditions.FailedToStart, ContainerConditions.NotBack, "crashing", "crashed", "out_of_memory",
+        "unhealthy",
+    ];
 
     /// <summary>A service has the first of these states that one of its containers has.</summary>
     private static readonly string[] States = ["running", "restarting", "paused", "exited"];
@@ -17,20 +25,36 @@ internal static class ServiceRows
     /// <summary>Limits each number from another node, so that no sum overflows.</summary>
     private const long NumberMax = 1L << 40;
 
+    /// <param name="wanted">See <see cref="NameMatch"/>; "" for all.</param>
     /// <returns>Those in trouble first, then those with errors, then those with a backlog.</returns>
     public static List<ServiceRow> Merge(
-        IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails)
+        IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails, string wanted = "")
     {
         var byHost = findings.ToLookup(finding => finding.Host);
         var shares = nodes.OrderBy(node => node.Host, StringComparer.Ordinal).SelectMany(
-            node => node.Report.Services,
+            node => node.Report.HasProjects ? node.Report.Services : node.Report.Services.SelectMany(SplitOlder),
             (node, part) => new Share(node, part, [.. byHost[node.Host].Where(finding => Concerns(finding, part))]))
             .ToList();
         // A finding stays visible while its host does not answer.
         shares.AddRange([.. findings.Except(shares.SelectMany(share => share.Findings)).Select(finding => new Share(
-            new NodeServices(finding.Host, new()), new ServicePart { Name = finding.Service }, [finding]))]);
-        return Sort(shares.GroupBy(share => share.Part.Name).Select(service =>
-            showsDetails ? CreateDetailed(service.Key, [.. service]) : Create(service.Key, [.. service])));
+            new NodeServices(finding.Host, new()),
+            new ServicePart { Name = finding.Service, Project = finding.Project }, [finding]))]);
+        var best = shares.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
+        var rows = new List<ServiceRow>();
+        foreach (var namesakes in shares.GroupBy(share => share.Part.Name))
+        {
+            var projects = GroupByProject([.. namesakes]);
+            foreach (var project in projects.Where(project => wanted.Length == 0 || project.Any(IsSelected)))
+            {
+                List<Share> own = [.. project];
+                var row = showsDetails ? CreateDetailed(namesakes.Key, own) : Create(namesakes.Key, own);
+                rows.Add(Identify(row with { Project = project.Key }, own, hasNamesake: projects.Count > 1));
+            }
+        }
+
+        return Sort(rows);
+
+        bool IsSelected(Share share) => best != NameMatch.None && ServiceSelection.Match(wanted, share.Part) == best;
     }
 
     public static long[] AddUp(IEnumerable<IList<long>> trends)
@@ -41,19 +65,67 @@ internal static class ServiceRows
         return sum;
     }
 
+    /// <summary>A node of 0.7.0 has one part for all projects. Only its containers can be told apart.</summary>
+    private static IEnumerable<ServicePart> SplitOlder(ServicePart part)
+    {
+        var projects = part.Containers.Where(container => !container.IsOneOff).ToLookup(container => container.Project);
+        if (projects.Count <= 1) return [new ServicePart(part) { Project = projects.FirstOrDefault()?.Key ?? "" }];
+        var lines = part.Clone();
+        lines.Containers.Clear();
+        lines.ContainerLabels.Clear();
+        return projects.Select(own => new ServicePart { Name = part.Name, Project = own.Key, Containers = { own } })
+            .Append(lines);
+    }
+
+    /// <summary>Lines without a project or a container, as in a writer's store, join the only row of their name.
+    /// </summary>
+    private static ILookup<string, Share> GroupByProject(List<Share> namesakes)
+    {
+        var projects = namesakes.Where(share => share.Part.Project.Length > 0 || share.Part.Containers.Count > 0)
+            .Select(share => share.Part.Project).Distinct().ToList();
+        return namesakes.ToLookup(share => projects.Count == 1 ? projects[0] : share.Part.Project);
+    }
+
+    private static ServiceRow Identify(ServiceRow row, List<Share> shares, bool hasNamesake)
+    {
+        var service = FilterHints.CreateArgument("service", row.Name);
+        var hasEnded = row.ContainerCount == 0 || row.State is "exited" or "dead";
+        return row with
+        {
+            Id = hasNamesake ? $"{row.Project}/{row.Name}" : row.Name,
+            Filter = hasNamesake ? [service, .. CreateProjectTerms(row, shares)] : [service],
+            IsFinishedRun = hasEnded && row.Trouble.Length == 0 && GeneratedNames.IsGenerated(row.Name)
+                && row.ContainerNames.Contains(row.Name.TrimStart('/')),
+        };
+    }
+
+    /// <returns>What selects the lines of its project; nothing if no label does.</returns>
+    private static string[] CreateProjectTerms(ServiceRow row, List<Share> shares)
+    {
+        var label = ServiceOrigin.ProjectLabels.Intersect(shares.Select(share => share.Part.ProjectLabel))
+            .FirstOrDefault();
+        if (label is not null) return [FilterHints.CreateArgument(label, row.Project ?? "")];
+        var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
+        if (labels.Count == 1) return [FilterHints.CreateArgument("container", labels[0])];
+        var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
+        if (hasUnlabelledLines || row.ContainerNames.Count == 0) return [];
+        return [$"container=~{LogFilter.Quote($"/?({string.Join('|', row.ContainerNames.Select(Regex.Escape))})")}"];
+    }
+
     private static List<ServiceRow> Sort(IEnumerable<ServiceRow> rows) =>
     [
         .. rows.OrderBy(row => Rank(Troubles, row.Trouble)).ThenByDescending(row => row.Errors > 0)
             .ThenByDescending(row => row.BacklogLines > 0).ThenBy(row => row.State is not ("running" or "logging"))
-            .ThenBy(row => row.Name, StringComparer.Ordinal),
+            .ThenBy(row => row.Name, StringComparer.Ordinal).ThenBy(row => row.Project, StringComparer.Ordinal),
     ];
 
     /// <summary>Any other word comes last.</summary>
     private static uint Rank(string[] order, string word) => unchecked((uint)Array.IndexOf(order, word));
 
     private static bool Concerns(ServiceFinding finding, ServicePart part) => part.Containers.Count == 0
-        ? part.Name == finding.Service
-        : part.Containers.Any(container => container.Owner == finding.Service && container.Project == finding.Project);
+        ? part.Name == finding.Service && part.Project == finding.Project
+        : part.Containers.Any(container =>
+            container.Owner == finding.Service && (container.Project == finding.Project || container.IsOneOff));
 
     private static ServiceRow CreateDetailed(string name, List<Share> shares) => Create(name, shares) with
     {
@@ -101,6 +173,7 @@ internal static class ServiceRows
                 share.Part.IsRead && (share.Node.Report.HasMoreBacklog || !share.Part.HasBacklogLines)),
             LastLineAgeSeconds = parts.Min(part => ToSeconds(part.HasLastLineAgeMs, part.LastLineAgeMs)),
             LineTrend = AddUp(parts.Select(part => part.Lines)),
+            Deploys = Rollouts.Merge(shares.SelectMany(share => share.Part.Deploys, (share, own) => (share.Host, own))),
             Findings = [.. findings.Take(ServiceLimits.NamesMax)],
         });
     }
@@ -132,7 +205,7 @@ internal static class ServiceRows
 
     private static string GetTrouble(ServiceFinding finding) => finding.Check switch
     {
-        "down" => "down",
+        "down" => finding.Severity == "warning" ? ContainerConditions.NotBack : "down",
         "crashes" => "crashing",
         "memory" => "out_of_memory",
         _ => "unhealthy",
@@ -141,6 +214,8 @@ internal static class ServiceRows
     private static string GetTrouble(ContainerPart container)
     {
         if (container.State == "restarting" && container.ExitReason != "finished") return "crashing";
+        if (container.StartError.Length > 0 && !container.IsOptional) return ContainerConditions.FailedToStart;
+        if (container.IsOverdue) return ContainerConditions.NotBack;
         if (container.HasCrashed) return "crashed";
         return container.IsUnhealthy ? "unhealthy" : "";
     }
@@ -149,7 +224,20 @@ internal static class ServiceRows
         container.Name, share.Host, container.Image, container.State, GetTrouble(container),
         ToSeconds(container.HasUptimeMs, container.UptimeMs), container.HasRestarts ? container.Restarts : null,
         container.ExitCode, container.ExitReason, ToSeconds(container.HasExitAgeMs, container.ExitAgeMs),
-        container.HasCpuNs ? container.CpuNs / 1e9 : null, container.HasMemoryBytes ? container.MemoryBytes : null);
+        container.HasCpuNs ? container.CpuNs / 1e9 : null, container.HasMemoryBytes ? container.MemoryBytes : null)
+    {
+        Condition = container.Condition, IsOptional = container.IsOptional, StartError = container.StartError,
+        LogsCommand = MayLackLines(share, container)
+            ? $"docker logs --tail 50 {ShellWord.Quote(container.Name)}" : null,
+    };
+
+    /// <summary>Weir does not read a container that had exited before its first start.</summary>
+    private static bool MayLackLines(Share share, ContainerPart container)
+    {
+        if (container.State != "exited" || container.IsOneOff) return false;
+        var labels = share.Part.ContainerLabels;
+        return labels.Count == 0 ? !share.Part.IsRead : !labels.Any(label => label.TrimStart('/') == container.Name);
+    }
 
     /// <summary>One service on one node.</summary>
     private sealed record Share(NodeServices Node, ServicePart Part, ServiceFinding[] Findings)

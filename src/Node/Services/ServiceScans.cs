@@ -13,7 +13,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Services;
 
-internal sealed record TenantService(string Tenant, string Name);
+internal sealed record TenantService(string Tenant, ServiceOrigin Origin);
 
 /// <summary>The counts of one scan. They are lower bounds unless it is complete.</summary>
 internal sealed record ScanResult<T>(Dictionary<TenantService, T> Counts, bool IsComplete);
@@ -38,9 +38,9 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
     {
         if (store is null) return [];
         var from = UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.ListedFor);
-        return [.. store.ListRecentStreams(from).Select(stream =>
-            new TenantService(stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant, stream.Service))
-            .Distinct()];
+        return [.. store.ListRecentStreams(from).Select(stream => new TenantService(
+            stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant,
+            ServiceOrigin.Read(stream.Service, stream.Labels))).Distinct()];
     }
 
     public async Task RefreshAsync()
@@ -74,16 +74,29 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
         var now = time.GetUtcNow();
         var from = UnixNanoseconds.Of(now - ServiceLimits.TrendPeriod);
         var query = new LineQuery(LogFilter.All, from, UnixNanoseconds.Of(now));
-        var grouping = new ErrorGrouping(query, new GroupErrors { HistoryFrom = from });
+        var groupings = new Dictionary<ServiceOrigin, ErrorGrouping>();
         // On a thread of its own: those of the pool are for delivery.
         var isComplete = await TryCompleteAsync(Task.Factory.StartNew(
-            () => new StoreSearch(store, new LabelSets()).VisitErrors(query, grouping.Add, late), late,
+            () => new StoreSearch(store, new LabelSets()).VisitErrors(query, Add, late), late,
             TaskCreationOptions.LongRunning, TaskScheduler.Default));
-        var part = grouping.Complete(oldest: 0, isCopy: false);
-        var counts = part.Kinds.Where(kind => !kind.IsOld)
-            .GroupBy(kind => new TenantService(kind.Tenant, kind.Service), kind => kind.Trend)
-            .ToDictionary(trends => trends.Key, trends => ServiceRows.AddUp(trends));
-        return new(counts, isComplete && part.Unlisted == 0);
+        var counts = new Dictionary<TenantService, long[]>();
+        foreach (var (origin, grouping) in groupings)
+        {
+            var part = grouping.Complete(oldest: 0, isCopy: false);
+            isComplete &= part.Unlisted == 0;
+            foreach (var kinds in part.Kinds.Where(kind => !kind.IsOld).GroupBy(kind => kind.Tenant))
+                counts[new TenantService(kinds.Key, origin)] = ServiceRows.AddUp(kinds.Select(kind => kind.Trend));
+        }
+
+        return new(counts, isComplete);
+
+        void Add(ErrorEntry error)
+        {
+            var origin = ServiceOrigin.Read(error.Service, error.Stream);
+            if (!groupings.TryGetValue(origin, out var grouping))
+                grouping = groupings[origin] = new ErrorGrouping(query, new GroupErrors { HistoryFrom = from });
+            grouping.Add(error);
+        }
     }
 
     private async Task<ScanResult<long>> CountBacklogAsync(CancellationToken late)
@@ -107,7 +120,8 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
                 var lines = 0;
                 for (token = reader.Read(); token == PushToken.Entry; token = reader.Read())
                     if (isFirstCopy?.Invoke(origin.Tenant, stream, reader.Timestamp, reader.Line) != false) lines++;
-                var service = new TenantService(origin.Tenant, ServiceName.OfErrors(stream));
+                var name = ServiceName.OfErrors(stream);
+                var service = new TenantService(origin.Tenant, ServiceOrigin.Read(name, stream));
                 counts[service] = counts.GetValueOrDefault(service) + lines;
             }
         }

@@ -10,7 +10,8 @@ internal sealed class ServicesCommand
 {
     private readonly Argument<string?> _name = new("NAME")
     {
-        Description = "Show the hosts and containers of this service.", Arity = ArgumentArity.ZeroOrOne,
+        Description = "A service, PROJECT/NAME or a container to show in detail, or a Compose project to list.",
+        Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _tenant = new("--tenant")
@@ -21,6 +22,17 @@ internal sealed class ServicesCommand
     private readonly Option<bool> _json = new("--json") { Description = "Print JSON." };
     private readonly Option<bool> _quiet = new("--quiet", "-q") { Description = "Print only the names." };
 
+    private readonly Option<bool> _check = new("--check")
+    {
+        Description = "Judge the current containers. Exits with 0 if all are up, 1 if one is in trouble, or 2 if Weir "
+            + "cannot tell.",
+    };
+
+    private readonly Option<string?> _wait = new("--wait")
+    {
+        Description = "With --check, watch for this long, such as 60s. A crash or a failed start ends it at once.",
+    };
+
     public static Command Create() => new ServicesCommand().Build();
 
     private Command Build()
@@ -28,7 +40,7 @@ internal sealed class ServicesCommand
         var options = new AdminClient.Options();
         var command = new Command(
             "services", "List the services of all nodes, with those in trouble first. Exits with 1 if NAME is unknown, "
-                + "or 2 if the list is partial.") { _name, _tenant, _json, _quiet };
+                + "or 2 if the list is partial.") { _name, _tenant, _json, _quiet, _check, _wait };
         options.AddTo(command, canBeWatched: true);
         command.SetAction((parsed, cancel) =>
             options.AskAsync(parsed, (client, token) => RunAsync(parsed, client, token), cancel, ExitCodes.Undecided));
@@ -37,27 +49,51 @@ internal sealed class ServicesCommand
 
     private async Task<int> RunAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
     {
+        var misuse = FindMisuse(parsed, out var wait);
+        if (misuse is not null)
+        {
+            await client.Errors.WriteLineAsync(Readable.Line($"weir: {misuse}"));
+            return ExitCodes.Misused;
+        }
+
         var name = parsed.GetValue(_name) ?? "";
         var tenant = parsed.GetValue(_tenant) ?? "";
         var isQuiet = parsed.GetValue(_quiet);
-        var list = await client.GetAsync<ServiceList>(
-            $"{FilterHints.ServicesPath}?name={Uri.EscapeDataString(name)}{(isQuiet ? "&brief=true" : "")}"
-            + $"&tenant={Uri.EscapeDataString(tenant)}", cancel);
+        var isCheck = parsed.GetValue(_check);
+        var path = $"{FilterHints.ServicesPath}?name={Uri.EscapeDataString(name)}&tenant={Uri.EscapeDataString(tenant)}"
+            + (isQuiet || isCheck ? "&brief=true" : "") + (isCheck ? "&check=true" : "");
+        var list = await CheckRun.WatchAsync(
+            () => client.GetAsync<ServiceList>(path, cancel), name.Length > 0, wait, TimeProvider.System, cancel);
+        var isUnknown = name.Length > 0 && list.Services.Count == 0;
+        var check = isCheck && !isUnknown ? ServiceCheck.Decide(list, name.Length > 0) : null;
         var printer = new ServicePrinter(client.Screen) { Tenant = tenant };
         if (parsed.GetValue(_json)) client.Output.WriteLine(JsonText.Write(list));
-        else if (isQuiet) printer.PrintNames(list);
-        else if (name.Length == 0) printer.PrintList(list);
-        else if (list.Services is [var service]) printer.PrintDetails(service);
+        else if (isQuiet) printer.PrintNames(check?.Failures.Select(failure => failure.Service) ?? list.Services);
+        else if (check is not null) CheckRun.Print(check, client.Screen);
+        else if (!isUnknown) printer.Print(list, name);
 
         // --watch clears the terminal, and with it anything on stderr.
         var notes = client.Screen.Width is null ? client.Screen with { Output = client.Errors } : client.Screen;
-        var isUnknown = name.Length > 0 && list.Services.Count == 0;
         var scope = tenant.Length > 0 ? $" of tenant {tenant}" : "";
         if (isUnknown) notes.WriteWrapped($"weir: no service{scope} is named {name}: {Suggest(name, client.Screen)}");
         foreach (var note in list.Notes) notes.WriteWrapped(note);
         foreach (var missing in list.Missing) notes.WriteWrapped($"The list is partial: {missing}", Tone.Warning);
+        if (check is not null) return check.ExitCode;
         if (list.Missing.Count > 0) return ExitCodes.Undecided;
         return isUnknown ? ExitCodes.Failed : ExitCodes.Done;
+    }
+
+    /// <returns>Null if the options are valid.</returns>
+    private string? FindMisuse(ParseResult parsed, out TimeSpan wait)
+    {
+        wait = TimeSpan.Zero;
+        var isCheck = parsed.GetValue(_check);
+        if (isCheck && parsed.GetValue(_tenant) is not null) return "--check judges containers, which have no --tenant";
+        var text = parsed.GetValue(_wait);
+        if (text is null) return null;
+        if (!isCheck) return "--wait needs --check";
+        var isValid = DurationFlag.TryParse(text, out wait, out _) && wait >= TimeSpan.Zero;
+        return isValid ? null : $"--wait {text}: expected a duration such as 60s or 2m";
     }
 
     /// <summary><c>weir errors</c> prints the tenant before a service.</summary>

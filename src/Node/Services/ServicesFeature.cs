@@ -31,7 +31,8 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
             if (context.Features.Get<TenantScope>() is { } scope) wanted.Tenants.Add(scope.Tenants);
             else if (tenant.Length > 0) wanted.Tenants.Add(tenant);
             var isLimited = context.Features.Get<TenantScope>() is not null;
-            var list = await new FleetServices(fleet.Cluster, wanted, fleet.Time, isLimited)
+            var isCheck = query["check"] == "true";
+            var list = await new FleetServices(fleet.Cluster, wanted, fleet.Time, isLimited) { IsCheck = isCheck }
                 .ListAsync(wanted.Tenants.Count == 0 ? ListFindings() : [], context.RequestAborted);
             await AdminServer.JsonAsync(context, list);
         }
@@ -50,7 +51,8 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
                        kind.Id, isKnown ? names.Of(alert.HostId) : alert.Labels.GetValueOrDefault("node", ""),
                        alert.Labels["service"], alert.Labels.GetValueOrDefault("project", ""),
                        alert.Annotations.GetValueOrDefault("summary", ""),
-                       alert.Annotations.GetValueOrDefault("remedy", ""), alert.Example, [.. alert.Commands]),
+                       alert.Annotations.GetValueOrDefault("remedy", ""), alert.Example, [.. alert.Commands],
+                       alert.Labels.GetValueOrDefault("severity")),
             ];
         }
     }

@@ -37,6 +37,7 @@ internal static class CommandGuide
             "weir status --check error",
             "weir services",
             "weir services api",
+            "weir services shop --check --wait 60s",
             "weir alerts",
             "weir alerts rules",
             "weir alerts try rules.yaml --since 7d",

@@ -74,7 +74,7 @@ internal static class FeatureList
         new LedgerFeature(),
         new DeadLettersFeature(),
         new SearchFeature(),
-        new ErrorsFeature(() => ties.GetAlerts()?.ListSilences()),
+        new ErrorsFeature(() => ties.GetAlerts()?.ListSilences(), FleetDeploys.ReadAsync),
         new PatternsFeature(),
         new SeriesFeature(),
         new PlanningFeature(),

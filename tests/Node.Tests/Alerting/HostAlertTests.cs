@@ -1,6 +1,7 @@
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Alerting.State;
+using Weir.Node.Tests.Services;
 using Weir.Protocol.Cluster;
 using Weir.Support;
 
@@ -59,6 +60,46 @@ public sealed class HostAlertTests
         Show();
 
         Assert.Equal(["resolved web critical", "resolved web critical"], _sent[2..]);
+    }
+
+    [Fact]
+    public void A_service_that_has_not_come_back_is_a_warning_and_keeps_no_other_finding_open()
+    {
+        Show(new() { Readings = { new HostReading { Check = HostCheck.Crashes, Subject = "db", Value = 3 } } });
+        Show(new() { Readings = { new HostReading { Check = HostCheck.Absent, Subject = "db", Value = 1 } } });
+        Show(new() { Readings = { new HostReading { Check = HostCheck.Absent, Subject = "db", IsUnknown = true } } });
+
+        var alert = Assert.Single(_state.List().Active);
+        Assert.Equal(("ContainerDown", "warning"), (alert.Name, alert.Labels["severity"]));
+    }
+
+    [Theory]
+    [InlineData("db", 0)]
+    [InlineData("", 1)]
+    public void A_restart_prolongs_only_the_kills_that_the_node_does_not_store(string service, int findings)
+    {
+        Show(new() { Readings = { new HostReading { Check = HostCheck.Memory, Subject = service, Value = 1 } } });
+
+        Show(new() { Unsettled = { HostCheck.Memory }, KnowsContainerKills = true });
+
+        Assert.Equal(findings, _state.List().Active.Count);
+    }
+
+    [Theory]
+    [InlineData("web", false, 1, true)]
+    [InlineData("other", false, 1, false)]
+    [InlineData("web", true, 1, false)]
+    [InlineData("web", false, 2, false)]
+    public void A_new_error_names_the_deploy_of_its_service(string node, bool hasNamesake, int tenants, bool isNamed)
+    {
+        var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        var deploy = new Deploy(DeployTests.Create(now / 1000 - 40, "41", "42")) { HasNamesake = hasNamesake };
+        var error = new AlertRecord { Node = node, FiredAt = now, ActiveAt = now, Labels = { ["service"] = "api" } };
+        _state = Start(new AlertSnapshot { Events = { error } });
+
+        Show(new() { Deploys = { deploy }, Tenants = { Enumerable.Range(0, tenants).Select(i => $"t{i}") } });
+
+        Assert.Equal(isNamed, _state.List().Events[0].Annotations.ContainsKey(HostAlerts.DeployAnnotation));
     }
 
     [Fact]
@@ -236,6 +277,12 @@ public sealed class HostAlertTests
         fleet.Run(30);
 
         Assert.Equal(alerts, fleet.Firing.ToList().Count);
+    }
+
+    private void Show(HostReport report)
+    {
+        _nodes["web"] = new CheckedNode("web", "web", false, report);
+        Run();
     }
 
     private void Report(string node, int percent, long free = 1 << 20, string? machine = null)

@@ -66,7 +66,7 @@ public sealed class ServiceMeterTests
         Assert.True(_meter.IsIncomplete);
     }
 
-    private List<ServicePart> Read() => _meter.Read((_, _) => true);
+    private List<ServicePart> Read() => _meter.Read((_, _) => true, origin => origin.Project);
 
     private Fragment Create(string service, int lines, string destination = "main", bool isOld = false)
     {

@@ -31,6 +31,10 @@ internal sealed record ErrorAnswer(
     /// <summary>The time in its latest line, if all its entries were already old when their file was read.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? WrittenMs { get; init; }
+
+    /// <summary>Such as <c>first seen 40 s after shop/api changed from api:41 to api:42</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Deploy { get; init; }
 }
 
 internal sealed record ErrorHost(string Name, long Count);

@@ -80,12 +80,13 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         var shown = answer.Errors.Where(kind => !isTerminal || kind.Silence is null).ToList();
         foreach (var kind in shown)
         {
-            var title = Readable.Line(kind.Title);
+            var title = Readable.Line(kind.Deploy is null ? kind.Title : $"{kind.Title} ({kind.Deploy})");
             var row = Row(
                 Readable.Line(kind.Id), NameService(kind), Readable.Count(kind.Count), DescribeTrend(kind),
                 Format(kind.FirstMs, "MM-dd HH:mm"), Format(kind.LastMs, "MM-dd HH:mm"), title);
             screen.Output.WriteLine(screen.Paint(row, kind.Change.Length > 0 ? Tone.Warning : Tone.Plain));
             if (isTerminal) screen.WriteWrapped(kind.Title, Tone.Heading, "  ");
+            if (isTerminal && kind.Deploy is not null) screen.WriteWrapped(kind.Deploy, Tone.Warning, "  ");
             if (isTerminal && kind.WrittenMs is { } written)
                 screen.WriteLine($"  written on {Format(written, "yyyy-MM-dd")}; the times above are when it was read");
             if (isTerminal && kind.File is not null)
@@ -113,6 +114,7 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             Field("Count", $"{Readable.Count(kind.Count)} {DescribePeriod(answer)}{earlier}");
             Field("Trend", DescribeTrend(kind));
             Field("First", Format(kind.FirstMs, time));
+            if (kind.Deploy is not null) Field("Deploy", kind.Deploy);
             Field("Last", Format(kind.LastMs, time));
             if (kind.WrittenMs is { } written) Field("Written", $"{Format(written, time)}, by the time in the line");
             Field("Hosts", DescribeHosts(kind));

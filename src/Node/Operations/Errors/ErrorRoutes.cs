@@ -11,8 +11,8 @@ namespace Weir.Node.Operations.Errors;
 
 /// <summary><c>/api/v1/logs/errors</c>: the kinds of errors of all nodes.</summary>
 internal sealed class ErrorRoutes(
-    Participation cluster, TimeProvider time, Func<IReadOnlyDictionary<string, SilenceRecord>?> listSilences)
-    : IAdminRoutes
+    Participation cluster, TimeProvider time, Func<IReadOnlyDictionary<string, SilenceRecord>?> listSilences,
+    DeployReader readDeploys) : IAdminRoutes
 {
     public const string Path = $"{SearchRoutes.Path}/errors";
     public const int LimitDefault = 50;
@@ -21,9 +21,10 @@ internal sealed class ErrorRoutes(
     private const long Day = 24 * 3600 * UnixNanoseconds.PerSecond;
 
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(context, time, ListAsync));
+        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(
+            context, time, (asked, cancel) => ListAsync(asked, context.Features.Get<TenantScope>(), cancel)));
 
-    private async Task<ErrorsAnswer> ListAsync(SearchParameters asked, CancellationToken cancel)
+    private async Task<ErrorsAnswer> ListAsync(SearchParameters asked, TenantScope? scope, CancellationToken cancel)
     {
         var limit = asked.ReadNumber("limit", LimitDefault, LimitMax);
         var request = await GroupingRequest.ReadAsync(asked, Day, cluster, time, cancel);
@@ -35,8 +36,11 @@ internal sealed class ErrorRoutes(
         order.Errors = new GroupErrors { HistoryFrom = historyFrom };
         var silences = new ErrorSilences(listSilences(), time.GetUtcNow().ToUnixTimeMilliseconds());
         var attribution = new NodeAttribution(request.Roster.Nodes, request.Nodes);
-        return await new FleetErrors(cluster, request, time, attribution, request.Roster.Names)
-            .GroupAsync(limit, showsDetails: id.Length > 0, silences, cancel);
+        var errors = new FleetErrors(cluster, request, time, attribution, request.Roster.Names)
+        {
+            ReadDeploysAsync = scope is null ? from => readDeploys(cluster, from, time, cancel) : null,
+        };
+        return await errors.GroupAsync(limit, showsDetails: id.Length > 0, silences, cancel);
     }
 
     private static string AddKind(string filter, string id)

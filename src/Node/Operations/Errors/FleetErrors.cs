@@ -26,6 +26,9 @@ internal sealed class FleetErrors(
     private long _unlisted;
     private long _latestStart; // of the store that has the shortest history
 
+    /// <summary>Gets a time in milliseconds. Null for a reader that sees no containers.</summary>
+    public Func<long, Task<IDeployHistory>>? ReadDeploysAsync { get; init; }
+
     protected override string Command => "errors";
 
     protected override bool Extrapolates => false;
@@ -40,12 +43,19 @@ internal sealed class FleetErrors(
         MergeData();
         foreach (var merged in _kinds.Values) merged.Kind.Silence = silences.Find(merged.Kind);
         var ranked = _kinds.Values.Where(one => showsDetails || one.Kind.Count > 0)
-            .Select(one => (one.Kind, Change: ErrorChanges.Of(one.Kind, one.ReadFrom, Order.From, Order.To)))
+            .Select(one => (one.Kind, one.ReadFrom,
+                Change: ErrorChanges.Of(one.Kind, one.ReadFrom, Order.From, Order.To)))
             .OrderBy(one => one.Kind.Silence is null ? one.Change : ErrorChange.Old + 1)
             .ThenByDescending(one => one.Kind.Count).ThenByDescending(one => one.Kind.Last)
             .ThenBy(one => one.Kind.Id, StringComparer.Ordinal).ToList();
+        var deploys = ranked.Count == 0 || ReadDeploysAsync is null
+            ? null : await ReadDeploysAsync(ToMilliseconds(Order.Errors.HistoryFrom));
+        var listed = ranked.Take(limit).Select(row => Describe(row.Kind, row.Change, showsDetails) with
+        {
+            Deploy = deploys?.DescribeOnset(row.Kind, row.ReadFrom),
+        });
         return new ErrorsAnswer(
-            [.. ranked.Take(limit).Select(one => Describe(one.Kind, one.Change, showsDetails))],
+            [.. listed],
             ranked.Aggregate(_unlisted, (sum, one) => sum + one.Kind.Count), ranked.Count, ToMilliseconds(Order.From),
             ToMilliseconds(ErrorGrouping.GetStep(Order.From, Order.To)),
             HasStored ? ToMilliseconds(Oldest) : null, basis) { UnstoredNodes = Uncovered.Count };
@@ -84,6 +94,8 @@ internal sealed class FleetErrors(
             // The long history of a small service must not make the errors of a large one look new.
             var storedFrom = history?.GetCompleteFrom(kind.Tenant, kind.Service) ?? 0;
             merged.ReadFrom = Math.Min(merged.ReadFrom, Math.Max(readFrom, storedFrom));
+            if (part.IsCopy && kind.FirstOrigin?.Host.Length == 0)
+                kind.FirstOrigin = kind.FirstOrigin with { Host = node.State.Name };
             Merge(merged.Kind, kind, node);
         }
     }
@@ -147,6 +159,7 @@ internal sealed class FleetErrors(
         sum.Count += kind.Count;
         sum.PreviousCount += kind.PreviousCount;
         sum.OlderCount += kind.OlderCount;
+        if (kind.First < sum.First) sum.FirstOrigin = kind.FirstOrigin;
         sum.First = Math.Min(sum.First, kind.First);
         for (var i = 0; i < sum.Trend.Length; i++) sum.Trend[i] += kind.Trend[i];
         foreach (var (host, count) in kind.Hosts) sum.AddHost(host.Length > 0 ? host : names.Of(node.Id), count);

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
@@ -52,6 +53,9 @@ internal sealed class ErrorKind
     /// <summary>Nanoseconds since the epoch, as is <see cref="Last"/>.</summary>
     public long First { get; set; } = long.MaxValue;
 
+    /// <summary>Of the first entry; null from a node of 0.7.0.</summary>
+    public ErrorOrigin? FirstOrigin { get; set; }
+
     public long Last { get; set; }
 
     /// <summary>The latest time in the text of its entries, if all of them are old lines of files; otherwise 0.
@@ -76,6 +80,9 @@ internal sealed class ErrorKind
     /// <summary>The fingerprint of <see cref="BaseId"/>, on the node that counts.</summary>
     internal ulong Base { get; init; }
 
+    /// <summary>Of the first entry, on the node that counts.</summary>
+    internal LabelSet? FirstStream { get; set; }
+
     /// <summary>On the node that asks: the id of a silence that covers it.</summary>
     internal string? Silence { get; set; }
 
@@ -85,6 +92,7 @@ internal sealed class ErrorKind
         Id: not null, Tenant: not null, Service: not null, Title.Length: <= ErrorFingerprint.TitleLengthMax,
         Level: <= LineLevel.Fatal, Count: >= 0, PreviousCount: >= 0, Trend.Length: PatternScan.TrendBuckets,
         First: >= 0, Last: >= 0, Hosts: not null,
+        FirstOrigin: null or { Host: not null, Project: not null, Container: not null },
     };
 
     /// <summary>Call it before the entries are counted.</summary>
@@ -101,6 +109,9 @@ internal sealed class ErrorKind
             CollectionsMarshal.GetValueRefOrAddDefault(Hosts, host, out _) += count;
     }
 }
+
+/// <summary>The labels of an entry that say which deploys concern it. A missing one is "".</summary>
+internal sealed record ErrorOrigin(string Host, string Project, string Container);
 
 /// <summary>The errors of one node.</summary>
 /// <param name="Unlisted">Entries of the period whose kinds were over a limit.</param>
@@ -170,6 +181,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (error.Identity.Base != kind.Base) kind.BaseId = null;
         if (isInPeriod && !isSampled) kind.Trend[(time - query.From) / GetStep(query.From, query.To)]++;
         if (error.Level > kind.Level) kind.Level = error.Level;
+        if (time < kind.First) kind.FirstStream = error.Stream;
         kind.First = Math.Min(kind.First, time);
         kind.Last = Math.Max(kind.Last, time);
         if (time == kind.Last && StreamOrigin.FindFileOfJob(error.Stream) is { } file)
@@ -191,7 +203,14 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             .OrderBy(one => (one.Item.Count == 0, one.Index)).Select(one => one.Item)
             .Take(HasDetails ? DetailsMax : KindsMax).ToList();
         foreach (var kind in listed)
+        {
             if (_latest.TryGetValue(kind, out var entry)) kind.Entry = LineAnswer.Of(entry.ToWholeLine());
+            if (kind.FirstStream is null) continue;
+            var origin = ServiceOrigin.Read(kind.Service, kind.FirstStream);
+            kind.FirstOrigin = new ErrorOrigin(
+                StreamOrigin.GetHost(kind.FirstStream), origin.Project, origin.Container.TrimStart('/'));
+        }
+
         var unlisted = _unlisted + _kinds.Values.Sum(kind => kind.Count) - listed.Sum(kind => kind.Count);
         return new ErrorPart(listed, unlisted, oldest, isCopy);
     }

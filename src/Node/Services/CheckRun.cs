@@ -1,0 +1,76 @@
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Services;
+
+/// <summary>Runs and prints <c>weir services --check</c>.</summary>
+internal static class CheckRun
+{
+    private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(2);
+
+    /// <summary>Asks until the time is over, or until a container has crashed or could not start. Other trouble, such
+    /// as a failed health check, can end in time.</summary>
+    /// <returns>The last answer.</returns>
+    public static async Task<ServiceList> WatchAsync(
+        Func<Task<ServiceList>> ask, bool isNamed, TimeSpan duration, TimeProvider time, CancellationToken cancel)
+    {
+        var end = new Deadline(time, duration);
+        while (end.Left > TimeSpan.Zero)
+        {
+            try
+            {
+                var list = await ask();
+                if (ServiceCheck.Decide(list, isNamed).Failures.Exists(IsFinal)) return list;
+            }
+            catch (Exception away) when (away is HttpRequestException or AdminRefusalException { IsTemporary: true })
+            {
+                // The deploy may restart Weir too. The last request reports a failure that lasts.
+            }
+
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(end.Left.Ticks, 0, AskEvery.Ticks)), time, cancel);
+        }
+
+        return await ask();
+    }
+
+    public static void Print(ServiceCheck check, Screen screen)
+    {
+        foreach (var failure in check.Failures) screen.WriteWrapped(Describe(failure), Tone.Bad);
+        foreach (var doubt in check.Doubts) screen.WriteWrapped(Describe(doubt), Tone.Warning);
+        if (check.Failures.Count > 0)
+            screen.WriteWrapped($"See {screen.Suggest("weir services", check.Failures[0].Service.GetId())}.");
+        else if (check.Judged == 0)
+            screen.WriteWrapped("Cannot tell: there is no container to check, or the node runs an older release.");
+        else if (check.ExitCode == ExitCodes.Undecided)
+            screen.WriteWrapped("Cannot tell yet. --wait DURATION gives containers time to start.");
+        else
+            screen.WriteWrapped($"OK: {Amount.Of(check.Running, "container is", "containers are")} up.");
+        if (check.ExitCode != ExitCodes.Done || check.Stopped.Count == 0) return;
+        var stopped = check.Stopped.Select(known => known.Container.Name).Distinct().Take(ServiceLimits.NamesMax);
+        screen.WriteWrapped($"Stopped on purpose: {string.Join(", ", stopped)}");
+    }
+
+    private static bool IsFinal(Objection failure) =>
+        failure.Container.Condition is ContainerConditions.Crashed or ContainerConditions.FailedToStart;
+
+    private static string Describe(Objection objection)
+    {
+        var container = objection.Container;
+        var age = container.ExitAgeSeconds is { } seconds ? $" {Readable.Duration(Math.Max(1, seconds))} ago" : "";
+        var text = container.Condition switch
+        {
+            ContainerConditions.Crashed when container.ExitReason == "out_of_memory" => $"ran out of memory{age}",
+            ContainerConditions.Crashed => $"crashed{age} with exit code {container.ExitCode}",
+            ContainerConditions.FailedToStart => $"failed to start: {container.StartError}",
+            ContainerConditions.NotBack => "has not come back after a restart of the host or the engine",
+            ContainerConditions.Created => "is created, and has not started",
+            ContainerConditions.Starting => "is still starting",
+            ContainerConditions.Unknown => $"has exited with code {container.ExitCode}, for an unknown reason",
+            null or "" => "cannot be checked, because that node runs a release before 0.8.0",
+            _ => $"is {container.Condition}",
+        };
+        return $"{objection.Service.GetId()}: {container.Name} on {container.Host} {text}";
+    }
+}

@@ -1,0 +1,91 @@
+using Weir.Node.Docker;
+using Weir.Node.HostChecks;
+using Weir.Protocol.Cluster;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+
+namespace Weir.Node.Services;
+
+/// <summary>A container as the engine lists it, as the node reports it, and as the node has recorded it.</summary>
+internal sealed record ListedContainer(ContainerListResponse Listed, ContainerPart Part, ContainerRecord? Known)
+{
+    /// <summary>Whether its condition depends on its details. A start that fails has no event, and changes at most
+    /// the exit code in the list.</summary>
+    public bool IsUnclear => Listed.IsRunning() ? ContainerConditions.HasJustCrashed(Part)
+        : Listed.State == "created" || Listed.GetExitCode() != Known?.ExitCode;
+}
+
+/// <summary>Joins the list of an engine with its record, without I/O.</summary>
+internal sealed class ContainerListing
+{
+    private readonly Dictionary<string, ServiceVersion> _newest = [];
+    private readonly HashSet<string> _overdue;
+    private readonly long _now;
+    private readonly bool _isPodman;
+
+    /// <param name="all">The newest first.</param>
+    public ContainerListing(IReadOnlyList<ContainerListResponse> all, EngineRecord record, long now, bool isPodman)
+    {
+        _now = now;
+        _isPodman = isPodman;
+        _overdue = [.. OutageRules.Decide(record, now).Where(outage => outage.IsAbsence && now >= outage.ListedAt)
+            .Select(outage => outage.Container.GetServiceKey())];
+        foreach (var listed in all) _newest.TryAdd(ContainerOwner.Find(listed).Key, GetVersion(listed));
+        foreach (var listed in all.OrderByDescending(DockerAnswers.IsRunning).Take(ServiceLimits.ContainersMax))
+        {
+            var known = record.Containers.GetValueOrDefault(listed.ID);
+            Containers.Add(new ListedContainer(listed, Describe(listed, known), known));
+        }
+    }
+
+    public List<ListedContainer> Containers { get; } = [];
+
+    /// <summary>Judges the containers, after the caller has added their details.</summary>
+    public List<ContainerPart> Complete()
+    {
+        foreach (var (listed, part, known) in Containers)
+        {
+            var isMeant = known is not null && OutageRules.IsTakenAsMeant(known, _now);
+            var phase = isMeant ? ContainerPhase.Ended : known?.Phase;
+            part.Condition = ContainerConditions.Decide(listed, part, phase, _isPodman);
+            // Swarm replaces a task that has crashed, so its crash loop shows only in former tasks.
+            if (known?.Kind == OwnerKind.Swarm && ContainerConditions.HasJustCrashed(part))
+                part.IsOptional = IsReplaced(listed);
+        }
+
+        return Containers.ConvertAll(container => container.Part);
+    }
+
+    private static ServiceVersion GetVersion(ContainerListResponse listed) =>
+        Deploys.CreateVersion(listed.Image, listed.ImageID, listed.Labels);
+
+    private bool IsReplaced(ContainerListResponse listed) =>
+        !Deploys.IsSame(GetVersion(listed), _newest[ContainerOwner.Find(listed).Key]);
+
+    private ContainerPart Describe(ContainerListResponse container, ContainerRecord? known)
+    {
+        var owner = ContainerOwner.Find(container);
+        var isRunning = container.IsRunning();
+        var isOneOff = owner.Kind == OwnerKind.ComposeRun || (owner.Kind == OwnerKind.Swarm && !isRunning);
+        var part = new ContainerPart
+        {
+            Name = ContainerOwner.GetName(container), Owner = owner.Service,
+            Project = ContainerOwner.GetProject(container), Image = container.Image ?? "",
+            State = container.State ?? "", ExitCode = container.GetExitCode(),
+            IsUnhealthy = isRunning && container.IsUnhealthy(), IsOneOff = isOneOff, IsOptional = isOneOff,
+        };
+        if (!isRunning)
+        {
+            part.IsOptional |= known?.MayBeService() == false || IsReplaced(container);
+            part.IsOverdue = _overdue.Contains(owner.Key);
+            part.HasCrashed = known?.Phase == ContainerPhase.Crashed;
+            part.StartError = known?.StartError ?? "";
+        }
+
+        if (known is null || known.ExitAt == 0) return part;
+        // Docker forgets the exit code at the next start.
+        if (part.ExitCode.Length == 0) part.ExitCode = known.ExitCode;
+        part.ExitAgeMs = Math.Max(0, _now - known.ExitAt);
+        part.ExitReason = known.ExitReason;
+        return part;
+    }
+}

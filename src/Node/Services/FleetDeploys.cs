@@ -1,0 +1,76 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.HostChecks;
+using Weir.Node.Operations.Errors;
+using Weir.Node.Operations.Search;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Services;
+
+/// <summary>The deploys of all nodes, for the list of errors.</summary>
+/// <param name="nodeNames">Also of the nodes without a deploy.</param>
+internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> deploys, HashSet<string> nodeNames)
+    : IDeployHistory
+{
+    /// <summary>Lines can be named after the service or after its container.</summary>
+    private readonly ILookup<string, (string Host, Deploy Deploy)> _byName = deploys
+        .SelectMany(known => new[] { known.Deploy.Service, known.Deploy.Container }, (known, name) => (known, name))
+        .ToLookup(named => named.name, named => named.known);
+
+    /// <summary>Deploys are only context, so a node that does not answer is left out.</summary>
+    /// <param name="from">Milliseconds since the epoch.</param>
+    public static async Task<IDeployHistory> ReadAsync(
+        Participation cluster, long from, TimeProvider time, CancellationToken cancel)
+    {
+        var roster = Roster.Read(cluster.Members);
+        var nodes = roster.Running.Where(node => node.State.ListsServices)
+            .Where(node => (CheckedNode.Read(node)?.Report.LastDeployAt ?? long.MaxValue) > from).ToList();
+        var found = new ConcurrentQueue<(string, Deploy)>();
+        using var timeUp = new CancellationTokenSource(ServiceLimits.GetFleetTimeMax(nodes.Count), time);
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
+        await Parallel.ForEachAsync(
+            nodes, new ParallelOptions { MaxDegreeOfParallelism = ServiceLimits.NodesAtOnceMax }, async (node, _) =>
+            {
+                foreach (var deploy in await AskAsync(cluster, node, from, late.Token))
+                    found.Enqueue((node.State.Name, deploy));
+            });
+        return new FleetDeploys([.. found], [.. roster.Nodes.Select(node => node.State.Name)]);
+    }
+
+    public string? DescribeOnset(ErrorKind kind, long readFrom)
+    {
+        var origin = kind.FirstOrigin ?? new ErrorOrigin("", "", "");
+        var own = _byName[kind.Service.TrimStart('/')].Concat(_byName[origin.Container].Where(IsOfContainer))
+            .Where(known => known.Host == origin.Host || !nodeNames.Contains(origin.Host))
+            .Where(known => IsOfContainer(known) || IsOfProject(known.Deploy)).Select(known => known.Deploy);
+        var seenAt = kind.First / UnixNanoseconds.PerMillisecond;
+        var deploy = Deploys.FindBefore(own, seenAt);
+        if (deploy is null || kind.IsOld || readFrom / UnixNanoseconds.PerMillisecond >= deploy.At) return null;
+        return Deploys.DescribeOnset(deploy, seenAt);
+
+        bool IsOfContainer((string Host, Deploy Deploy) known) =>
+            origin.Container.Length > 0 && known.Deploy.Container == origin.Container;
+
+        bool IsOfProject(Deploy other) =>
+            origin.Project.Length > 0 ? other.Project == origin.Project : !other.HasNamesake;
+    }
+
+    private static async Task<IList<Deploy>> AskAsync(
+        Participation cluster, Member node, long from, CancellationToken late)
+    {
+        try
+        {
+            var request = new Request { ListServices = new ListServices { OnlyNames = true, DeploysFrom = from } };
+            var answer = await cluster.Requests.AskAsync(node.Id, request, late);
+            return answer.IsError ? [] : ServiceReport.Parser.ParseFrom(answer.Json.Span).Deploys;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or InvalidProtocolBufferException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Services;
+
+/// <summary>A container that keeps a check from passing.</summary>
+internal sealed record Objection(ServiceRow Service, ContainerRow Container);
+
+/// <summary>The verdict of <c>weir services --check</c>. It is pure.</summary>
+/// <param name="Judged">The number of containers that count.</param>
+/// <param name="IsPartial">The list is incomplete.</param>
+internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Doubts, int Judged, bool IsPartial)
+{
+    /// <summary>On purpose, while others run.</summary>
+    public List<Objection> Stopped { get; init; } = [];
+
+    public int Running { get; init; }
+
+    public int ExitCode
+    {
+        get
+        {
+            if (Failures.Count > 0) return ExitCodes.Failed;
+            return Doubts.Count > 0 || Judged == 0 || IsPartial ? ExitCodes.Undecided : ExitCodes.Done;
+        }
+    }
+
+    /// <param name="isNamed">The list is a selection.</param>
+    public static ServiceCheck Decide(ServiceList list, bool isNamed)
+    {
+        var all = list.Services
+            .SelectMany(service => service.Containers ?? [], (service, container) => new Objection(service, container))
+            .ToList();
+        var judged = all.FindAll(known => !known.Container.IsOptional);
+        if (isNamed && judged.Count == 0) judged = all;
+        var running = Select(ContainerConditions.Up);
+        var stopped = Select(ContainerConditions.Stopped);
+        var failures = Select(
+            ContainerConditions.Crashed, ContainerConditions.FailedToStart, ContainerConditions.NotBack,
+            ContainerConditions.Unhealthy, ContainerConditions.Paused);
+        // These include the containers of a node of 0.7.0, which reports no condition.
+        var doubts = judged.Except([.. running, .. stopped, .. failures, .. Select(ContainerConditions.Finished)])
+            .ToList();
+        var isPartial = list.Missing.Count > 0 || list.More > 0;
+        var isAllStopped = running.Count + doubts.Count + failures.Count == 0 && !isPartial;
+        return new ServiceCheck(isAllStopped ? stopped : failures, doubts, judged.Count, isPartial)
+        {
+            Stopped = isAllStopped ? [] : stopped, Running = running.Count,
+        };
+
+        List<Objection> Select(params string?[] conditions) =>
+            judged.FindAll(known => conditions.Contains(known.Container.Condition));
+    }
+}

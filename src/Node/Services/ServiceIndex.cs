@@ -1,0 +1,69 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Services;
+
+/// <summary>Finds the project and the name under which one node lists lines and containers. A container belongs to the
+/// service of its lines, because the labels are the user's choice.</summary>
+internal sealed class ServiceIndex
+{
+    private readonly ILookup<string, ServiceOrigin> _byName;
+    private readonly Dictionary<string, ServiceOrigin> _byContainer = [];
+    private readonly Dictionary<string, string> _projectOfContainer = [];
+    private readonly Dictionary<string, HashSet<string>> _projectsOfName = [];
+
+    /// <param name="origins">Of the lines. If a container has several, the last one counts.</param>
+    public ServiceIndex(List<ServiceOrigin> origins)
+    {
+        _byName = origins.ToLookup(origin => origin.Name);
+        foreach (var origin in origins)
+        {
+            _byContainer[origin.Container.TrimStart('/')] = origin;
+            if (origin.Project.Length > 0) GetProjects(origin.Name).Add(origin.Project);
+        }
+    }
+
+    public string GetName(ContainerPart container)
+    {
+        if (_byContainer.TryGetValue(container.Name, out var origin)) return origin.Name;
+        return _byName.Contains(container.Name) ? container.Name : container.Owner;
+    }
+
+    /// <summary>Call it before asking for projects.</summary>
+    public void AddContainers(List<ContainerPart> containers)
+    {
+        var composeProjects = containers.Select(container => container.Project).ToHashSet();
+        foreach (var container in containers)
+        {
+            var project = FindLabelledProject(container, composeProjects) ?? container.Project;
+            _projectOfContainer[container.Name] = project;
+            GetProjects(GetName(container)).Add(project);
+        }
+    }
+
+    public string GetProject(ContainerPart container) => _projectOfContainer[container.Name];
+
+    public string GetProject(ServiceOrigin origin)
+    {
+        if (origin.Project.Length > 0) return origin.Project;
+        var container = origin.Container.TrimStart('/');
+        if (_projectOfContainer.TryGetValue(container, out var ofContainer)) return ofContainer;
+        var projects = GetProjects(origin.Name);
+        if (projects.Count == 1) return projects.First();
+        // The container was removed, and Compose has named it after its project.
+        return projects.FirstOrDefault(
+            project => container.StartsWith($"{project}-{origin.Name}-", StringComparison.Ordinal)) ?? "";
+    }
+
+    private string? FindLabelledProject(ContainerPart container, HashSet<string> composeProjects)
+    {
+        if (_byContainer.TryGetValue(container.Name, out var own)) return own.Project.Length > 0 ? own.Project : null;
+        // A label named project need not be that of Compose.
+        var projects = _byName[GetName(container)].Where(origin => origin.Container.Length == 0)
+            .Select(origin => origin.Project).Where(project => project.Length > 0).Distinct().ToList();
+        return projects.Count == 1 && !composeProjects.Contains(projects[0]) ? projects[0] : null;
+    }
+
+    private HashSet<string> GetProjects(string name) =>
+        _projectsOfName.TryGetValue(name, out var projects) ? projects : _projectsOfName[name] = [];
+}

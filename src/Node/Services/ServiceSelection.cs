@@ -1,0 +1,39 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Services;
+
+/// <summary>What the NAME of <c>weir services</c> is for a service. The first kind that has a match wins.</summary>
+internal enum NameMatch : byte { Service, ProjectAndService, Project, Container, None }
+
+internal static class ServiceSelection
+{
+    public static NameMatch Match(string wanted, ServicePart part)
+    {
+        if (part.Name == wanted) return NameMatch.Service;
+        if ($"{part.Project}/{part.Name}" == wanted) return NameMatch.ProjectAndService;
+        if (part.Project == wanted) return NameMatch.Project;
+        var hasLabel = part.ContainerLabels.Any(label => label.TrimStart('/') == wanted);
+        return part.Containers.Select(container => Match(wanted, container))
+            .Append(hasLabel ? NameMatch.Container : NameMatch.None).Min();
+    }
+
+    /// <summary>The names of Compose also work if the lines are labelled otherwise.</summary>
+    public static NameMatch Match(string wanted, ContainerPart container)
+    {
+        if ($"{container.Project}/{container.Owner}" == wanted) return NameMatch.ProjectAndService;
+        if (container.Project == wanted) return NameMatch.Project;
+        return container.Name == wanted || container.Owner == wanted ? NameMatch.Container : NameMatch.None;
+    }
+
+    /// <summary>Whether that is its name in any project.</summary>
+    public static bool HasName(string wanted, string service) =>
+        service == wanted || service == wanted.Split('/', 2)[^1];
+
+    /// <summary>A node does not know what the others have, so it reports all matches, and their namesakes.</summary>
+    public static List<ServicePart> SelectCandidates(string wanted, ICollection<ServicePart> parts)
+    {
+        if (wanted.Length == 0) return [.. parts];
+        var names = parts.Where(part => Match(wanted, part) != NameMatch.None).Select(part => part.Name).ToHashSet();
+        return [.. parts.Where(part => names.Contains(part.Name) || HasName(wanted, part.Name))];
+    }
+}

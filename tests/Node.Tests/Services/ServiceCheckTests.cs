@@ -1,0 +1,86 @@
+using Weir.Node.Services;
+using Weir.Node.Tests.HostChecks;
+using Weir.Protocol.Cluster;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Services;
+
+public sealed class ServiceCheckTests
+{
+    private const string Compose = "com.docker.compose.project=shop com.docker.compose.service=db";
+
+    /// <param name="steps">See <see cref="SimulatedLife"/>.</param>
+    [Theory]
+    [InlineData("start", 0)]
+    [InlineData("start die=0", 0)]
+    [InlineData("start web:start stop=137", 0)]
+    [InlineData("start die=1 destroy start=2", 0)]
+    [InlineData("start die=1 b:start=2", 0)]
+    [InlineData("start die=1 start 61", 0, "always")]
+    [InlineData("start web:start die=1", 0, "no", "a=b")]
+    [InlineData("start die=1", 1)]
+    [InlineData("start b:start die=1", 1)]
+    [InlineData("start die=1", 1, "always")]
+    [InlineData("start die=1 start 5", 1, "always")]
+    [InlineData("start die=1", 1, "no", Compose + " podId=")]
+    [InlineData("start die=1 b:start", 1, "no", "com.docker.swarm.service.name=db")]
+    [InlineData("start stop", 1)]
+    [InlineData("start cut", 1)]
+    [InlineData("off create break start on x:create", 1)]
+    [InlineData("off start die=1 forget on", 1)]
+    [InlineData("web:start create", 2)]
+    [InlineData("off start stop=137 forget on", 2)]
+    [InlineData("1", 2)]
+    public void The_current_containers_decide(
+        string steps, int exitCode, string policy = "no", string labels = Compose) =>
+        Assert.Equal(exitCode, ServiceCheck.Decide(Play(steps, policy, labels), isNamed: false).ExitCode);
+
+    [Theory]
+    [InlineData("Up 2 seconds (healthy)", ContainerConditions.Up)]
+    [InlineData("Up 2 seconds (health: starting)", ContainerConditions.Starting)]
+    [InlineData("Up 2 seconds (unhealthy)", ContainerConditions.Unhealthy)]
+    public void A_health_check_decides_for_a_running_container(string status, string condition) => Assert.Equal(
+        condition, ContainerConditions.Decide(new() { State = "running", Status = status }, new(), null, false));
+
+    [Theory]
+    [InlineData("start", 2)]
+    [InlineData("start die=1", 1)]
+    public void A_partial_list_never_passes(string steps, int exitCode) =>
+        Assert.Equal(exitCode, ServiceCheck.Decide(Play(steps) with { Missing = ["web-2"] }, isNamed: true).ExitCode);
+
+    /// <param name="answers">An empty one is a failed request, and the last one repeats.</param>
+    [Theory]
+    [InlineData(0, "create", "", "start")]
+    [InlineData(1, "start", "start die=1", "start")]
+    [InlineData(2, "create")]
+    public async Task A_wait_outlasts_a_start_and_ends_at_a_crash(int exitCode, params string[] answers)
+    {
+        var time = new ManualTime();
+        var asked = 0;
+
+        var watching = CheckRun.WatchAsync(AskAsync, isNamed: true, TimeSpan.FromDays(1), time, default);
+        await Signals.PollAsync("the verdict", () =>
+        {
+            time.Advance(Volatile.Read(ref asked) < answers.Length ? TimeSpan.FromSeconds(2) : TimeSpan.FromDays(1));
+            return watching.IsCompleted;
+        });
+
+        Assert.Equal(exitCode, ServiceCheck.Decide(await watching, isNamed: true).ExitCode);
+
+        Task<ServiceList> AskAsync()
+        {
+            var steps = answers[Math.Min(asked++, answers.Length - 1)];
+            return steps.Length > 0 ? Task.FromResult(Play(steps)) : throw new HttpRequestException();
+        }
+    }
+
+    private static ServiceList Play(string steps, string policy = "no", string labels = Compose)
+    {
+        var life = new SimulatedLife(labels, policy);
+        foreach (var step in steps.Split(' ')) life.Play(step);
+        var containers = new ContainerListing(life.List(), life.Record, life.Now, isPodman: labels.EndsWith('='));
+        var part = new ServicePart { Name = "db", Containers = { containers.Complete() } };
+        var report = new ServiceReport { HasProjects = true, Services = { part } };
+        return new ServiceList(ServiceRows.Merge([new("web-1", report)], [], showsDetails: true), 0, [], []);
+    }
+}
