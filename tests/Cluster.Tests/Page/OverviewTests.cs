@@ -71,14 +71,44 @@ public sealed class OverviewTests : SinkTrial
         await Expect(_page.Locator(".also a")).ToHaveTextAsync(["thumbs"]);
         await Expect(_page.Locator(".store")).ToContainTextAsync(new Regex(@"\d [KM]iB.* 2 days.* 3 days.*\d [MGT]iB"));
         var links = await _page.Locator("aside nav a").AllInnerTextsAsync();
-        Assert.Equal(["Overview", "Logs", "Services"], links.Take(3));
-        Assert.DoesNotContain("Cluster", links);
+        Assert.Equal(["Overview", "Logs", "Errors", "Services", "Alerts", "Tail"], links);
 
         await _page.Locator(".services").GetByText("cron.service", new() { Exact = true }).ClickAsync();
         await Expect(_page.Locator(".onset .origin")).ToHaveTextAsync(["cron.service"]);
         await _page.GotoAsync($"{_address}#/cluster");
         await Expect(_page.Locator("aside [aria-current]")).ToHaveTextAsync("Cluster");
+        await ShowProjectsAsync();
         await _page.UnrouteAsync("**/api/v1/alerts");
+    }
+
+    private async Task ShowProjectsAsync()
+    {
+        const string Route = "**/api/v1/services/status";
+        var list = await GetAsync("services/status");
+        var row = list["services"]![0]!;
+        list["services"] = new JsonArray(
+            Copy("shop", "db", "has_not_come_back"), Copy("blog", "db"), Copy("", "zen_wu"), Copy("", "sad_wu"));
+        await _page.RouteAsync(Route, asked => asked.FulfillAsync(new() { Body = list.ToJsonString() }));
+        await _page.GotoAsync($"{_address}#/flow");
+
+        await Expect(_page.Locator(".judgement.warning h1")).ToContainTextAsync("shop/db");
+        await Expect(_page.Locator(".services .above")).ToContainTextAsync(["shop", "blog"]);
+        await Expect(_page.Locator(".services td.name")).ToHaveCountAsync(2);
+        await _page.Locator(".runs button").ClickAsync();
+        await Expect(_page.Locator(".services td.name")).ToHaveCountAsync(4);
+        await AssertUsableAsync();
+        await _page.UnrouteAsync(Route);
+
+        JsonNode Copy(string project, string name, string trouble = "")
+        {
+            var copy = row.DeepClone();
+            copy["project"] = project;
+            copy["name"] = name;
+            copy["id"] = $"{project}/{name}";
+            copy["trouble"] = trouble;
+            copy["is_finished_run"] = project.Length == 0;
+            return copy;
+        }
     }
 
     private async Task ShowDoubtAsync(string route)

@@ -139,11 +139,13 @@ public sealed class ProxyTests(PageTrial trial) : IClassFixture<PageTrial>, IAsy
             if (answer.Status is 401 or 403 or 404) failed.Enqueue($"{answer.Status} {answer.Url}");
         };
 
+        await Menu.UnfoldAsync(_page);
         var listed = await _page.Locator("aside nav a").EvaluateAllAsync<string[]>("all => all.map(one => one.hash)");
-        foreach (var screen in listed.Concat(["#/cluster", "#/logs/errors", "#/rollouts", "#/logs/patterns"]))
+        foreach (var screen in listed.Concat(["#/cluster", "#/rollouts", "#/logs/patterns"]))
         {
             await _page.GotoAsync(root + screen);
-            await Expect(_page.Locator($"aside [aria-current][href='#/{screen.Split('/')[1]}']")).ToBeVisibleAsync();
+            var entry = screen == "#/logs/patterns" ? "#/logs" : screen;
+            await Expect(_page.Locator($"aside [aria-current][href='{entry}']")).ToBeVisibleAsync();
             await Expect(_page.Locator("main h1")).ToBeVisibleAsync();
         }
 

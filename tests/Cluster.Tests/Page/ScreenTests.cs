@@ -43,6 +43,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await Expect(problems.Filter(new() { HasText = trial.DeadEndpoint }).Locator(".code"))
             .ToHaveTextAsync("endpoint.connection_refused");
         await Expect(_page.Locator(".river")).ToContainTextAsync("shop");
+        await Expect(_page.Locator("aside [href='#/lanes']").GetByRole(AriaRole.Img)).ToBeVisibleAsync();
         await problems.Filter(new() { HasText = trial.DeadEndpoint }).GetByRole(AriaRole.Link).ClickAsync();
 
         await Expect(_page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("Lanes");
@@ -215,6 +216,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         var axe = await reader.ReadToEndAsync();
         await OpenAsync("flow");
         await _page.EvaluateAsync(axe);
+        await Menu.UnfoldAsync(_page);
         foreach (var link in await _page.Locator("nav a").AllAsync())
         {
             await link.ClickAsync();
@@ -231,6 +233,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     {
         await _page.SetViewportSizeAsync(390, 844);
         await OpenAsync("flow");
+        await Menu.UnfoldAsync(_page);
         var count = await _page.Locator("nav a").CountAsync();
         for (var index = 0; index < count; index++)
         {

@@ -24,6 +24,7 @@ import { StaleWarning } from './stale.js';
 const screens = [
   { id: 'flow', title: 'Overview', Screen: Flow },
   { id: 'logs', title: 'Logs', Screen: LogsViews },
+  { id: 'errors', title: 'Errors', Screen: LogsViews, path: ['logs', 'errors'] },
   { id: 'services', title: 'Services', Screen: Services },
   { id: 'alerts', title: 'Alerts', Screen: Alerts },
   { id: 'tail', title: 'Tail', Screen: Tail },
@@ -40,7 +41,7 @@ const screens = [
 
 // A reader token does not open the routes of a single node, and one with tenants opens only their logs.
 const nodeScreens = ['xray', 'components', 'configuration', 'rollouts'];
-const tenantScreens = ['logs', 'services', 'tail', 'alerts', 'labels'];
+const tenantScreens = ['logs', 'errors', 'services', 'tail', 'alerts', 'labels'];
 
 const icon = new URL('icon.svg', import.meta.url).href;
 
@@ -50,7 +51,7 @@ const aliases = { nodes: 'cluster', spool: 'cluster', shards: 'cluster' };
 /** The screen's name and what of it is meant, from the part of the address behind the #. */
 function useRoute() {
   const read = () => {
-    const [path, query] = location.hash.replace(/^#\/?/, '').split('?');
+    const [path, query] = location.hash.replace(/^#\/?/, '').replace(/^errors\b/, 'logs/errors').split('?');
     const [name, ...rest] = path.split('/').map(decodeURIComponent);
     return { name, path: rest, query: new URLSearchParams(query) };
   };
@@ -67,6 +68,13 @@ function useRoute() {
     return () => removeEventListener('hashchange', follow);
   }, []);
   return route;
+}
+
+/** @type {(isAllowed: boolean) => string[]} the ids of the screens that Weir's problems link to */
+function useTroubledScreens(isAllowed) {
+  const { data } = useAnswer(isAllowed ? '/api/v1/overview' : null, 10);
+  const names = (data?.problems ?? []).map(({ link }) => link.split(/[/?]/)[0]);
+  return [...new Set(names.map(name => aliases[name] ?? name))].sort();
 }
 
 function Notices() {
@@ -137,13 +145,15 @@ function Frame({ token }) {
   setReaderTenant(tenant);
   const allowed = screens.filter(one =>
     tenant ? tenantScreens.includes(one.id) : token?.role !== 'reader' || !nodeScreens.includes(one.id));
-  const { id, title, Screen } = allowed.find(one => one.id === (aliases[name] ?? name)) ?? allowed[0];
+  const wanted = name === 'logs' && path[0] === 'errors' ? 'errors' : aliases[name] ?? name;
+  const { id, title, Screen } = allowed.find(one => one.id === wanted) ?? allowed[0];
   // The Cluster screen reads its own pages, so the frame needs only this node there.
   const { data: cluster } = useAnswer(
     tenant ? null : `/api/v1/cluster${id === 'cluster' ? '?limit=1&node=self' : ''}`, 10);
   const [hasFleet, setFleet] = useState(false); // outlasts the gap between two answers
   useEffect(() => { if (cluster) setFleet(isFleet(cluster)); }, [cluster]);
   const listed = allowed.filter(one => one.group !== 'Fleet' || hasFleet || one.id === id);
+  const troubled = useTroubledScreens(!tenant);
   const choose = ({ target }) => {
     sessionStorage.setItem('weir-tenant', target.value);
     setChosen(target.value);
@@ -161,7 +171,7 @@ function Frame({ token }) {
       <${FindService} />
       <button type="button" class="menu" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${title}</button>
       <nav aria-label="Screens">
-        <${ScreenLinks} screens=${listed} current=${id} close=${() => setOpen(false)} />
+        <${ScreenLinks} screens=${listed} current=${id} troubled=${troubled} close=${() => setOpen(false)} />
         ${tenant && html`<select aria-label="Tenant" value=${tenant} onChange=${choose}>
           ${tenants.map(one => html`<option key=${one} value=${one}>Tenant ${one}</option>`)}</select>`}
         <${SignOut} /></nav>

@@ -152,7 +152,7 @@ export const tenantOf = ({ tenant, endpoint }) => tenant || endpoint.split('#')[
  * Rows of facts; on a phone each row stands as a card, unless it is so short that it fits.
  * @param columns [title, row => cell, 'number' | 'wide' | 'act' | undefined]; what is undefined or false is left out
  */
-export function Table({ columns, rows, keyOf, label, below, isShort }) {
+export function Table({ columns, rows, keyOf, label, above, below, isShort }) {
   const shown = columns.filter(Boolean);
   return html`
     <table class=${isShort ? 'short' : 'cards'} aria-label=${label}>
@@ -160,8 +160,10 @@ export function Table({ columns, rows, keyOf, label, below, isShort }) {
         <th key=${title} scope="col" class=${kind}><span>${title}</span></th>`)}</tr></thead>
       ${rows.map(row => {
         const more = below?.(row);
+        const heading = above?.(row);
         return html`
           <tbody key=${keyOf(row)}>
+            ${heading && html`<tr class="above"><td colspan=${shown.length}>${heading}</td></tr>`}
             <tr>${shown.map(([title, cell, kind]) => html`
               <td key=${title} class=${kind} data-name=${title}>${cell(row)}</td>`)}</tr>
             ${more && html`<tr class="below"><td colspan=${shown.length}>${more}</td></tr>`}

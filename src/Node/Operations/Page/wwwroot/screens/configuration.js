@@ -1,5 +1,6 @@
 // The configuration in force, how the one on disk differs, and what is wrong with it.
 import { ask, useAnswer } from '../api.js';
+import { BuiltInHint } from '../built-in.js';
 import { ago, many, moment } from '../format.js';
 import { Act, Failure, State, Title, Waiting, href } from '../parts.js';
 import { html } from '../preact.js';
@@ -100,9 +101,10 @@ export function Configuration() {
       <${State} mood=${errors.length > 0 ? 'wrong' : isChanged ? 'late' : 'well'}>
         ${errors.length > 0 ? `The file on disk has ${many(errors.length, 'error')} and cannot be loaded.`
           : isChanged ? 'The file on disk has changed and is valid. Reload to use it.'
-            : data.file === builtIn ? 'The built-in configuration is running. To use your own, start weir run FILE.'
+            : data.file === builtIn ? 'The built-in configuration is running.'
               : 'The running configuration is up to date.'}<//>
     </p>
+    ${data.file === builtIn && html`<${BuiltInHint} />`}
     <${Mistakes} errors=${errors.filter(finding => finding.line && known.has(finding.file))} />
     <div class="tools">
       <${Act} run=${async () => { await refresh(); }}>Check again<//>

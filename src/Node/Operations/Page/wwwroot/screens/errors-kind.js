@@ -75,6 +75,7 @@ function Details({ kind, wanted: { since, until, node } }) {
   return html`
     <article class="kind" ref=${article}>
       <h2><${Change} change=${kind.written_ms ? 'old' : kind.change} />${showControls(kind.title)}</h2>
+      ${kind.deploy && html`<p class="deploy">${showControls(kind.deploy)}</p>`}
       <${Facts} kind=${kind} since=${since} />
       <p class="tools">
         <a class="button" href=${`${href('logs')}?${parametersOf(search)}`}>Show all entries</a>

@@ -23,13 +23,17 @@ export const Change = ({ change }) => change && html`<span class=${`change ${cha
 export const Place = ({ kind: { host, file } }) => file && html`
   <small class="file">${showControls(`${file} on ${host}`)}</small>`;
 
+/** @param {{ kind: import('./errors-model.js').Kind }} props */
+export const AfterDeploy = ({ kind: { deploy } }) => deploy && html`
+  <small class="deploy">${showControls(deploy)}</small>`;
+
 /** @param {{ kind: import('./errors-model.js').Kind, link: string }} props */
 const Row = ({ kind, link }) => html`
   <li>
     <b class="service">${showControls(kind.service)}${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
     <span class="what"><${Change} change=${kind.written_ms ? 'old' : kind.change} />
       <a href=${link}>${showControls(kind.title)}</a>
-      <${Place} kind=${kind} /></span>
+      <${Place} kind=${kind} /><${AfterDeploy} kind=${kind} /></span>
     <${Trend} trend=${kind.trend} />
     <b class="number" title=${many(kind.count, 'entry', 'entries')}>${count(kind.count)}</b>
     <small class="seen"><span title=${moment(kind.last_ms)}>last ${ago(kind.last_ms)}</span>

@@ -6,7 +6,7 @@ import { href } from '../parts.js';
 import { html } from '../preact.js';
 import { linkToLines } from './alerts.js';
 import { linkToKind } from './errors-model.js';
-import { Change, Place } from './errors.js';
+import { AfterDeploy, Change, Place } from './errors.js';
 import { errorRange, isCritical } from './flow-verdict.js';
 import { parametersOf } from './logs-model.js';
 
@@ -76,7 +76,7 @@ function ServiceRow({ service }) {
       <b title=${many(service.count, 'entry', 'entries')}>${count(service.count)}</b>
       <small><a href=${linkToOnset(service)} title=${`Last at ${moment(last)}. Opens its lines from the start`}>
         ${ago(last)}</a></small>
-      <${Place} kind=${worst} />
+      <${Place} kind=${worst} /><${AfterDeploy} kind=${worst} />
     </li>`;
 }
 

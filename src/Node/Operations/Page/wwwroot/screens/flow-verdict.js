@@ -3,6 +3,7 @@ import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
 import { many } from '../format.js';
 import { errorsPathOf } from './errors-model.js';
+import { idOfService, notBack } from './services-table.js';
 
 /**
  * @typedef {import('./alerts.js').Alert} Alert
@@ -10,7 +11,8 @@ import { errorsPathOf } from './errors-model.js';
  * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
  * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the worst first
  * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
- *   checked: string, isLoading: boolean }} Symptoms `doubts` says what did not answer
+ *   absent: string[], checked: string, isLoading: boolean }} Symptoms `doubts` says what did not answer, and `absent`
+ *   names the services that have not come back and raise no alert
  */
 
 export const errorRange = '1h';
@@ -25,6 +27,7 @@ const minute = 60_000;
 /** @type {Record<string, [one: string, several: string]>} by the check, in the order of urgency */
 const phrases = {
   down: ['is down', 'services are down'],
+  absent: ['has not come back', 'services have not come back'],
   crashes: ['keeps crashing', 'containers keep crashing'],
   memory: ['ran out of memory', 'processes ran out of memory'],
   hang: ['does not respond', 'file systems do not respond'],
@@ -129,11 +132,17 @@ const listKinds = list => (list?.errors ?? []).map(kind => (
 const isOutdated = (finding, all) => finding.check === 'crashes' && all.some(other => other.check === 'down'
   && ['node', 'project', 'service'].every(label => other.labels[label] === finding.labels[label]));
 
+/** @param {import('./services-table.js').Service[]} services */
+const listAbsent = services => services
+  .filter(({ trouble, findings }) => trouble === notBack && !findings.some(({ check }) => check === 'down'))
+  .map(idOfService);
+
 /**
  * @param {{ code: string }[]} problems alerts that are named after their codes would repeat them
+ * @param {Answer} listing of the services
  * @returns {Symptoms}
  */
-export function useSymptoms(problems) {
+export function useSymptoms(problems, listing) {
   const alerts = useAnswer('/api/v1/alerts', alertsEvery);
   const errors = useAnswer(errorsPathOf({ since: errorRange, source: 'store', limit: kindsMax }), errorsEvery);
   // A second request, because a sample takes seconds.
@@ -155,32 +164,41 @@ export function useSymptoms(problems) {
     alerts: firing.filter(alert => !alert.check),
     findings: firing.filter(alert => alert.check && !isOutdated(alert, firing))
       .sort((one, other) => urgencyOf(one) - urgencyOf(other)),
+    absent: listAbsent(listing.data?.services ?? []),
     failing,
     others: services.filter(service => !failing.includes(service)),
     doubts: listDoubts(alerts, errors),
     checked: describeChecked(alerts.data, errors.data),
-    isLoading: [alerts, errors].some(({ data, failure }) => !data && !failure),
+    isLoading: [alerts, errors, listing].some(({ data, failure }) => !data && !failure),
   };
 }
 
-/** @param {Alert[]} findings */
-const describeFindings = findings => [...new Set(findings.map(one => one.check))].map(check => {
-  const same = findings.filter(one => one.check === check);
-  const { service, mount, target, node } = same[0].labels;
-  const subject = service ?? (mount ? `the disk ${mount}` : target ?? node);
-  if (!phrases[check] || !subject) return many(same.length, 'host check fails', 'host checks fail');
-  return same.length > 1 ? `${same.length} ${phrases[check][1]}` : `${showControls(subject)} ${phrases[check][0]}`;
-});
+/** @type {(findings: Alert[], absent: string[]) => string[]} */
+function describeFindings(findings, absent) {
+  const all = findings.map(finding => {
+    const { service, mount, target, node } = finding.labels;
+    const check = finding.check === 'down' && !isCritical(finding) ? 'absent' : finding.check;
+    return { check, subject: service ?? (mount ? `the disk ${mount}` : target ?? node) };
+  });
+  const afterDown = findings.filter(finding => finding.check === 'down').length;
+  all.splice(afterDown, 0, ...absent.map(subject => ({ check: 'absent', subject })));
+  return [...new Set(all.map(finding => finding.check))].map(check => {
+    const same = all.filter(finding => finding.check === check);
+    const [{ subject }] = same;
+    if (!phrases[check] || !subject) return many(same.length, 'host check fails', 'host checks fail');
+    return same.length > 1 ? `${same.length} ${phrases[check][1]}` : `${showControls(subject)} ${phrases[check][0]}`;
+  });
+}
 
 /** @param {Symptoms} symptoms */
-function describeSymptoms({ alerts, findings, failing }) {
+function describeSymptoms({ alerts, findings, absent, failing }) {
   const isNew = failing.every(({ kinds }) => kinds.some(kind => kind.change === 'new'));
   const services = failing.length === 1 ? `${showControls(failing[0].name)} has` : `${failing.length} services have`;
   const others = [
     alerts.length > 0 && `${many(alerts.length, 'alert is', 'alerts are')} firing`,
     failing.length > 0 && `${services} ${isNew ? 'new ' : ''}errors`,
   ].filter(Boolean);
-  const parts = [...describeFindings(findings).slice(0, partsMax - others.length), ...others];
+  const parts = [...describeFindings(findings, absent).slice(0, partsMax - others.length), ...others];
   return parts.length === 0 ? ''
     : `${joinWords(parts, 'and').replace(/^the /, 'The ').replace(/(\d) /g, '$1\u00a0')}.`;
 }

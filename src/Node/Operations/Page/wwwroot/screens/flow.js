@@ -1,5 +1,6 @@
 // The first screen: is all well, what is wrong, and what flows where.
 import { useAnswer } from '../api.js';
+import { BuiltInHint } from '../built-in.js';
 import { ago, bytes, count, duration, many, moment, rate } from '../format.js';
 import { isFleet } from '../navigation.js';
 import { Act, Empty, Failure, Prose, Remedy, Waiting, capital, href } from '../parts.js';
@@ -14,7 +15,7 @@ import { Store } from './flow-store.js';
 import { Symptoms } from './flow-symptoms.js';
 import { judge, useSymptoms } from './flow-verdict.js';
 import { LaneActions } from './lanes.js';
-import { ServicesSection } from './services-table.js';
+import { ServicesSection, listEvery, servicesPath } from './services-table.js';
 
 const problemsShown = 8;
 
@@ -63,6 +64,7 @@ function Problems({ overview, lanes, refresh }) {
       ${shown.length < problems.length && html`
         <p class="tools"><button type="button" onClick=${() => setOpen(true)}>
           Show ${many(problems.length - shown.length, 'more problem')}</button></p>`}
+      <${BuiltInHint} />
     </section>`;
 }
 
@@ -71,6 +73,7 @@ const Notes = ({ notes }) => notes?.length > 0 && html`
   <section class="notes" aria-label="Notes"><details open=${notes.some(({ code }) => code === 'lane.storm')}>
     <summary>${many(notes.length, 'note')}</summary>
     <ol class="problems">${notes.map(note => html`<${Problem} key=${keyOf(note)} problem=${note} isNote />`)}</ol>
+    <${BuiltInHint} />
   </details></section>`;
 
 /** One row for each signal. Sizes cover all signals, so they stand beside the name. */
@@ -102,7 +105,8 @@ export function Flow() {
   const details = useDetails(cluster);
   const rates = useRates(ledger);
   const lastLines = useLastLines();
-  const symptoms = useSymptoms(overview?.problems ?? []);
+  const services = useAnswer(servicesPath, listEvery);
+  const symptoms = useSymptoms(overview?.problems ?? [], services);
   if (!overview && !cluster) return html`<${Waiting} failure=${failure} />`;
   const { level, sentence, detail } = judge({ data: overview, failure }, symptoms);
   // The symptoms need a parent of their own: Preact reorders the siblings of a fragment that loses its last child.
@@ -119,7 +123,7 @@ export function Flow() {
     <div class="findings"><${Symptoms} ...${symptoms} /></div>
     <${Store} namesNode=${Boolean(cluster) && isFleet(cluster)} />
     <${Notes} notes=${overview?.notes} />
-    <${ServicesSection} />
+    <${ServicesSection} ...${services} />
     <section aria-labelledby="river"><h2 id="river">Data flow</h2>
       ${overview && html`<${Figures} ...${overview} />`}
       ${details && html`<${River} ...${riverOf(cluster, details, rates)} />`}

@@ -1,5 +1,6 @@
 // How many values labels have, counted on live lines, and what it would bring to guard one.
 import { useAnswer } from '../api.js';
+import { BuiltInHint } from '../built-in.js';
 import { count, duration, many, share } from '../format.js';
 import { useTail } from '../lines.js';
 import { Bar, Empty, Failure, State, Table, Title, href, say } from '../parts.js';
@@ -73,6 +74,7 @@ function Guard({ destination }) {
         ${' '}You can still filter on it, and it creates no new streams.</p>
       <pre class="block" ref=${block}>${guardOf(destination)}</pre>
       <button type="button" onClick=${() => copy(block.current)}>Copy the block</button>
+      <${BuiltInHint} />
     </section>`;
 }
 

@@ -1,4 +1,5 @@
 // The alert rule for the current search. It is only printed; the configuration is not changed.
+import { BuiltInHint } from '../built-in.js';
 import { copyText } from '../field-table.js';
 import { toContains } from '../filter.js';
 import { html, useRef } from '../preact.js';
@@ -30,6 +31,7 @@ export function AlertRule({ wanted }) {
       <div class="why">Add the rule to this node's configuration, or in a fleet to that of every writer, and reload.
         ${' '}It counts new lines on all nodes, for each service. To be notified, add a <code>receiver</code> block
         ${' '}or set <code>WEIR_NOTIFY_URL</code>.</div>
+      <${BuiltInHint} />
       <div class="actions">
         <button type="button" onClick=${() => copyText(rule)}>Copy the rule</button>
         <button type="button" onClick=${() => dialog.current.close()}>Done</button>

@@ -1,5 +1,6 @@
 // The stage that drops or samples one pattern, with its measured effect. Nothing is applied from here.
 import { showControls } from '../ansi.js';
+import { BuiltInHint } from '../built-in.js';
 import { bytes, duration, many, share } from '../format.js';
 import { Failure } from '../parts.js';
 import { html, useRef, useState } from '../preact.js';
@@ -29,6 +30,7 @@ function Measured({ measured: { stage, reason, effect, also_matches: others, war
     <pre class="block" ref=${block}>${stage}</pre>
     <p><button type="button" onClick=${() => copy(block.current)}>Copy the stage</button></p>
     ${(places?.length ? places : [anyPlace]).map(({ advice }) => html`<p key=${advice} class="why">${advice}</p>`)}
+    <${BuiltInHint} />
     <p class="why">After a reload, the ledger counts the dropped lines as <code>${reason}</code>.</p>`;
 }
 

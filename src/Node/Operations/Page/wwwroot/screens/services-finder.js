@@ -3,7 +3,7 @@ import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
 import { Waiting, href } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
-import { ServiceState, findName, servicesPath } from './services-table.js';
+import { ServiceState, findName, idOfService, servicesPath } from './services-table.js';
 
 const matchesShown = 10;
 const namesEvery = 60; // seconds
@@ -20,10 +20,10 @@ function Finder({ close }) {
     [name === text, name.startsWith(text), name.includes(text), true].indexOf(true);
   const matches = (data?.services ?? []).filter(service => findName(service, text))
     .sort((one, other) => rank(one.name) - rank(other.name)).slice(0, matchesShown);
-  /** @param {{ name: string }} service */
-  const open = ({ name }) => {
+  /** @param {import('./services-table.js').Service} service */
+  const open = service => {
     dialog.current.close();
-    location.hash = href('services', name);
+    location.hash = href('services', idOfService(service));
   };
   /** @param {KeyboardEvent} event */
   const press = event => {
@@ -45,9 +45,9 @@ function Finder({ close }) {
         aria-expanded="true" aria-controls="matches" aria-activedescendant=${matches[place] && `match-${place}`}
         value=${text} onInput=${type} onKeyDown=${press} />
       <ul id="matches" role="listbox" aria-label="Matches">${matches.map((service, index) => html`
-        <li key=${service.name} id=${`match-${index}`} role="option" aria-selected=${index === place}
+        <li key=${idOfService(service)} id=${`match-${index}`} role="option" aria-selected=${index === place}
           onClick=${() => open(service)}>
-          <b>${showControls(service.name)}</b>
+          <b>${showControls(idOfService(service))}</b>
           <small>${findName(service, text) !== service.name && showControls(findName(service, text))}</small>
           <${ServiceState} ...${service} /></li>`)}</ul>
       ${data ? matches.length === 0 && html`<p class="why">Nothing matches.</p>`

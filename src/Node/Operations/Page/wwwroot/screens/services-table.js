@@ -1,22 +1,23 @@
 // The table of services, as `weir services` prints it.
 import { showControls } from '../ansi.js';
-import { useAnswer } from '../api.js';
 import { termOf } from '../filter.js';
-import { bytes, count, duration, many } from '../format.js';
+import { bytes, count, duration, many, moment } from '../format.js';
 import { Prose, State, Table, href } from '../parts.js';
-import { html } from '../preact.js';
+import { html, useState } from '../preact.js';
 
 /**
  * A figure that is null is unknown.
  * @typedef {{ name: string, host: string, image: string, state: string, trouble: string, uptime_seconds: number | null,
  *   restarts: number | null, exit_code: string, exit_reason: string, exit_age_seconds: number | null,
- *   cpu_seconds: number | null, memory_bytes: number | null }} Container
- * @typedef {{ check: string, summary: string, remedy: string, example: string }} Finding
+ *   cpu_seconds: number | null, memory_bytes: number | null, start_error?: string, logs_command?: string }} Container
+ * @typedef {{ first_ms: number, change: string, host_count: number, hosts: string[] }} Deploy
+ * @typedef {{ check: string, host: string, severity?: string, summary: string, remedy: string, example: string }} Finding
  * @typedef {{ name: string, state: string, trouble: string, host_count: number, hosts: string[],
  *   container_count: number, running_count: number, container_names: string[], lines_per_minute: number | null,
  *   bytes_per_day: number | null, errors: number | null, has_more_errors: boolean, backlog_lines: number | null,
  *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
- *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null }} Service
+ *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id?: string, project?: string,
+ *   filter?: string[], deploys?: Deploy[], is_finished_run?: boolean }} Service
  * @typedef {{ services: Service[], more: number, missing: string[], notes: string[] }} ServiceList
  */
 
@@ -26,10 +27,20 @@ export const unknown = () => html`<span class="soft">unknown</span>`;
 
 const servicesShown = 12;
 const missingShown = 5;
+const hour = 3_600_000;
 
-/** @type {(service: Service, text: string) => string | undefined} its name or a container's, if one has the text */
+export const notBack = 'has_not_come_back';
+
+/** @type {(service: Service) => string} a writer of 0.7.0 has only names */
+export const idOfService = service => service.id ?? service.name;
+
+/** @type {(service: Service) => string} */
+export const filterOf = service => service.filter?.join(' ') ?? termOf('service', service.name);
+
+/** @type {(service: Service, text: string) => string | undefined} the first of its names that has the text */
 export const findName = (service, text) =>
-  [service.name, ...service.container_names].find(name => name.toLowerCase().includes(text.trim().toLowerCase()));
+  [service.name, `${service.project ?? ''}/${service.name}`, ...service.container_names]
+    .find(name => name.toLowerCase().includes(text.trim().toLowerCase()));
 
 /** @param {{ state: string, trouble: string, running_count?: number, container_count?: number }} props */
 export function ServiceState({ state, trouble, running_count: running, container_count: all }) {
@@ -40,16 +51,23 @@ export function ServiceState({ state, trouble, running_count: running, container
 }
 
 /**
- * Lines in the last hour, with the errors in front. A single error stays visible among many lines.
+ * Lines in the last hour, with the errors in front and a mark for each deploy.
+ * A single error stays visible among many lines.
  * @param {{ service: Service }} props
  */
-function Chart({ service: { line_trend: lines, error_trend: errors } }) {
+function Chart({ service: { line_trend: lines, error_trend: errors, deploys } }) {
   const most = Math.max(1, ...lines, ...errors);
   const draw = (/** @type {number[]} */ trend) => trend.map((value, x) =>
     (value > 0 ? `M${x} 1h.8v-${Math.max(0.15, value / most).toFixed(2)}h-.8z` : '')).join('');
+  const marks = (deploys ?? []).filter(deploy => Date.now() - deploy.first_ms < hour).map(deploy => {
+    const x = lines.length * Math.min(1, 1 - (Date.now() - deploy.first_ms) / hour);
+    return html`<line key=${deploy.first_ms} x1=${x} x2=${x} y1="-.15" y2="1">
+      <title>${`${moment(deploy.first_ms)}: ${showControls(deploy.change)}`}</title></line>`;
+  });
   return html`
     <svg class="volume" viewBox=${`0 0 ${lines.length} 1`} preserveAspectRatio="none" role="img"
-      aria-label="Lines and errors in the last hour"><path d=${draw(lines)} /><path d=${draw(errors)} /></svg>`;
+      aria-label=${`Lines, errors and ${many(marks.length, 'deploy')} in the last hour`}>
+      <path d=${draw(lines)} /><path d=${draw(errors)} />${marks}</svg>`;
 }
 
 /** @type {(row: Service, search: Record<string, string>) => unknown} */
@@ -68,12 +86,16 @@ function showBacklog({ backlog_lines: lines, has_more_backlog: hasMore }) {
 /** @type {(value: number | null, format: (value: number) => string) => unknown} */
 export const showKnown = (value, format) => (value === null ? unknown() : format(value));
 
-/** @param {{ rows: Service[], service?: string }} props with `service`, the rows are its hosts */
-export function ServiceTable({ rows, service }) {
+/**
+ * @param {{ rows: Service[], service?: Service, above?: (row: Service) => unknown }}
+ *   props with `service`, the rows are its hosts
+ */
+export function ServiceTable({ rows, service, above }) {
   /** @type {([string, (row: Service) => unknown, string?] | false)[]} */
   const columns = [
     service ? ['Host', row => html`<b>${showControls(row.name)}</b>`, 'name']
-      : ['Service', row => html`<a href=${href('services', row.name)}><b>${showControls(row.name)}</b></a>`, 'name'],
+      : ['Service', row => html`
+        <a href=${href('services', idOfService(row))}><b>${showControls(row.name)}</b></a>`, 'name'],
     ['State', row => html`<${ServiceState} ...${row} />`, 'condition'],
     !service && new Set(rows.flatMap(row => row.hosts)).size > 1 && ['Hosts', row => html`
       <span title=${row.hosts.join(', ')}>${row.host_count === 1 ? row.hosts[0] : count(row.host_count)}</span>`],
@@ -82,13 +104,35 @@ export function ServiceTable({ rows, service }) {
       'number'],
     ['Bytes/day', row => showKnown(row.bytes_per_day, bytes), 'number'],
     ['Errors/h', row => showErrors(row, {
-      filter: termOf('service', service ?? row.name), ...(service && row.host_count === 1 && { node: row.name }),
+      filter: filterOf(service ?? row), ...(service && row.host_count === 1 && { node: row.name }),
     }), 'number'],
     ['Backlog', showBacklog, 'number'],
     ['Last line', row => showKnown(row.last_line_age_seconds, age => `${duration(Math.max(1, age))} ago`), 'number'],
   ];
   return html`<div class="service-table"><${Table} label=${service ? 'Hosts' : 'Services'} columns=${columns}
-    rows=${rows} keyOf=${(/** @type {Service} */ row) => row.name} isShort /></div>`;
+    rows=${rows} keyOf=${idOfService} above=${above} isShort /></div>`;
+}
+
+/**
+ * The projects keep the order of their first rows, so those in trouble come first.
+ * @param {{ services: Service[], limit: number }} props
+ */
+export function ProjectTable({ services, limit }) {
+  const [showsRuns, setShowsRuns] = useState(false);
+  const runs = services.filter(service => service.is_finished_run);
+  const canFold = runs.length > 1 && runs.length < services.length;
+  const shown = services.filter(service => !canFold || !service.is_finished_run).slice(0, limit);
+  if (canFold && showsRuns) shown.push(...runs.slice(0, limit));
+  const projects = [...new Set(shown.map(service => service.project))];
+  const groups = projects.map(project => shown.filter(service => service.project === project));
+  const rows = groups.flat();
+  const above = (/** @type {Service} */ row) => projects.some(Boolean) && groups.some(([first]) => first === row)
+    && (row.project ? `Project ${showControls(row.project)}` : 'No project');
+  return html`
+    <${ServiceTable} rows=${rows} above=${above} />
+    ${canFold && html`
+      <p class="runs"><button type="button" class="link" aria-expanded=${showsRuns}
+        onClick=${() => setShowsRuns(!showsRuns)}>${many(runs.length, 'finished unnamed run')}</button></p>`}`;
 }
 
 /** @param {{ list: ServiceList }} props */
@@ -98,17 +142,18 @@ export const Coverage = ({ list: { missing, notes } }) => html`
       ${missing.length > missingShown && '; and more'}.</p>`}
   ${notes.map(note => html`<p class="why" key=${note}><${Prose} text=${note} /></p>`)}`;
 
-/** The first services, on the first screen. */
-export function ServicesSection() {
-  /** @type {{ data: ServiceList | null, failure: import('../api.js').Refusal | null }} */
-  const { data, failure } = useAnswer(servicesPath, listEvery);
+/**
+ * The first services, on the first screen.
+ * @param {{ data: ServiceList | null, failure: import('../api.js').Refusal | null }} props
+ */
+export function ServicesSection({ data, failure }) {
   if (!failure && !data?.services.length && !data?.missing.length) return null;
   const reason = failure?.status === 404 ? 'the writer runs an older version.' : failure?.message;
   return html`
     <section class="services" aria-labelledby="services">
       <h2 id="services">Services${data?.services.length > servicesShown && html`
         <a href=${href('services')}>All ${count(data.services.length + data.more)}</a>`}</h2>
-      ${data ? html`<${ServiceTable} rows=${data.services.slice(0, servicesShown)} /><${Coverage} list=${data} />`
+      ${data ? html`<${ProjectTable} services=${data.services} limit=${servicesShown} /><${Coverage} list=${data} />`
         : html`<p class="why">The services are unknown: ${reason}</p>`}
     </section>`;
 }

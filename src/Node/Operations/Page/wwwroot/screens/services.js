@@ -2,16 +2,16 @@
 import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
 import { termOf } from '../filter.js';
-import { bytes, count, duration } from '../format.js';
+import { ago, bytes, count, duration, many, moment } from '../format.js';
 import { Gaps } from '../lines.js';
-import { Empty, Failure, Remedy, Search, Table, Title, Waiting, href } from '../parts.js';
+import { Empty, Failure, Remedy, Search, Table, Title, Waiting, capital, href } from '../parts.js';
 import { html, useMemo, useRef, useState } from '../preact.js';
 import { errorsPathOf } from './errors-model.js';
 import { Kinds } from './errors.js';
 import { Cells } from './logs-list.js';
 import { idOf, useLines, wantedOf } from './logs-model.js';
 import {
-  Coverage, ServiceState, ServiceTable, findName, listEvery, servicesPath, showKnown,
+  Coverage, ProjectTable, ServiceState, ServiceTable, filterOf, findName, listEvery, notBack, servicesPath, showKnown,
 } from './services-table.js';
 
 /**
@@ -59,8 +59,27 @@ const describeExit = ({ exit_reason: reason, exit_code: code, exit_age_seconds: 
 const Rest = ({ all }) => all.length > partsShown && html`
   <p class="why">and ${count(all.length - partsShown)} more: <code>weir services NAME</code> lists them.</p>`;
 
-/** @param {{ containers: Container[] }} props */
-function Containers({ containers }) {
+/** @type {(container: Container, findings: Service['findings']) => unknown} what no finding says already */
+function advise({ name, host, trouble, start_error: error, logs_command: command }, findings) {
+  if (findings.some(finding => finding.check === 'down' && finding.host === host)) return null;
+  if (error) return html`<p class="why wrong">${showControls(error)}</p>`;
+  if (trouble === notBack)
+    return html`<p class="why">Run <code>docker start ${showControls(name)}</code>, or remove the container.</p>`;
+  return command && html`
+    <p class="why">Weir has no recent lines of this container. Run <code>${showControls(command)}</code>.</p>`;
+}
+
+/** @param {{ deploys: import('./services-table.js').Deploy[] }} props */
+const Deploys = ({ deploys }) => html`
+  <section aria-labelledby="deploys"><h2 id="deploys">Deploys</h2>
+    <ol class="deploys">${deploys.map(({ first_ms: time, change, hosts, host_count: hostCount }) => html`
+      <li key=${time}><span>${showControls(capital(change))}</span>
+        <small title=${hosts.join(', ')}>
+          ${hostCount === 1 ? hosts[0] : many(hostCount, 'host')} · ${moment(time)}, ${ago(time)}</small></li>`)}</ol>
+  </section>`;
+
+/** @param {Service} props */
+function Containers({ containers, findings }) {
   const loads = useLoads(containers);
   /** @type {(row: Container, value: number | null, format: (value: number) => string) => unknown} */
   const whileUp = (row, value, format) => (['running', 'paused'].includes(row.state) ? showKnown(value, format) : '–');
@@ -77,14 +96,15 @@ function Containers({ containers }) {
   ];
   return html`
     <section class="service-table" aria-labelledby="containers"><h2 id="containers">Containers</h2>
-      <${Table} label="Containers" columns=${columns} rows=${containers.slice(0, partsShown)} keyOf=${keyOf} isShort />
+      <${Table} label="Containers" columns=${columns} rows=${containers.slice(0, partsShown)} keyOf=${keyOf} isShort
+        below=${(/** @type {Container} */ row) => advise(row, findings)} />
       <${Rest} all=${containers} />
     </section>`;
 }
 
 /** @param {{ service: Service }} props */
 function Facts({ service }) {
-  const { name, findings, by_host: hosts, containers } = service;
+  const { findings, by_host: hosts, containers, deploys } = service;
   // Only the total has the errors in a writer's store.
   const rows = hosts.length === 1 ? [{ ...service, name: hosts[0].name }]
     : [{ ...service, name: 'All hosts' }, ...hosts.slice(0, partsShown)];
@@ -94,9 +114,10 @@ function Facts({ service }) {
         <li key=${finding.summary}><b>${showControls(finding.summary)}</b>
           ${finding.example && html`<p><code>${showControls(finding.example)}</code></p>`}
           <p class="remedy"><${Remedy} text=${showControls(finding.remedy)} /></p></li>`)}</ol>`}
-    <${ServiceTable} rows=${rows} service=${name} />
+    <${ServiceTable} rows=${rows} service=${service} />
     <${Rest} all=${hosts} />
-    ${containers.length > 0 && html`<${Containers} containers=${containers} />`}`;
+    ${containers.length > 0 && html`<${Containers} ...${service} />`}
+    ${deploys?.length > 0 && html`<${Deploys} deploys=${deploys} />`}`;
 }
 
 /** @param {{ filter: string }} props */
@@ -139,17 +160,25 @@ function ServicePage({ name }) {
   /** @type {Answer} */
   const { data, failure } = useAnswer(`${servicesPath}?${new URLSearchParams({ name })}`, detailsEvery);
   const service = data?.services[0];
-  const filter = termOf('service', name);
+  // A project, or a name that several projects use.
+  if (data?.services.length > 1) {
+    return html`
+      <div class="services">
+        <${Title}>${showControls(name)}<//>
+        <${ProjectTable} services=${data.services} limit=${rowsShown} /><${Coverage} list=${data} />
+      </div>`;
+  }
+  const filter = service ? filterOf(service) : termOf('service', name);
   return html`
     <div class="services">
-      <${Title}>${showControls(name)}<//>
+      <${Title} note=${service?.project && `Project ${showControls(service.project)}`}>
+        ${showControls(service?.name ?? name)}<//>
       <div>
         ${service && html`<${Facts} service=${service} />`}
         ${data && !service && html`<p class="why">It has no container, and no line in the last 24 hours.</p>`}
         ${data ? html`<${Coverage} list=${data} />` : html`<${Waiting} failure=${failure} />`}
       </div>
-      <${ServiceErrors} filter=${filter} />
-      <${LiveLines} filter=${filter} />
+      ${(data || failure) && html`<${ServiceErrors} filter=${filter} /><${LiveLines} filter=${filter} />`}
     </div>`;
 }
 
@@ -158,12 +187,13 @@ function AllServices() {
   const { data, failure } = useAnswer(servicesPath, listEvery);
   const [text, setText] = useState('');
   const rows = data?.services.filter(service => findName(service, text)) ?? [];
-  const hidden = Math.max(0, rows.length - rowsShown) + (data?.more ?? 0);
+  const hidden = Math.max(0, rows.filter(row => !row.is_finished_run).length - rowsShown) + (data?.more ?? 0);
   return html`
     <div class="services">
-      <${Title} note="Those in trouble come first. The charts show the last hour's lines and errors.">Services<//>
-      <div class="tools"><${Search} value=${text} set=${setText} label="Filter by service or container" /></div>
-      ${rows.length > 0 && html`<${ServiceTable} rows=${rows.slice(0, rowsShown)} />`}
+      <${Title} note="Those in trouble come first. The charts show the last hour's lines, errors and deploys.">
+        Services<//>
+      <div class="tools"><${Search} value=${text} set=${setText} label="Filter by name or project" /></div>
+      ${rows.length > 0 && html`<${ProjectTable} services=${rows} limit=${rowsShown} />`}
       ${hidden > 0 && html`<p class="why">and ${count(hidden)} more</p>`}
       ${data && rows.length === 0 && html`<${Empty} title="No services found">
         A service is listed while it has a container, and for 24 hours after its last line.<//>`}
@@ -172,5 +202,5 @@ function AllServices() {
 }
 
 /** @param {{ path: string[] }} props */
-export const Services = ({ path: [name] }) =>
-  (name ? html`<${ServicePage} key=${name} name=${name} />` : html`<${AllServices} />`);
+export const Services = ({ path }) =>
+  (path[0] ? html`<${ServicePage} key=${path.join('/')} name=${path.join('/')} />` : html`<${AllServices} />`);

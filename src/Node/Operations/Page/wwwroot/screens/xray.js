@@ -1,6 +1,7 @@
 // What one real line is after each stage of a pipeline; stages can be tried before they are in force.
 import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
+import { BuiltInHint } from '../built-in.js';
 import { examples, termOf } from '../filter.js';
 import { exactly, nanoseconds } from '../format.js';
 import { Act, Empty, Failure, Labels, State, Title, Waiting, href } from '../parts.js';
@@ -143,7 +144,8 @@ export function XRay({ path: [wanted], query }) {
       X-ray<//>
     <${Failure} failure=${failure} />
     ${pipelines.length === 0 ? html`
-      <${Empty} title="This node has no pipeline">A <code>loki.process</code> block in the configuration makes one.<//>`
+      <${Empty} title="This node has no pipeline">A <code>loki.process</code> block in the configuration makes one.<//>
+      <${BuiltInHint} />`
       : destination && !asked && !chosen ? html`<${Direct} filename=${filename ?? 'It'} />` : html`
         <div class="tools">
           <select aria-label="Pipeline" value=${component} onChange=${event => {
