@@ -40,7 +40,7 @@ public sealed class TraceBacklogTests : ReceiverTrial
         await ListenAsync(configuration);
 
         await UntilAsync("the stored note", () => PrintsAsync(Code, "status"));
-        Assert.True(await PrintsAsync("unverified: 2,500", "ledger"), $"{Output}");
+        Assert.True(await PrintsAsync("unverified: 2500", "ledger"), $"{Output}");
         await ExpectHealthyAsync();
         Time.Skip(TimeSpan.FromHours(1));
         await UntilAsync("the end of the note", async () => !await PrintsAsync(Code, "status"));
