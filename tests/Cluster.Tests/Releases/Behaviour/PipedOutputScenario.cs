@@ -29,7 +29,7 @@ internal static class PipedOutputScenario
         await SeeAsync(first, "ledger", "\"deadLetters\":{\"lines\":1");
         sink.MoodOf = _ => SinkMood.Throttle;
         await file.WriteAsync(["INFO waiting"]);
-        await SeeAsync(first, "lanes", "429");
+        await SeeAsync(first, "cluster", "\"throttled\"");
         await ObserveAsync(first, "failing", Commands);
 
         var token = await first.RunClusterAsync("token", "--writer");
