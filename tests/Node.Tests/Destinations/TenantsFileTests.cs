@@ -24,6 +24,17 @@ public sealed class TenantsFileTests
         """;
 
     [Fact]
+    public void A_file_from_a_page_is_read_and_a_tab_is_named()
+    {
+        const string Pasted = "```yaml\n- id:\u00A0a\n\u00A0 bearer_token:\u00A0b\n```";
+
+        Assert.Equal("a", Assert.Single(TenantsFile.Parse(Pasted, out var mistakes, out _)!).Id);
+        Assert.Empty(mistakes.Suspect);
+        Assert.Null(TenantsFile.Parse("- id: a\n\tbearer_token: b", out _, out var problem));
+        Assert.Contains("tab", problem);
+    }
+
+    [Fact]
     public void Ids_keep_their_spelling_and_other_values_their_type()
     {
         var tenants = TenantsFile.Parse(Valid, out _, out var problem);

@@ -26,6 +26,7 @@ internal static class AlloyYaml
     /// <param name="gaps">Null unless the text is read strictly.</param>
     private static Value Parse(string text, bool asText, Dictionary<Value, (YamlGap Gap, long Line)>? gaps)
     {
+        text = PastedYaml.Clean(text);
         try
         {
             var events = new YamlDotNet.Core.Parser(new StringReader(text));

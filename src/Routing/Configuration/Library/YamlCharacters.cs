@@ -38,6 +38,7 @@ internal static partial class YamlCharacters
     /// neither.</returns>
     public static string? Describe(string text)
     {
+        text = PastedYaml.Clean(text);
         if (Find(text) is { } stray) return $"line {GetLine(text, stray.Offset)}: {stray.Message}; {stray.Hint}";
         var garbled = Garbled().Match(text);
         return garbled.Success

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Library;
 
 namespace Weir.Routing.Configuration.Promtail;
 
@@ -10,7 +11,7 @@ internal sealed class ExpandedText
     private readonly List<Piece> _pieces;
 
     private ExpandedText(SourceFile file, string text, List<Piece> pieces) =>
-        (_file, Text, _pieces) = (file, text, pieces);
+        (_file, Text, _pieces) = (file, PastedYaml.Clean(text), pieces);
 
     public string Text { get; }
 
