@@ -203,7 +203,7 @@ internal sealed class NodeService(
             JsonText.Write(json, delivery.SpoolUsage);
             json.WriteStartArray("components");
             var components = running();
-            foreach (var component in components) ComponentRoutes.Write(json, component);
+            foreach (var component in components) ComponentRoutes.Write(json, component, components);
             json.WriteEndArray();
             ComponentEdges.Write(json, components);
             json.WriteEndObject();

@@ -54,8 +54,9 @@ internal sealed class AlloyRoutes(Func<IReadOnlyList<ComponentState>> components
                 Describe(found, all) with
                 {
                     Arguments = BodyOf(found.Options, OptionJson.WriteOptions),
-                    Exports = BodyOf(found.Exports, OptionJson.WriteExports),
-                    DebugInfo = BodyOf(found.Status, WriteStatus),
+                    Exports = BodyOf(found.Exports, (json, exports) =>
+                        OptionJson.WriteExports(json, exports, ComponentRoutes.ListUsers(found, all))),
+                    DebugInfo = BodyOf(ComponentRoutes.ShowStatus(found), WriteStatus),
                 },
                 JsonText.Foreign);
     }

@@ -19,20 +19,21 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
         routes.MapGet("/api/v1/components", context => AnswerAsync(context, json =>
         {
             json.WriteStartArray();
-            foreach (var component in components()) Write(json, component);
+            var all = components();
+            foreach (var component in all) Write(json, component, all);
             json.WriteEndArray();
         }));
         routes.MapGet("/api/v1/components/{**id}", context =>
         {
             var id = (string)context.Request.RouteValues["id"]!;
             return components().FirstOrDefault(component => component.Id == id) is { } found
-                ? AnswerAsync(context, json => Write(json, found))
+                ? AnswerAsync(context, json => Write(json, found, components()))
                 : AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
                     $"component {id} not found: see /api/v1/components");
         });
     }
 
-    public static void Write(Utf8JsonWriter json, ComponentState component)
+    public static void Write(Utf8JsonWriter json, ComponentState component, IEnumerable<ComponentState> all)
     {
         json.WriteStartObject();
         json.WriteString("id", component.Id);
@@ -54,11 +55,20 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
         else OptionJson.WriteOptions(json, component.Options);
         json.WritePropertyName("exports");
         if (component.Exports is null) json.WriteNullValue();
-        else OptionJson.WriteExports(json, component.Exports);
+        else OptionJson.WriteExports(json, component.Exports, ListUsers(component, all));
         json.WritePropertyName("status");
-        JsonText.Write(json, component.Status);
+        JsonText.Write(json, ShowStatus(component));
         json.WriteEndObject();
     }
+
+    /// <summary>The options of the components that refer to this one.</summary>
+    public static IEnumerable<object> ListUsers(ComponentState component, IEnumerable<ComponentState> all) =>
+        all.Where(user => user.References.Contains(component.Id)).Select(user => user.Options).OfType<object>();
+
+    /// <summary>The status of a discovery is its targets, whose labels can have secrets.</summary>
+    public static object? ShowStatus(ComponentState component) =>
+        component.Status is IReadOnlyList<IReadOnlyDictionary<string, string>> targets
+            ? OptionJson.ShowTargets(targets) : component.Status;
 
     private static void Write(Utf8JsonWriter json, Fault fault)
     {

@@ -1,0 +1,78 @@
+using System.Reflection;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Configuration.Binding;
+
+/// <summary>Decides the kind of an option, and of the entries of a map.</summary>
+internal static class OptionKinds
+{
+    private const string ParameterLabel = "__param_";
+
+    private static readonly string[] SecretWords =
+    [
+        "password", "passwd", "secret", "token", "credential", "key", "auth", "passphrase", "cookie",
+        "connection_string",
+    ];
+
+    private static readonly string[] OftenMistyped =
+        ["password", "passphrase", "credentials", "bearer_token", "client_secret"];
+
+    /// <summary>Any other header may authenticate, whatever its name.</summary>
+    private static readonly HashSet<string> PublicHeaders = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "Accept", "Content-Type", "Host", "User-Agent", "X-Scope-OrgID",
+    };
+
+    /// <summary>The kind follows from the argument's type and name, so a new option usually needs no attribute.
+    /// </summary>
+    public static OptionKind Classify(OptionSlot argument)
+    {
+        var declared = argument.Property.GetCustomAttribute<ShownAsAttribute>();
+        if (declared is not null) return declared.Kind;
+        var member = ValueTypes.MapElement(argument.Type);
+        var element = member ?? argument.Type;
+        element = ValueTypes.ListElement(element) ?? element;
+        var named = member is not null ? ClassifyMap(argument.Name)
+            : element == typeof(string) ? ClassifyText(argument.Name) : OptionKind.Plain;
+        return element == typeof(Secret) && named == OptionKind.Plain ? OptionKind.Secret : named;
+    }
+
+    public static OptionKind ClassifyMap(string name) => GetLastWord(name) switch
+    {
+        "header" or "headers" => OptionKind.Headers,
+        "params" => OptionKind.Parameters,
+        _ => OptionKind.Plain,
+    };
+
+    public static OptionKind ClassifyText(string name) =>
+        GetLastWord(name) is "url" or "endpoint" or "address" or "host" or "server" or "servers"
+            ? OptionKind.Url : OptionKind.Plain;
+
+    /// <summary>The kind of a map's entry. Two labels of a target become part of its URL.</summary>
+    public static OptionKind ClassifyEntry(OptionKind map, string key) => map switch
+    {
+        OptionKind.Headers => PublicHeaders.Contains(key) ? OptionKind.Plain : OptionKind.Header,
+        OptionKind.Header => key == "files" ? OptionKind.Plain : OptionKind.Secret,
+        OptionKind.Parameters when key == DisplayUrl.TargetParameter => OptionKind.Url,
+        OptionKind.Parameters => DisplayUrl.IsHarmless(key) ? OptionKind.Plain : OptionKind.Secret,
+        OptionKind.Secret => OptionKind.Secret,
+        >= OptionKind.Url => OptionKind.Unknown,
+        _ when key == "__address__" => OptionKind.Url,
+        _ when key.StartsWith(ParameterLabel, StringComparison.Ordinal) =>
+            ClassifyEntry(OptionKind.Parameters, key[ParameterLabel.Length..]),
+        _ => map,
+    };
+
+    /// <summary>A relabelling rule can set a parameter to a constant.</summary>
+    public static bool IsSecretReplacement(string targetLabel, string replacement) =>
+        ClassifyEntry(OptionKind.Plain, targetLabel) == OptionKind.Secret
+        && replacement is not (['$', _] or ['$', '{', _, '}']);
+
+    /// <summary>For names that the schema does not describe, such as a label or a mistyped option.</summary>
+    public static bool SuggestsSecret(string name) =>
+        Array.Exists(SecretWords, word => name.Contains(word, StringComparison.OrdinalIgnoreCase))
+        || Suggestion.Closest(name, OftenMistyped) is not null;
+
+    private static string GetLastWord(string name) => name[(name.LastIndexOf('_') + 1)..];
+}
