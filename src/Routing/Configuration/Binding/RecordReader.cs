@@ -87,8 +87,10 @@ public sealed class RecordReader
             var known = schema.Arguments.Keys.Concat(schema.Blocks.Keys).ToList();
             var hint = Suggestion.DidYouMean(name, known);
             if (_isSecret) Report(path[..^(name.Length + 1)], $"unknown key, expected {string.Join(", ", known)}");
-            else if (name.IndexOfAny([':', ' ']) is >= 0 and var end) // the rest is a value, perhaps a password
+            else if (name.IndexOfAny([':', ' ', '=']) is >= 0 and var end) // the rest is a value, perhaps a password
                 Report(path[..^(name.Length - end)], "expected a colon and a space after the key");
+            else if (field is NullValue && hint is null) // perhaps the part of a password after a comma
+                Report(path[..^(name.Length + 1)], "unknown key without a value; put values with a comma in quotes");
             else Report(path, "unknown key" + (hint is null ? "" : $"; {hint}"));
         }
         else if (ValueTypes.ListElement(block.Type) is not { } element)

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Text;
+
 namespace Weir.Routing.Configuration.Diagnostics;
 
 /// <summary>How bad a diagnostic is.</summary>
@@ -21,6 +23,12 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
     /// <summary>The code of diagnostics that have none of their own.</summary>
     public const string Invalid = "invalid";
 
+    /// <summary>What is wrong, without the hidden text of the place or the credentials of a quoted URL.</summary>
+    public string Message { get => EmbeddedUrls.Redact(Redact(field)); init; } = Message;
+
+    /// <summary>The remedy, without the hidden text of the place; null when there is nothing to add.</summary>
+    public string? Hint { get => field is null ? null : Redact(field); init; } = Hint;
+
     /// <summary>Names the kind of mistake in a word that stays the same over versions: <c>missing-comma</c>.</summary>
     public string Code { get; init; } = Invalid;
 
@@ -40,4 +48,7 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
         var severity = Severity == DiagnosticSeverity.Error ? "error" : "warning";
         return Hint is null ? $"{Place}: {severity}: {Message}" : $"{Place}: {severity}: {Message} ({Hint})";
     }
+
+    // When it is read, because the redactor runs the parser that creates diagnostics.
+    private string Redact(string text) => Place.Length == 0 ? text : Place.Source.Redacted.ShowMessage(text, Place);
 }

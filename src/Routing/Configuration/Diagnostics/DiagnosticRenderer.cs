@@ -4,7 +4,7 @@ namespace Weir.Routing.Configuration.Diagnostics;
 
 /// <summary>
 /// Renders diagnostics for a terminal: place and message, the line at fault, carets below the characters at fault, a
-/// hint. String literals that look like credentials are masked in the line shown.
+/// hint. Secrets are masked in the line shown.
 /// </summary>
 public static class DiagnosticRenderer
 {
@@ -45,7 +45,7 @@ public static class DiagnosticRenderer
 
     private static void AppendExcerpt(StringBuilder text, SourcePlace place)
     {
-        var line = SecretMask.Mask(place.Source, place.Line);
+        var line = place.Source.Redacted.ShowLine(place.Line);
         var column = Math.Min(place.Column - 1, line.Length);
         var first = column < ExcerptMax ? 0 : column - ExcerptMax / 2;
         var shown = line.AsSpan(first, Math.Min(ExcerptMax, line.Length - first));

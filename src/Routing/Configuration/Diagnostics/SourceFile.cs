@@ -40,6 +40,9 @@ public sealed class SourceFile
     public string? Damage => IsGarbled
         ? $"line {LineOf(Text.IndexOf(Replacement, StringComparison.Ordinal))} {NoUtf8}; {SaveAsUtf8}" : null;
 
+    /// <summary>The text as output may show it.</summary>
+    internal RedactedSource Redacted => field ??= new RedactedSource(this);
+
     private bool IsGarbled { get; init; }
 
     /// <summary>Decodes a file's bytes as <see cref="TextDecoding"/> does. Those that are no text become

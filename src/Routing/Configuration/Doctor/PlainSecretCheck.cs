@@ -1,3 +1,4 @@
+using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Syntax;
@@ -36,7 +37,7 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
         if (body.AttributeOf(argument)?.Value is not ObjectSyntax headers) return;
         foreach (var field in headers.Fields)
         {
-            if (ValuesOf(field.Value).Any(IsPlain) && SecretMask.IsSecretName(field.Name))
+            if (ValuesOf(field.Value).Any(IsPlain) && OptionKinds.SuggestsSecret(field.Name))
                 Report(field.Name, field.Value.Place, "read it from the environment: sys.env(\"NAME\")", findings);
         }
     }

@@ -6,6 +6,9 @@ namespace Weir.Routing.Configuration.Formatting;
 /// changed line.</summary>
 internal static class ConfigurationDiff
 {
+    /// <summary>Follows a hunk in which a changed line looks unchanged.</summary>
+    public const string HiddenChange = @"\ A hidden value has changed";
+
     private const int ContextLines = 3;
 
     /// <summary>8 MB. A larger changed region is shown as replaced entirely.</summary>
@@ -23,7 +26,9 @@ internal static class ConfigurationDiff
 
     private static IEnumerable<string> Compare(SourceFile? before, SourceFile? after)
     {
-        var edits = Align(Split(before?.Text), Split(after?.Text));
+        var oldText = Split(before?.Text);
+        var nextText = Split(after?.Text);
+        var edits = Align(oldText, nextText);
         var change = FindChange(0);
         if (change < 0) yield break;
         var (old, next) = (Mask(before), Mask(after));
@@ -38,6 +43,11 @@ internal static class ConfigurationDiff
                 + $"+{FormatRange(hunk[0].Next, hunk.Count(edit => edit.Sign != '-'))} @@";
             foreach (var (sign, from, to) in hunk)
                 yield return sign + (sign == '+' ? next.ElementAtOrDefault(to) : old.ElementAtOrDefault(from));
+            var removed = hunk.Where(edit => edit.Sign == '-')
+                .ToLookup(edit => old.ElementAtOrDefault(edit.Old), edit => oldText[edit.Old]);
+            if (hunk.Exists(edit => edit.Sign == '+'
+                && removed[next.ElementAtOrDefault(edit.Next)].Any(line => line != nextText[edit.Next])))
+                yield return HiddenChange;
         }
 
         int FindChange(int from) => edits.FindIndex(from, edit => edit.Sign != ' ');

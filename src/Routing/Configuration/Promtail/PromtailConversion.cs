@@ -23,7 +23,9 @@ public sealed record PromtailConversion(
     {
         var located = new DiagnosticBag();
         located.AddRange(findings.Select(finding => Origins.Find(finding.Place) is { } place
-            ? finding with { Place = place, Hint = FileRemedies.Translate(finding.Hint) } : finding).Distinct());
+            // Copying the message redacts it by the converted text, which has the values of variables.
+            ? finding with { Place = place, Message = finding.Message, Hint = FileRemedies.Translate(finding.Hint) }
+            : finding).Distinct());
         return located.Sorted();
     }
 }

@@ -9,11 +9,11 @@ public sealed class PlanDiffTests
     [Fact]
     public void Distant_changes_get_their_own_hunks()
     {
-        var diff = ConfigurationDiff.Create([Lines("abcdefghijkl")], [Lines("Abcdefghijklm"), new("new", "x")]);
+        var diff = ConfigurationDiff.Create([Lines("abcdefghijkl")], [Lines("Abcdefghijklm"), new("new", "#x")]);
 
         Assert.Equal(
             "--- f|+++ f|@@ -1,4 +1,4 @@|-a|+A| b| c| d|@@ -10,3 +10,4 @@| j| k| l|+m|"
-            + "--- /dev/null|+++ new|@@ -0,0 +1,1 @@|+x|", diff.Replace('\n', '|'));
+            + "--- /dev/null|+++ new|@@ -0,0 +1,1 @@|+x|", diff.Replace('\n', '|').Replace("#", ""));
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class PlanDiffTests
             Assert.Equal(before == after ? ("", "") : (before, after), (Without('+'), Without('-')));
 
             string Without(char sign) =>
-                string.Concat(lines.Where(line => line.Length == 2 && line[0] != sign).Select(line => line[1]));
+                string.Concat(lines.Where(line => line.Length == 3 && line[0] != sign).Select(line => line[2]));
         }
     }
 
@@ -40,6 +40,7 @@ public sealed class PlanDiffTests
         var warning = Assert.Single(LiteralSecrets.Warn(WithToken("\"hunter2\"")));
 
         Assert.Contains("-bearer_token = \"***\"\n+bearer_token = \"***\"\n", diff);
+        Assert.Contains(ConfigurationDiff.HiddenChange, diff);
         Assert.StartsWith("f.alloy:4:", warning);
         Assert.DoesNotContain("hunter", diff + warning);
         Assert.Empty(LiteralSecrets.Warn(WithToken("sys.env(\"TOKEN\")")));
@@ -48,5 +49,5 @@ public sealed class PlanDiffTests
             "f.alloy", $"loki.write \"w\" {{\nendpoint {{\nurl = \"http://127.0.0.1\"\nbearer_token = {value}\n}}\n}}");
     }
 
-    private static SourceFile Lines(string letters) => new("f", string.Join('\n', letters.ToCharArray()));
+    private static SourceFile Lines(string letters) => new("f", string.Concat(letters.Select(name => $"#{name}\n")));
 }

@@ -30,7 +30,8 @@ internal static class Evaluating
 
     public static ExpressionSyntax Parse(string expression)
     {
-        var tree = Parser.Parse(new SourceFile("e.alloy", $"a = {expression}"));
+        // Errors hide the values of unknown names, so this is the name of a plain option.
+        var tree = Parser.Parse(new SourceFile("e.alloy", $"db= {expression}"));
         Assert.Empty(tree.Diagnostics);
         return ((AttributeSyntax)tree.Body.Statements[0]).Value;
     }

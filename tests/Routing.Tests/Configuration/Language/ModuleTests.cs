@@ -191,7 +191,7 @@ public sealed class ModuleTests
             "0:16 unrecognized attribute \"x\" in m",
             "0:17 unrecognized block \"block\" in m",
             "0:19 missing required attribute \"n\" in m",
-            "0:19 identifier \"undefined\" does not exist",
+            "0:19 identifier \"***\" does not exist",
             "0:20 \"m\" needs a label",
             "0:21 field \"nothing\" does not exist",
             "0:22 block \"argument\" is outside of a declaration",

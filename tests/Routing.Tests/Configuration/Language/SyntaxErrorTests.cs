@@ -16,11 +16,11 @@ public sealed class SyntaxErrorTests
     [Fact]
     public void An_error_shows_its_place_its_line_a_caret_and_a_hint()
     {
-        var text = Render("ok = 1\n\turl = 'x'\n");
+        var text = Render("ok = 1\n\tmin = 'x'\n");
 
         Assert.Equal("""
             c.alloy:2:8: error: illegal single-quoted string
-            2 | 	url = 'x'
+            2 | 	min = 'x'
               | 	      ^
             hint: use double quotes
 
@@ -38,7 +38,7 @@ public sealed class SyntaxErrorTests
     [InlineData("a = {\nb = 1,\nc = 2\n}", "a comma must follow the last element")]
     [InlineData("a = [\n1\n2,\n]", "add a comma")]
     [InlineData("a \"b\"\n{\n}", "move it to the end of the line above")]
-    [InlineData("a = 5m", "\"5m\"")]
+    [InlineData("timeout = 5m", "\"5m\"")]
     [InlineData("a = \"\\d+\"", "write \\\\d for a backslash, or put the string in backticks")]
     [InlineData("a = 1,", "with line breaks, not commas")]
     [InlineData("a = {b: 1}", "write name = value")]
@@ -105,7 +105,7 @@ public sealed class SyntaxErrorTests
 
     [Fact]
     public void A_long_path_without_quotes_is_no_key() =>
-        Assert.Contains("/home/me/share/containers/storage", Render("a = /home/me/share/containers/storage"),
+        Assert.Contains("/home/me/share/containers/storage", Render("db = /home/me/share/containers/storage"),
             StringComparison.Ordinal);
 
     [Fact]

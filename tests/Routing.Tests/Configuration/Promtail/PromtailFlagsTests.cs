@@ -54,7 +54,7 @@ public sealed class PromtailFlagsTests
               filename: /run/p.yaml
             clients:
               -
-                url: http://<secret>@loki/loki/api/v1/push?<secret>
+                url: http://<secret>@loki/loki/api/v1/push?key=<secret>
                 basic_auth:
                   username: u
                   password: <secret>

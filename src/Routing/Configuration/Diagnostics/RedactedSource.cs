@@ -1,0 +1,77 @@
+using System.Text.RegularExpressions;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Configuration.Diagnostics;
+
+/// <summary>Knows which characters of a file are hidden, and shows its text and its errors without them.</summary>
+internal sealed partial class RedactedSource(SourceFile source)
+{
+    /// <summary>A message is compared with this many characters before and after the start of its place.</summary>
+    private const int QuotedMax = 4096;
+
+    private readonly bool[] _hidden = FindHidden(source);
+
+    /// <summary>Returns a flag for each character. The redactor sets it when the assembly loads: it needs the parsers
+    /// and the schema, which depend on this folder.</summary>
+    public static Func<SourceFile, bool[]> FindHidden { get; set; } = file => [.. file.Text.Select(_ => true)];
+
+    /// <summary>Each hidden run becomes one mask, because its length would help to guess it.</summary>
+    public string Show(int offset, int length, string mask = DisplayUrl.Mask) =>
+        DisplayUrl.Replace(source.Text.AsSpan(offset, length), _hidden.AsSpan(offset, length), mask);
+
+    /// <summary>Each hidden character becomes a star, so that columns and carets still fit.</summary>
+    public string ShowLine(int line)
+    {
+        var text = source.LineText(line).ToArray();
+        var start = source.LineStart(line);
+        for (var i = 0; i < text.Length; i++)
+            if (_hidden[start + i]) text[i] = '*';
+        return new string(text);
+    }
+
+    /// <summary>Hides what a message repeats of the hidden text at its place.</summary>
+    public string ShowMessage(string message, SourcePlace place)
+    {
+        var start = Math.Clamp(place.Offset, 0, _hidden.Length);
+        var end = Math.Min(start + Math.Clamp(place.Length, 1, QuotedMax), _hidden.Length);
+        if (!_hidden.AsSpan(start..end).Contains(true)) return message;
+        var atFault = source.Text[start..end];
+        while (start > 0 && _hidden[start - 1] && place.Offset - start < QuotedMax) start--;
+        while (end < _hidden.Length && _hidden[end] && end - place.Offset < QuotedMax) end++;
+
+        var text = source.Text[start..end];
+        var visible = ShowLine(place.Line) + Show(start, end - start);
+        message = Quoted().Replace(message, quote => ShowQuote(quote.Value, text, start, visible));
+        // An ordinary word such as "file" stays: a gap in a known sentence would give that password away.
+        var words = Word().Matches(text).Select(word => word.Value).ToHashSet();
+        return Word().Replace(message, word =>
+        {
+            var isLast = word.Index + word.Length == message.Length;
+            var isRepeated = (isLast && word.Value == atFault)
+                || (words.Contains(word.Value) && !OrdinaryWord().IsMatch(word.Value));
+            return isRepeated && !visible.Contains(word.Value, StringComparison.Ordinal) ? DisplayUrl.Mask : word.Value;
+        });
+    }
+
+    private string ShowQuote(string quote, string text, int start, string visible)
+    {
+        var content = quote[1..^1].TrimEnd('…', '.');
+        if (!content.Any(char.IsLetterOrDigit) || visible.Contains(content, StringComparison.Ordinal)) return quote;
+        // A hint can propose the same text with underscores.
+        var at = Punctuation().Replace(text, "_")
+            .IndexOf(Punctuation().Replace(content, "_"), StringComparison.Ordinal);
+        return at < 0 ? quote : $"\"{Show(start + at, content.Length)}\"";
+    }
+
+    [GeneratedRegex("\"[^\"]*\"")]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex(@"[\p{L}\d]+(?:_+[\p{L}\d]+)*")]
+    private static partial Regex Word();
+
+    [GeneratedRegex(@"^(?:[A-Za-z][a-z]{0,10}|.{1,4})$")]
+    private static partial Regex OrdinaryWord();
+
+    [GeneratedRegex(@"\W")]
+    private static partial Regex Punctuation();
+}
