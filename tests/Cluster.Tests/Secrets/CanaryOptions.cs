@@ -24,7 +24,7 @@ internal sealed class CanaryOptions(string server)
     public const string Canary = "canary";
 
     private const string UrlName = "(^|_)(ur[il]|endpoint|host|server|address)$";
-    private const string MapName = "header|param";
+    private const string MapName = "(header|param)(?!_files)";
     private const string SecretName = "(password|token|secret|credentials|key|connection_string)$";
 
     /// <summary>Without these, a client is invalid, has no server, or waits for a minute.</summary>

@@ -80,7 +80,8 @@ internal static class YamlSchema
 
     private static OptionKind Classify(Field field)
     {
-        if (field.Kind is FieldKind.TextMap or FieldKind.TextListMap) return OptionKinds.ClassifyMap(field.Name);
+        var asMap = OptionKinds.ClassifyMap(field.Name);
+        if (asMap != OptionKind.Plain && field.Kind != FieldKind.Missed) return asMap;
         if (OptionKinds.ClassifyText(field.Name) == OptionKind.Url) return OptionKind.Url;
         if (Blocks.Contains(field.Name)) return OptionKind.Block;
         var describesSecret = field.Name.Split('_')[^1] is "file" or "type" or "method" or "name";
