@@ -244,6 +244,7 @@ public sealed class MemorySpool : ISpool
             }
 
             foreach (var letter in transaction.Confirmed) Confirm(letter);
+            foreach (var letter in transaction.Relabeled) _letters.RemoveAll(stored => stored.Id == letter.Id);
             foreach (var done in transaction.Acknowledged)
             {
                 if (!_fragments.TryGetValue(done.FragmentId, out var stored)) continue;

@@ -118,6 +118,13 @@ internal sealed class LedgerTable
             further * fragment.Facts.Entries, further * fragment.Facts.LineBytes);
     }
 
+    /// <summary>Audits no longer expect the lines of a letter under their old labels.</summary>
+    public void RemoveCounts(RelabeledLetter letter)
+    {
+        _streams.Subtract(letter.Key, letter.Streams);
+        if (!letter.IsAudited) _streams.AddOthers(letter.Streams);
+    }
+
     /// <summary>Moves the counts of a deleted fragment to the tenant of its replacement.</summary>
     public void Transfer(in FragmentRow replaced, Fragment replacement)
     {

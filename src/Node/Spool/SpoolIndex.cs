@@ -85,6 +85,12 @@ internal sealed class SpoolIndex
             foreach (var acknowledgement in transaction.Acknowledged) _rows.Acknowledge(acknowledgement, change);
             foreach (var letter in transaction.DeadLetters) _letters.Add(letter, change);
             foreach (var letter in transaction.Confirmed) _letters.Confirm(letter, change);
+            foreach (var letter in transaction.Relabeled)
+            {
+                _letters.Remove(letter.Id, isResent: true, change);
+                _ledger.RemoveCounts(letter);
+            }
+
             var isResent = transaction.Fragments.Count > 0;
             foreach (var letter in lettersRemoved) _letters.Remove(letter, isResent, change);
             _letters.Discard(_letterBytes, change);

@@ -73,11 +73,17 @@ internal sealed class StreamTable
         if (fragment.Streams.Count == 0 && fragment.Account != 0) Late.AddResent(fragment);
     }
 
-    /// <summary>Removes the counts of entries that have moved to another tenant.</summary>
+    /// <summary>Removes the counts of entries that have moved to another tenant or stream.</summary>
     public void Subtract(FragmentKey key, IReadOnlyList<StreamCount> counts)
     {
         foreach (var count in counts)
             Sum(_current, new StreamHour(StreamOf(key, count.Labels), count.Hour), (-count.Entries, -count.Hash));
+    }
+
+    /// <summary>Counts entries that an audit reports as not compared.</summary>
+    public void AddOthers(IReadOnlyList<StreamCount> counts)
+    {
+        foreach (var count in counts) Sum(_current, new StreamHour(Others, count.Hour), (count.Entries, 0));
     }
 
     /// <summary>Writes what was counted, before the transaction is committed.</summary>

@@ -202,10 +202,13 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         var count = await _unconfirmed.ConfirmAsync(ids, cancel);
         var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
+        var demotion = new LetterDemotion(_spool, _lanes, destination => Find(destination)?.Guard, _context.Encoders);
+        await demotion.CountAsync(ids, cancel);
         await _backlogs.RerouteAsync(() => _context.Committer.RunBetweenCommitsAsync(async () =>
         {
             try
             {
+                count += await demotion.ResendAsync(_stop.Token);
                 count += await _spool.ResendDeadLettersAsync(ids, _stop.Token);
             }
             finally

@@ -181,7 +181,11 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var (counts, errors) = await NodeAnswers.CountStreamsAsync(cluster, selector, since, cancel);
         problems.AddRange(errors);
         if (counts.Sum(count => count.Others) is > 0 and var others)
-            problems.Add($"{others} lines are not compared, because a node had more streams than it can track");
+        {
+            problems.Add($"{others} lines are not compared, because a node had more streams than it can track, or "
+                + "has resent them with other labels to one of several endpoints");
+        }
+
         return counts;
     }
 

@@ -36,6 +36,7 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Tenant, string Label), LabelValues> _values = [];
+    private readonly Dictionary<(string Tenant, string Label), LabelValues> _resentValues = [];
     private int _version;
     private bool _isFull;
 
@@ -71,11 +72,51 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
                 if (IsOver(label, tenant)) over.Add(label);
         }
 
-        if (over.Count == 0 || options.Action == CardinalityAction.Warn) return new GuardedStream(labels, []);
+        return Remove(labels, over, options.Action, sets);
+    }
+
+    /// <summary>Counts the labels of a dead letter, which can be older than this guard. They have their own counts, so
+    /// that a resend removes no label from new lines.</summary>
+    public void CountResent(LabelSet labels, string tenant)
+    {
+        lock (_gate)
+        {
+            foreach (var label in labels.Labels)
+            {
+                var values = _resentValues.GetValueOrDefault((tenant, label.Name));
+                if (values is null && _resentValues.Count >= LabelsMax) continue;
+                values ??= new LabelValues(options.ValuesMax);
+                values.Add(label.Value);
+                _resentValues[(tenant, label.Name)] = values;
+            }
+        }
+    }
+
+    /// <summary>Demotes the labels that are over the budget in new lines or in dead letters, whatever the action.
+    /// </summary>
+    public GuardedStream DemoteResent(LabelSet labels, string tenant, LabelSets sets)
+    {
+        var over = new List<Label>();
+        lock (_gate)
+        {
+            foreach (var label in labels.Labels)
+            {
+                var key = (tenant, label.Name);
+                var isOverInNew = _values.GetValueOrDefault(key)?.IsOver == true;
+                if (isOverInNew || _resentValues.GetValueOrDefault(key)?.IsOver == true) over.Add(label);
+            }
+        }
+
+        return Remove(labels, over, CardinalityAction.Demote, sets);
+    }
+
+    private static GuardedStream Remove(LabelSet labels, List<Label> over, CardinalityAction action, LabelSets sets)
+    {
+        if (over.Count == 0 || action == CardinalityAction.Warn) return new GuardedStream(labels, []);
         var left = labels;
         foreach (var label in over) left = sets.Without(left, label.Name);
         if (left.Count == 0) left = sets.Of([LastResort]);
-        return new GuardedStream(left, options.Action != CardinalityAction.Demote ? []
+        return new GuardedStream(left, action != CardinalityAction.Demote ? []
             : [.. over.SelectMany(label => PushRequestWriter.MetadataOf(label.Name, label.Value))]);
     }
 

@@ -125,6 +125,11 @@ public sealed record StoredDeadLetter(long Id, DeadLetter Letter);
 /// <param name="Rest">The entries that the letter keeps; null if there are none.</param>
 internal sealed record ConfirmedLetter(StoredDeadLetter Before, Fragment? Rest);
 
+/// <summary>A dead letter whose lines are in the fragments of the same transaction, with other labels.</summary>
+/// <param name="Streams">The counts of its lines under their old labels.</param>
+/// <param name="IsAudited">The fragments have the new counts. Otherwise an audit does not compare the lines.</param>
+internal sealed record RelabeledLetter(long Id, FragmentKey Key, IReadOnlyList<StreamCount> Streams, bool IsAudited);
+
 /// <summary>One atomic, durable step: all of it or nothing. Its memory is the caller's again when the commit
 /// returns.</summary>
 public sealed record SpoolTransaction
@@ -139,6 +144,8 @@ public sealed record SpoolTransaction
 
     /// <summary>A letter that has changed or gone since it was read is skipped.</summary>
     internal IReadOnlyList<ConfirmedLetter> Confirmed { get; init; } = [];
+
+    internal IReadOnlyList<RelabeledLetter> Relabeled { get; init; } = [];
 
     /// <summary>For the ledger, in the hour of this commit.</summary>
     public IReadOnlyList<LedgerNote> Notes { get; init; } = [];
