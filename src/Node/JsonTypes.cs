@@ -69,6 +69,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(List<ReceiverTest>))]
 [JsonSerializable(typeof(RulesAnswer))]
 [JsonSerializable(typeof(AuditAnswer))]
+[JsonSerializable(typeof(AuditProgress))]
 [JsonSerializable(typeof(CardinalityAnswer))]
 [JsonSerializable(typeof(ClusterAnswer))]
 [JsonSerializable(typeof(ClusterOverview))]

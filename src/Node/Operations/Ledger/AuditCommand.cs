@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
@@ -9,6 +10,11 @@ namespace Weir.Node.Operations.Ledger;
 /// <summary><c>weir audit</c> asks endpoints whether they have what they were sent.</summary>
 internal static class AuditCommand
 {
+    private const string ClearLine = "\r\e[K";
+
+    /// <summary>Progress events come every 2 s, and a log gets a line for one of this many.</summary>
+    private const int EventsPerLogLine = 5;
+
     public static Command Create()
     {
         var options = new AdminClient.Options();
@@ -19,11 +25,15 @@ internal static class AuditCommand
             Description = "Compare the lines themselves, even where the counts match. This finds a lost line that a "
                 + "duplicate hides.",
         };
+        var timeout = new Option<string>("--timeout")
+        {
+            Description = "Stop after this time, and print a partial result.", DefaultValueFactory = _ => "2m",
+        };
         var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command(
             "audit", "Check that Loki has every line exactly once. Exit code 1: it does not; 2: the check is partial.")
         {
-            selector, since, lines, json,
+            selector, since, lines, timeout, json,
         };
         options.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
@@ -31,13 +41,15 @@ internal static class AuditCommand
             var code = ExitCodes.Undecided;
             var asked = await options.AskAsync(parsed, async (client, token) =>
             {
-                var answer = await client.GetSlowAsync<AuditAnswer>(
+                var answer = await ReadAsync(client,
                     $"/api/v1/audit?selector={Uri.EscapeDataString(selector.TextOf(parsed))}"
                     + $"&since={Uri.EscapeDataString(parsed.GetValue(since)!)}"
+                    + $"&timeout={Uri.EscapeDataString(parsed.GetValue(timeout)!)}&progress=true"
                     + (parsed.GetValue(lines) ? "&lines=true" : ""), token);
                 if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
                 else Print(answer, client.Screen);
-                foreach (var problem in answer.Problems) client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
+                foreach (var problem in answer.Problems.Select(client.Screen.Caller.AddToMessage))
+                    client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
                 code = answer.Findings.Count > 0 ? ExitCodes.Failed
                     : answer.Problems.Count > 0 ? ExitCodes.Undecided : ExitCodes.Done;
                 return ExitCodes.Done;
@@ -45,6 +57,33 @@ internal static class AuditCommand
             return asked == ExitCodes.Done ? code : ExitCodes.Undecided;
         });
         return command;
+    }
+
+    private static async Task<AuditAnswer> ReadAsync(AdminClient client, string path, CancellationToken cancel)
+    {
+        var isTerminal = FilterHints.IsInteractive(client);
+        var events = 0;
+        try
+        {
+            return JsonText.Read<AuditAnswer>(await ProgressEvents.ReadAsync(client, path, ShowProgress, cancel));
+        }
+        catch (JsonException malformed)
+        {
+            throw new AdminRefusalException($"the response is not the result of an audit: {malformed.Message}");
+        }
+        finally
+        {
+            if (isTerminal && events > 0) client.Errors.Write(ClearLine);
+        }
+
+        void ShowProgress(byte[] json)
+        {
+            var progress = JsonText.Read<AuditProgress>(json);
+            var text = $"Auditing: {progress.Done} of {progress.Planned} queries done";
+            events++;
+            if (isTerminal) client.Errors.Write(ClearLine + text);
+            else if (events % EventsPerLogLine == 0) client.Errors.WriteLine(text);
+        }
     }
 
     private static void Print(AuditAnswer answer, Screen screen)

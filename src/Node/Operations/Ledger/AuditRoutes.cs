@@ -2,6 +2,7 @@ using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
@@ -27,10 +28,14 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="HiddenLines">Not found, but too old for Loki to show them before it has flushed them.</param>
 /// <param name="AskAgainAt">When all of those are visible; null if there are none.</param>
 /// <param name="OlderNodes">Nodes whose lines are left out if they are dated before the period.</param>
+/// <param name="OverdueLines">Not compared, because the time ran out.</param>
 internal sealed record AuditAnswer(
     DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
     IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
-    int OlderNodes = 0);
+    int OlderNodes = 0, long OverdueLines = 0);
+
+/// <summary>Numbers of queries. More are planned when counts differ.</summary>
+internal sealed record AuditProgress(int Done, int Planned);
 
 /// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
@@ -40,6 +45,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     private const int LooksMax = 4;
 
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(1);
 
     /// <summary>Loki rejects timestamps that are further ahead (<c>creation_grace_period</c>).</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
@@ -72,47 +81,71 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             return;
         }
 
-        var readsAll = context.Request.Query["lines"] == "true";
-        context.Response.ContentType = "application/json";
-        await context.Response.StartAsync(context.RequestAborted); // who asks sees that it takes a while
-        var answer = await AuditAsync(selector, since, now, readsAll, context.RequestAborted);
-        var isComplete = selector == "{}" && answer is { Problems: [], DepartedLines: 0, OlderNodes: 0 };
-        if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
-            await AuditConfirmation.SendAsync(cluster, answer, time.GetUtcNow(), context.RequestAborted);
-        await JsonSerializer.SerializeAsync(
-            context.Response.Body, answer, JsonText.TypeOf<AuditAnswer>(), context.RequestAborted);
+        var timeoutText = context.Request.Query["timeout"].ToString();
+        var timeout = TimeoutMax;
+        var isValid = timeoutText.Length == 0 || DurationFlag.TryParse(timeoutText, out timeout, out _);
+        if (!isValid || timeout <= TimeSpan.Zero || timeout > TimeoutMax)
+        {
+            await AdminServer.TextAsync(
+                context, StatusCodes.Status400BadRequest, "timeout: expected a duration such as 10m, up to 24h");
+            return;
+        }
+
+        using var deadline = new CancellationTokenSource(timeout, time);
+        using var queries = new AuditQueries(deadline.Token);
+        await ReportAsync(context, new Run(selector, since, now, context.Request.Query["lines"] == "true", queries));
     }
 
-    private async Task<AuditAnswer> AuditAsync(
-        string selector, DateTimeOffset since, DateTimeOffset now, bool readsAll, CancellationToken cancel)
+    private async Task ReportAsync(HttpContext context, Run run)
     {
+        var cancel = context.RequestAborted;
+        var showsProgress = context.Request.Query["progress"] == "true";
+        if (!showsProgress)
+        {
+            context.Response.ContentType = "application/json";
+            await context.Response.Body.FlushAsync(cancel); // clients wait only so long for the headers
+        }
+
+        var auditing = AuditAsync(run, cancel);
+        if (showsProgress) await Task.WhenAll(auditing, SendProgressAsync(context, run.Queries, auditing));
+        var answer = await auditing;
+        var isComplete = run.Selector == "{}" && answer is { Problems: [], DepartedLines: 0, OlderNodes: 0 };
+        if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
+            await AuditConfirmation.SendAsync(cluster, answer, time.GetUtcNow(), cancel);
+        if (showsProgress) await ProgressEvents.SendAsync(context, ProgressEvents.Report, answer);
+        else await JsonSerializer.SerializeAsync(context.Response.Body, answer, JsonText.TypeOf<AuditAnswer>(), cancel);
+    }
+
+    private async Task SendProgressAsync(HttpContext context, AuditQueries queries, Task auditing)
+    {
+        while (true)
+        {
+            await auditing.WaitAsync(ProgressEvery, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (auditing.IsCompleted) return;
+            var progress = new AuditProgress(queries.Done, queries.Planned);
+            await ProgressEvents.SendAsync(context, ProgressEvents.Progress, progress);
+        }
+    }
+
+    private async Task<AuditAnswer> AuditAsync(Run run, CancellationToken cancel)
+    {
+        var (selector, since, now, _, _) = run;
         var from = (int)(since - DateTimeOffset.UnixEpoch).TotalHours;
         var to = StreamCount.HourOf(UnixNanoseconds.Of(now + AheadMax));
         var problems = new List<string>();
         var counts = await CountAsync(selector, from, problems, cancel);
         var (streams, doubts, periods) = (Sum(counts), new AuditDoubts(counts), delivery.History.GetPeriods());
         var departed = await CountDepartedAsync(since, cancel);
-        var (findings, lines) = (new List<AuditFinding>(), 0L);
-        foreach (var lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant)))
+        var results = await Task.WhenAll(
+            from lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant))
+            from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
+            select AuditLaneAsync([.. lane], endpoint));
+        problems.AddRange(results.SelectMany(lane => lane.Problems));
+        var overdue = results.Sum(lane => lane.Result.OverdueLines);
+        if (overdue > 0)
         {
-            foreach (var endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems))
-            {
-                var coverage = periods.GetCoverage(lane.Key.Destination, endpoint, lane.Key.Tenant) with
-                {
-                    IsPerWriter = Writers?.All.Count > 1 && EndpointCoverage.IsLoopback(endpoint.Host),
-                };
-                var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant)
-                {
-                    Coverage = coverage, DepartedLines = departed, Time = time,
-                };
-                var (result, unknown) = doubts.Separate(
-                    await CompareAsync(audit, [.. lane], to, readsAll, cancel), lane.Key.Tenant, coverage);
-                findings.AddRange(result.Findings);
-                lines += result.Lines;
-                var tenant = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(lane.Key.Tenant)}\"";
-                problems.AddRange(unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
-                    .Select(problem => $"endpoint {endpoint.Host}{tenant}: {problem}"));
-            }
+            problems.Add($"the time ran out before {overdue} lines were compared: raise --timeout, or audit less "
+                + "with a filter or --since");
         }
 
         if (streams.Count == 0 && problems.Count == 0)
@@ -121,9 +154,28 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             .Sum(hour => hour.Entries);
         if (leftOut > 0)
             problems.Add($"{leftOut} lines are not compared, because they are dated in the future or before 1970");
-        return SeparateHidden(new AuditAnswer(since, now, streams.Count, lines,
+        var findings = results.SelectMany(lane => lane.Result.Findings);
+        return SeparateHidden(new AuditAnswer(since, now, streams.Count, results.Sum(lane => lane.Result.Lines),
             [.. findings.OrderBy(one => one.Hour).ThenBy(one => one.Labels, StringComparer.Ordinal)],
-            [.. problems.Distinct()], departed, OlderNodes: counts.Count(node => !node.CoversLateLines)));
+            [.. problems.Distinct()], departed, OlderNodes: counts.Count(node => !node.CoversLateLines),
+            OverdueLines: overdue));
+
+        async Task<LaneResult> AuditLaneAsync(List<CountedStream> lane, EndpointSettings endpoint)
+        {
+            var (destination, tenant, _, _) = lane[0];
+            var coverage = periods.GetCoverage(destination, endpoint, tenant) with
+            {
+                IsPerWriter = Writers?.All.Count > 1 && EndpointCoverage.IsLoopback(endpoint.Host),
+            };
+            var audit = new EndpointAudit(destination, endpoint, tenant)
+            {
+                Coverage = coverage, DepartedLines = departed, Time = time,
+            };
+            var (result, unknown) = doubts.Separate(await CompareAsync(audit, lane, to, run, cancel), tenant, coverage);
+            var name = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(tenant)}\"";
+            return new LaneResult(result, unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
+                .Select(problem => $"endpoint {endpoint.Host}{name}: {problem}"));
+        }
     }
 
     private static AuditAnswer SeparateHidden(AuditAnswer answer)
@@ -153,20 +205,27 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     }
 
     private async ValueTask<AuditResult> CompareAsync(
-        EndpointAudit audit, IReadOnlyList<CountedStream> streams, int to, bool readsAll, CancellationToken cancel)
+        EndpointAudit audit, IReadOnlyList<CountedStream> streams, int to, Run run, CancellationToken cancel)
     {
         var recent = StreamCount.HourOf(UnixNanoseconds.Of(time.GetUtcNow())) - 1;
 
         // The nodes have chosen the hours: those of the period, and earlier ones of which they sent lines in it.
-        var result = await audit.CompareAsync(streams, from: 0, to, readsAll, cancel);
+        var result = await audit.CompareAsync(streams, from: 0, to, run.ReadsAll, run.Queries, cancel);
         var running = UnixNanoseconds.ToTime(recent * StreamCount.HourNanoseconds);
         for (var look = 1; look < LooksMax && result.Findings.Any(IsUnderWay); look++)
         {
             await Task.Delay(LookAgainAfter, time, cancel);
             var late = result.Findings.Where(IsUnderWay).Select(finding => finding.Labels).ToHashSet();
             var again = await audit.CompareAsync(
-                [.. streams.Where(stream => late.Contains(stream.Labels))], recent, to, readsAll, cancel);
-            result = result with { Findings = [.. result.Findings.Where(one => !IsUnderWay(one)), .. again.Findings] };
+                [.. streams.Where(stream => late.Contains(stream.Labels))], recent, to, run.ReadsAll, run.Queries,
+                cancel);
+            result = result with
+            {
+                Findings = [.. result.Findings.Where(one => !IsUnderWay(one)), .. again.Findings],
+                Problem = again.Problem.Length > 0 ? again.Problem : result.Problem,
+                Lines = Math.Max(result.Lines - again.OverdueLines, 0),
+                OverdueLines = result.OverdueLines + again.OverdueLines,
+            };
         }
 
         return result;
@@ -228,10 +287,16 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var writer = cluster.Members.All.FirstOrDefault(member => member.IsLive && member.Id != cluster.Self.Id
             && member.State.Destinations.Any(one => one.Id == destination && one.Endpoints.Count > 0));
         if (writer is null && cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer))
-            return $"the writers have the endpoints of {destination}: run `weir audit` on a writer";
+            return $"the writers have the endpoints of {destination}: run this command on a writer";
         return writer is null
             ? $"no node has an endpoint for {destination} now"
             : $"this node has no endpoint for {destination}: ask node {writer.State.Name}, "
                 + $"--addr {writer.State.Address}";
     }
+
+    /// <summary>One request for an audit.</summary>
+    private sealed record Run(
+        string Selector, DateTimeOffset Since, DateTimeOffset Now, bool ReadsAll, AuditQueries Queries);
+
+    private sealed record LaneResult(AuditResult Result, IEnumerable<string> Problems);
 }

@@ -46,15 +46,6 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         return await ReadAsync<T>(answer, cancel, json);
     }
 
-    /// <summary>An answer that the node works on for as long as it takes: it begins at once.</summary>
-    /// <exception cref="AdminRefusalException">The node refused.</exception>
-    public async Task<T> GetSlowAsync<T>(string path, CancellationToken cancel)
-    {
-        using var answer = await CheckedAsync(
-            await http.GetAsync(Locate(path), HttpCompletionOption.ResponseHeadersRead, cancel), cancel);
-        return await ReadAsync<T>(answer, cancel);
-    }
-
     public async Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel)
     {
         var overview = await GetAsync<ClusterOverview>(NodeAnswers.OverviewPath, cancel, JsonText.PageAnswers);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
@@ -10,8 +9,6 @@ namespace Weir.Node.Operations.Series;
 /// <summary><c>weir series</c>: which metrics make up the series, and a rule that drops some of them.</summary>
 internal sealed class SeriesCommand
 {
-    private const string EventPrefix = "event: ", DataPrefix = "data: ";
-
     private readonly AdminClient.Options _asking = new();
 
     private readonly Argument<string?> _metric = new("metric")
@@ -101,26 +98,14 @@ internal sealed class SeriesCommand
     private static async Task<SeriesAnswer> ReadAsync(
         AdminClient client, string path, SeriesPrinter printer, CancellationToken cancel)
     {
-        using var events = new StreamReader(await client.OpenAsync(path, cancel));
         try
         {
-            var name = "";
-            while (await events.ReadLineAsync(cancel) is { } line)
-            {
-                if (line.StartsWith(EventPrefix, StringComparison.Ordinal)) name = line[EventPrefix.Length..];
-                if (!line.StartsWith(DataPrefix, StringComparison.Ordinal)) continue;
-                var json = Encoding.UTF8.GetBytes(line[DataPrefix.Length..]);
-                if (name == SeriesRoutes.ReportEvent) return JsonText.Read<SeriesAnswer>(json);
-                if (name == SeriesRoutes.ProgressEvent) printer.ShowProgress(JsonText.Read<SeriesProgress>(json));
-                if (name == SeriesRoutes.FailureEvent)
-                    throw new AdminRefusalException(Readable.Line(JsonText.Read<string>(json)));
-            }
+            return JsonText.Read<SeriesAnswer>(await ProgressEvents.ReadAsync(
+                client, path, json => printer.ShowProgress(JsonText.Read<SeriesProgress>(json)), cancel));
         }
         finally
         {
             printer.EndProgress();
         }
-
-        throw new AdminRefusalException("the node closed the connection before the report was complete: try again");
     }
 }

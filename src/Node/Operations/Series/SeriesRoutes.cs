@@ -1,10 +1,7 @@
-using System.Buffers;
-using System.Text;
-using System.Text.Json;
 using Weir.Node.Features;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
-using Weir.Node.Platform.Logging;
 
 namespace Weir.Node.Operations.Series;
 
@@ -12,9 +9,6 @@ namespace Weir.Node.Operations.Series;
 internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
 {
     public const string Path = "/api/v1/series";
-
-    /// <summary>Names of the server-sent events.</summary>
-    public const string ProgressEvent = "progress", ReportEvent = "report", FailureEvent = "failure";
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
 
@@ -37,7 +31,7 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
         }
         catch (InvalidDataException mistake)
         {
-            if (context.Response.HasStarted) await SendEventAsync(context, FailureEvent, mistake.Message);
+            if (context.Response.HasStarted) await ProgressEvents.SendAsync(context, ProgressEvents.Failure, mistake.Message);
             else await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -50,27 +44,11 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
     {
         var report = new SeriesReport(query, fleet);
         var basis = await observation.RunAsync(
-            report.Add, progress => streams ? SendEventAsync(context, ProgressEvent, progress) : Task.CompletedTask,
+            report.Add,
+            progress => streams ? ProgressEvents.SendAsync(context, ProgressEvents.Progress, progress) : Task.CompletedTask,
             context.RequestAborted);
         var answer = report.Complete(basis);
-        await (streams ? SendEventAsync(context, ReportEvent, answer) : AdminServer.JsonAsync(context, answer));
-    }
-
-    private static async Task SendEventAsync<T>(HttpContext context, string name, T data)
-    {
-        if (!context.Response.HasStarted)
-        {
-            context.Response.ContentType = "text/event-stream; charset=utf-8";
-            context.Response.Headers.CacheControl = "no-cache";
-            context.Response.Headers["X-Accel-Buffering"] = "no";
-        }
-
-        var buffer = new ArrayBufferWriter<byte>();
-        buffer.Write(Encoding.UTF8.GetBytes($"event: {name}\ndata: "));
-        await using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = JsonText.Encoder }))
-            JsonText.Write(json, data);
-        buffer.Write("\n\n"u8);
-        await context.Response.Body.WriteAsync(buffer.WrittenMemory, context.RequestAborted);
-        await context.Response.Body.FlushAsync(context.RequestAborted);
+        await (streams ? ProgressEvents.SendAsync(context, ProgressEvents.Report, answer)
+            : AdminServer.JsonAsync(context, answer));
     }
 }

@@ -20,4 +20,8 @@ public sealed record AuditFinding(
 /// <summary>What came of asking one endpoint for the streams of a tenant.</summary>
 /// <param name="Lines">Those that were compared.</param>
 /// <param name="Problem">Why not all could be; "" where they were. Never a secret.</param>
-public sealed record AuditResult(IReadOnlyList<AuditFinding> Findings, long Lines, string Problem);
+public sealed record AuditResult(IReadOnlyList<AuditFinding> Findings, long Lines, string Problem)
+{
+    /// <summary>Lines that were not compared, because the audit's time ran out.</summary>
+    internal long OverdueLines { get; init; }
+}

@@ -1,7 +1,9 @@
 using System.Text;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
@@ -30,7 +32,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     private const int HourSeconds = 3600;
 
     private readonly string _tenant = tenant.Length > 0 ? tenant : endpoint.TenantId;
-    private bool _showsAllStored;
+    private volatile bool _showsAllStored;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -49,42 +51,92 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     public async ValueTask<AuditResult> CompareAsync(
         IReadOnlyList<CountedStream> streams, int from, int to, bool readsAll, CancellationToken cancel)
     {
-        var (findings, lines) = (new List<AuditFinding>(), 0L);
-        var parsed = streams.Select(stream =>
-            (stream, Names: DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream.Labels))))
-            .Where(one => one.Names is not null).ToList();
-        string[] all = [.. parsed.SelectMany(one => one.Names!.Labels.Keys).Distinct().Order(StringComparer.Ordinal)];
-        foreach (var part in parsed.GroupBy(one => one.Names!.Signature, StringComparer.Ordinal)
-            .SelectMany(same => same.Chunk(StreamsMax)))
-        {
-            // Streams with a label more are others.
-            var absent = string.Concat(all.Except(part[0].Names!.Labels.Keys).Select(name => $",{name}=\"\""));
-            var counts = new Dictionary<(DoubtfulStream, int Hour), long>();
-            var spans = SpansOf(part.SelectMany(one => one.stream.Hours).Select(hour => hour.Hour)
-                .Where(hour => hour >= from && hour <= to)).ToList();
-            foreach (var (selector, asked) in StreamSelectors.Of(part.Select(one => one.Names!)))
-            {
-                foreach (var (first, last) in spans)
-                {
-                    var problem = await CountAsync(With(absent, selector), asked, first, last, counts, cancel);
-                    if (problem.Length > 0) return new AuditResult(findings, lines, problem);
-                }
-            }
+        using var queries = new AuditQueries(deadline: CancellationToken.None);
+        return await CompareAsync(streams, from, to, readsAll, queries, cancel);
+    }
 
-            foreach (var (stream, names) in part)
-            {
-                foreach (var hour in stream.Hours.Where(hour => hour.Hour >= from && hour.Hour <= to))
-                {
-                    lines += hour.Entries;
-                    var stored = counts.GetValueOrDefault((names!, hour.Hour));
-                    if (stored == hour.Entries && !readsAll) continue;
-                    if (await LookAsync(stream, names!, absent, hour, stored, cancel) is { } finding)
-                        findings.Add(finding);
-                }
-            }
+    /// <summary>The same, as one part of a larger audit.</summary>
+    internal async ValueTask<AuditResult> CompareAsync(
+        IReadOnlyList<CountedStream> streams, int from, int to, bool readsAll, AuditQueries queries,
+        CancellationToken cancel)
+    {
+        var counts = PlanCounts(streams, from, to).ToList();
+        string? problem = null;
+        var isInTime = await queries.TryRunAsync(counts, async (count, token) =>
+        {
+            // An endpoint that fails is not asked again.
+            if (Volatile.Read(ref problem) is not null) return;
+            var failure = await CountAsync(count, token);
+            if (failure.Length > 0) Volatile.Write(ref problem, failure);
+        }, cancel);
+
+        var hours = counts.SelectMany(count => count.Hours).ToList();
+        foreach (var hour in hours.Where(hour => hour.State == HourState.Counted)) CompareCounts(hour, readsAll);
+        var unread = hours.Where(hour => hour.State == HourState.Counted).OrderByDescending(hour => hour.Sent.Hour);
+        isInTime &= await queries.TryRunAsync(unread.ToList(), async (hour, token) =>
+        {
+            hour.Finding = await LookAsync(hour, token);
+            hour.State = HourState.Compared;
+        }, cancel);
+
+        var lines = hours.Where(hour => hour.State == HourState.Compared).Sum(hour => hour.Sent.Entries);
+        return new AuditResult([.. hours.Select(hour => hour.Finding).OfType<AuditFinding>()], lines, problem ?? "")
+        {
+            OverdueLines = isInTime ? 0 : hours.Sum(hour => hour.Sent.Entries) - lines,
+        };
+    }
+
+    private static IEnumerable<CountQuery> PlanCounts(IReadOnlyList<CountedStream> streams, int from, int to)
+    {
+        var parsed = new Dictionary<DoubtfulStream, CountedStream>();
+        foreach (var stream in streams)
+        {
+            var names = DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream.Labels));
+            if (names is not null) parsed[names] = stream;
         }
 
-        return new AuditResult(findings, lines, "");
+        string[] all = [.. parsed.Keys.SelectMany(names => names.Labels.Keys).Distinct().Order(StringComparer.Ordinal)];
+        var parts = parsed.Keys.GroupBy(names => names.Signature).SelectMany(same => same.Chunk(StreamsMax));
+        foreach (var (selector, asked) in parts.SelectMany(StreamSelectors.Of))
+        {
+            // Streams with a label more are others.
+            var absent = string.Concat(all.Except(asked[0].Labels.Keys).Select(name => $",{name}=\"\""));
+            var hours = asked.SelectMany(names => parsed[names].Hours
+                .Where(hour => hour.Hour >= from && hour.Hour <= to)
+                .Select(hour => new AuditedHour(parsed[names].Labels, names, absent, hour))).ToList();
+            foreach (var (first, last) in SpansOf(hours.Select(hour => hour.Sent.Hour)))
+            {
+                var within = hours.FindAll(hour => hour.Sent.Hour >= first && hour.Sent.Hour <= last);
+                yield return new CountQuery(With(absent, selector), first, last, within);
+            }
+        }
+    }
+
+    /// <summary>Concludes an hour whose lines need not be read.</summary>
+    private void CompareCounts(AuditedHour hour, bool readsAll)
+    {
+        var lacking = hour.Sent.Entries - hour.Stored;
+        // Reading cannot tell more about lines that Loki does not show yet.
+        if (lacking > 0 && FindHiddenUntil(hour) is not null) hour.Finding = CreateFinding(hour, lacking, doubled: 0);
+        else if (lacking != 0 || readsAll) return;
+        hour.State = HourState.Compared;
+    }
+
+    private DateTimeOffset? FindHiddenUntil(AuditedHour hour) =>
+        _showsAllStored ? null : hour.Sent.Late?.FindHiddenUntil(Time.GetUtcNow());
+
+    private AuditFinding CreateFinding(AuditedHour hour, long lacking, long doubled)
+    {
+        var beginning = UnixNanoseconds.ToTime(hour.Sent.Hour * StreamCount.HourNanoseconds);
+        var hiddenUntil = lacking == 0 ? null : FindHiddenUntil(hour);
+
+        // Lines that were counted, and hidden before they were read, look like duplicates.
+        if (hiddenUntil is not null) doubled = 0;
+        return new AuditFinding(
+            destination, endpoint.Host, _tenant, hour.Labels, beginning, hour.Sent.Entries, lacking, doubled)
+        {
+            HiddenUntil = hiddenUntil,
+        };
     }
 
     private static string With(string absent, string selector) => selector.Insert(selector.Length - 1, absent);
@@ -108,17 +160,18 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     }
 
     /// <returns>What went wrong; "" for nothing.</returns>
-    private async ValueTask<string> CountAsync(
-        string selector, IReadOnlyList<DoubtfulStream> streams, int from, int to,
-        Dictionary<(DoubtfulStream, int Hour), long> counts, CancellationToken cancel)
+    private async ValueTask<string> CountAsync(CountQuery query, CancellationToken cancel)
     {
-        string[] names = [.. streams[0].Labels.Keys];
+        var (selector, from, to, hours) = query;
+        string[] names = [.. hours[0].Names.Labels.Keys];
         var answer = await endpoint.Lookup!.Query.QueryAsync(
             new LogPageQuery(
                 $"sum by ({string.Join(',', names)}) (count_over_time({selector}[1h]))",
                 EndOf(from), EndOf(to), Limit: 0, AnswerBytesMax) { Step = TimeSpan.FromHours(1) },
             _tenant, cancel);
-        if (answer.Outcome == QueryOutcome.Failed)
+        if (answer.Outcome == QueryOutcome.Failed && endpoint.GetRule(tenant) == TenantRule.Hold)
+            return $"{answer.Detail}; give the endpoint a valid entry for it, as a tenant block or in tenants_file";
+        if (answer.Failure == EndpointFaults.Timeout)
             return $"{answer.Detail}; if Loki is slow, raise the endpoint's remote_timeout (Promtail: timeout)";
         if (answer.Status is 401 or 403)
         {
@@ -135,27 +188,28 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
 
         if (StoredCounts.Read(answer.Body) is not { } series) return "the response is not a Loki query result";
         _showsAllStored = answer.ShowsAllStored;
-        var known = streams.ToDictionary(stream => KeyOf(stream.Labels));
+        var known = hours.ToLookup(hour => KeyOf(hour.Names.Labels));
         foreach (var (labels, values) in series)
         {
-            if (!known.TryGetValue(KeyOf(labels), out var stream)) continue;
-            foreach (var (at, count) in values) counts[(stream, (int)(at / HourSeconds) - 1)] = count;
+            var byHour = values.ToLookup(value => value.Key / HourSeconds - 1, value => value.Value);
+            foreach (var hour in known[KeyOf(labels)]) hour.Stored = byHour[hour.Sent.Hour].LastOrDefault();
         }
 
+        foreach (var hour in hours) hour.State = HourState.Counted;
         return "";
 
         string KeyOf(IReadOnlyDictionary<string, string> labels) =>
             string.Join('\n', names.Select(name => labels.GetValueOrDefault(name, "")));
     }
 
-    /// <param name="absent">Matchers that leave out the streams that have a label more.</param>
     /// <returns>Null where the difference is lines of others.</returns>
-    private async ValueTask<AuditFinding?> LookAsync(
-        CountedStream stream, DoubtfulStream names, string absent, CountedHour hour, long stored,
-        CancellationToken cancel)
+    private async ValueTask<AuditFinding?> LookAsync(AuditedHour audited, CancellationToken cancel)
     {
+        var (_, names, absent, hour) = audited;
+        var stored = audited.Stored;
+
         // One set for all tenants: a Loki without authentication returns the same lines for each of them.
-        var own = new HashSet<(long Timestamp, string Line)>();
+        var own = new HashSet<(long Timestamp, ulong Line)>();
         var current = await ReadAsync(names, absent, hour, _tenant, own, cancel);
         var (lacking, doubled) = current is { } read
             ? (LackingOf(hour, read), Math.Max(stored - read.Lines - read.OfOthers, 0))
@@ -170,16 +224,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         }
 
         if (lacking + doubled == 0) return null;
-        var beginning = UnixNanoseconds.ToTime(hour.Hour * StreamCount.HourNanoseconds);
-        var hiddenUntil = lacking == 0 || _showsAllStored ? null : hour.Late?.FindHiddenUntil(Time.GetUtcNow());
-
-        // Lines that were counted, and hidden before they were read, look like duplicates.
-        if (hiddenUntil is not null) doubled = 0;
-        return new AuditFinding(
-            destination, endpoint.Host, _tenant, stream.Labels, beginning, hour.Entries, lacking, doubled)
-        {
-            IsFormerTenantUnread = isUnread, HiddenUntil = hiddenUntil,
-        };
+        return CreateFinding(audited, lacking, doubled) with { IsFormerTenantUnread = isUnread };
     }
 
     /// <summary>As many lines and others than were sent: at least one is lacking.</summary>
@@ -191,9 +236,9 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     /// <returns>Null where they cannot all be read.</returns>
     private async ValueTask<ReadLines?> ReadAsync(
         DoubtfulStream stream, string absent, CountedHour hour, string tenantId,
-        HashSet<(long Timestamp, string Line)> own, CancellationToken cancel)
+        HashSet<(long Timestamp, ulong Line)> own, CancellationToken cancel)
     {
-        var others = new HashSet<(long, string, string)>();
+        var others = new HashSet<(long, ulong)>();
         var more = new Dictionary<string, string>(StringComparer.Ordinal);
         var selector = With(absent, StreamSelectors.Of([stream])[0].Selector);
         var to = EndOf(hour.Hour) + 1;
@@ -207,8 +252,10 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
                 var isOwn = stream.IsNamedBy(found.Labels, more) && (more.Count == 0 || !page.IsCategorized);
                 foreach (var entry in found.Entries)
                 {
-                    if (isOwn) own.Add((entry.Timestamp, entry.Line));
-                    else others.Add((entry.Timestamp, entry.Line, string.Join('\n', found.Labels.Values)));
+                    // Hashes, because several hours are read at the same time.
+                    var line = Fnv1a.Add(Fnv1a.Start, entry.Line);
+                    if (isOwn) own.Add((entry.Timestamp, line));
+                    else others.Add((entry.Timestamp, Fnv1a.Add(line, string.Join('\n', found.Labels.Values))));
                 }
             }
 
@@ -228,6 +275,26 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
 
     /// <summary>The last instant of an hour.</summary>
     private static long EndOf(int hour) => (hour + 1) * StreamCount.HourNanoseconds;
+
+    private enum HourState : byte
+    {
+        Unasked,
+        Counted,
+        Compared,
+    }
+
+    /// <summary>One hour of one stream. One query at a time changes it.</summary>
+    /// <param name="Absent">Matchers that leave out the streams that have a label more.</param>
+    private sealed record AuditedHour(string Labels, DoubtfulStream Names, string Absent, CountedHour Sent)
+    {
+        public HourState State { get; set; }
+
+        public long Stored { get; set; }
+
+        public AuditFinding? Finding { get; set; }
+    }
+
+    private sealed record CountQuery(string Selector, int From, int To, List<AuditedHour> Hours);
 
     private readonly record struct ReadLines(long Lines, long OfOthers, long Hash);
 }

@@ -98,6 +98,34 @@ public sealed class LateAuditTests : FaultTrial
     }
 
     [Fact]
+    public async Task Hours_that_Loki_cannot_show_yet_are_counted_but_not_read()
+    {
+        await ReadAsync(hoursOld: 5);
+        await ExpectLedgerAsync("delivered");
+        var asked = _query.Asked.Count;
+
+        Assert.Equal(2, await AuditAsync(_query, "--lines"));
+
+        Assert.NotEqual(TimeSpan.Zero, Assert.Single(_query.Asked.Skip(asked)).Step);
+    }
+
+    [Fact]
+    public async Task A_slow_audit_shows_its_progress_and_gives_a_partial_result_when_the_time_runs_out()
+    {
+        await ReadAsync(hoursOld: 0);
+        await ExpectLedgerAsync("delivered");
+        _query.Delay = cancel => new(Task.Delay(Timeout.Infinite, cancel));
+
+        var audit = AuditAsync(_query, "--timeout", "1m");
+        await UntilAsync("the end of the audit", () => audit.IsCompleted);
+
+        Assert.Equal(2, await audit);
+        Assert.Equal(3, Answer.GetProperty("overdue_lines").GetInt32());
+        Assert.Empty(Answer.GetProperty("findings").EnumerateArray());
+        Assert.Contains("0 of 1", Errors.ToString());
+    }
+
+    [Fact]
     public async Task The_embedded_store_hides_nothing()
     {
         await using var store = await StoreServer.StartAsync();

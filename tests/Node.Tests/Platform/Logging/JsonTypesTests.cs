@@ -12,7 +12,7 @@ public sealed class JsonTypesTests
     /// <summary>Generic methods that write their type argument as JSON, or read it.</summary>
     private static readonly HashSet<string> Converting =
     [
-        "Answer", "GetAsync", "GetPageAsync", "GetSlowAsync", "JsonAsync", "PostAsync", "Read", "ToBytes", "TypeOf",
+        "Answer", "GetAsync", "GetPageAsync", "JsonAsync", "PostAsync", "Read", "ToBytes", "TypeOf",
         "Write",
     ];
 

@@ -62,6 +62,23 @@ public sealed class EndpointAuditTests
     }
 
     [Fact]
+    public async Task Queries_run_in_parallel_up_to_the_limit_and_end_at_the_deadline()
+    {
+        using var deadline = new CancellationTokenSource();
+        using var queries = new AuditQueries(deadline.Token);
+        var waiting = 0;
+
+        var isInTime = await queries.TryRunAsync([.. Enumerable.Range(0, 100)], async (number, cancel) =>
+        {
+            if (number < 20) return;
+            if (Interlocked.Increment(ref waiting) == AuditQueries.ParallelMax) await deadline.CancelAsync();
+            await Task.Delay(Timeout.Infinite, cancel);
+        }, default).WaitAsync(Signals.Patience);
+
+        Assert.Equal((false, 20, 100), (isInTime, queries.Done, queries.Planned));
+    }
+
+    [Fact]
     public async Task A_lost_line_behind_a_doubled_one_is_found_when_all_lines_are_read()
     {
         Delete(Streams[1], First + 4, lines: 5);
