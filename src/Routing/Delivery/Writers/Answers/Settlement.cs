@@ -12,6 +12,9 @@ internal readonly record struct Settlement(Decision Decision, int Status, string
     /// stored. Null when it is about the whole push.</summary>
     public int[]? Rest { get; init; }
 
+    /// <summary>The answer's <see cref="PushAnswer.LongDetail"/>.</summary>
+    public string? LongDetail { get; init; }
+
     /// <summary>An earlier attempt may have been stored.</summary>
     public bool IsInDoubt { get; init; }
 

@@ -23,8 +23,18 @@ internal readonly record struct PushEntry(string Stream, long Timestamp, Fragmen
 {
     public int LineBytes { get; init; }
 
+    public MetadataSize Metadata { get; init; }
+
     /// <summary>A name of its metadata has no Latin letter or digit: Loki makes only underscores of it.</summary>
     public bool HasBlankName { get; init; }
+}
+
+/// <summary>The structured metadata of an entry, as Loki measures it.</summary>
+internal readonly record struct MetadataSize(int Pairs, int Bytes)
+{
+    /// <remarks>Loki does not count the bytes of the level.</remarks>
+    public MetadataSize Add(ReadOnlySpan<byte> name, int valueBytes) =>
+        new(Pairs + 1, name.SequenceEqual("detected_level"u8) ? Bytes : Bytes + name.Length + valueBytes);
 }
 
 /// <summary>Entries of one account that become one dead letter.</summary>
@@ -161,6 +171,7 @@ internal sealed class PushEntries
                 _entries.Add(new PushEntry(stream, reader.Timestamp, origins.ReadNext(), origins.Place)
                 {
                     LineBytes = reader.Line.Length, HasBlankName = HasBlankName(reader.Metadata),
+                    Metadata = Measure(reader.Metadata),
                 });
             }
         }
@@ -177,6 +188,13 @@ internal sealed class PushEntries
             else if (token != WriteToken.Exemplar)
                 _entries.Add(new PushEntry(series, reader.Timestamp, origins.ReadNext(), origins.Place));
         }
+    }
+
+    private static MetadataSize Measure(MetadataReader metadata)
+    {
+        MetadataSize size = default;
+        while (metadata.Read()) size = size.Add(metadata.Name, metadata.Value.Length);
+        return size;
     }
 
     private static bool HasBlankName(MetadataReader metadata)

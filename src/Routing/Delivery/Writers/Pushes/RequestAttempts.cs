@@ -88,6 +88,7 @@ internal sealed class RequestAttempts
         Rest = ReferenceEquals(_body.Pieces, _whole.Pieces) ? null : _body.Places,
         IsInDoubt = _body.IsInDoubt,
         WasInDoubt = _wasInDoubt,
+        LongDetail = _answer.LongDetail,
         Failures = _failures,
     };
 

@@ -106,7 +106,7 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
 
     private async ValueTask FindInvalidAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
-        var named = RefusalText.Find(settled.Detail, Entries, part);
+        var named = RefusalText.Find(settled.Detail, Entries, part, settled.LongDetail);
         Entries.Refuse(named.Refused, settled);
         int[] open = [.. part.Except(named.Refused).Except(named.Stored)];
         if (open.Length == 0) return;

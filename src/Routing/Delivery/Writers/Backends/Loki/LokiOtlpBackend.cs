@@ -1,4 +1,5 @@
 using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Composing;
 using Weir.Routing.Delivery.Writers.Backends.Otlp;
@@ -28,7 +29,12 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
 
     public PushAnswer Review(PushBody body, PushAnswer answer) => RefusalText.Condense(answer);
 
-    public Decision Decide(in PushAnswer answer) => _otlp.Decide(answer);
+    public Decision Decide(in PushAnswer answer)
+    {
+        // Loki stops at an attribute of which it cannot make a label name, before it has stored anything.
+        var isBadName = answer.Status == 400 && answer.Detail.StartsWith("symbolizer lookup", StringComparison.Ordinal);
+        return isBadName ? new Decision(Verdict.Tainted, DropReason.IngesterError) : _otlp.Decide(answer);
+    }
 
     public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
     {
@@ -38,13 +44,15 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
         if (settled.Verdict == Verdict.Accepted && mayHideError)
             return new Conclusion { Unverified = ComposedFragment.ListOrigins(request.Fragments[0]) };
 
-        var entries = settled.Verdict == Verdict.Refused && settled.Status == 400 ? Decode(request.Fragments) : null;
-        var rejected = entries is null ? null : FindRejected(request, entries, settled.Detail);
-        if (entries is null || rejected is null) return await _otlp.ConcludeAsync(part, settled, cancel);
+        var isPartial = settled.Status == 400 || settled.Decision.Reason == DropReason.StreamLimitReached;
+        var entries = settled.Verdict == Verdict.Refused && isPartial ? Decode(request.Fragments) : null;
+        var named = entries is null ? null : FindRejected(request, entries, settled);
+        if (entries is null || named is null) return await _otlp.ConcludeAsync(part, settled, cancel);
 
         // Loki rejects a repeat of a stored record as too far behind, too.
         var mayBeRepeat = part.Doubt != Doubt.None && request.Own is not null;
-        entries.Refuse(rejected, mayBeRepeat ? settled.AsUnconfirmed() : settled);
+        entries.Refuse(named.Absent, mayBeRepeat ? settled.AsUnconfirmed() : settled);
+        entries.Refuse(named.Suspects, settled.Because(DropReason.PartlyStored));
         var unverified = entries.ListOrigins(mayHideError ? entries.NotRefused(entries.All) : []);
         return Conclusion.From(entries) with { Unverified = unverified };
     }
@@ -57,17 +65,24 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
     }
 
     /// <returns>Null unless the text shows that all other records are stored.</returns>
-    private int[]? FindRejected(ComposedRequest request, PushEntries entries, string text)
+    private RejectedRecords? FindRejected(ComposedRequest request, PushEntries entries, Settlement settled)
     {
+        var text = settled.Detail;
+        // Loki names one new stream, and says nothing about the others.
+        if (settled.Status == AnswerTable.TooManyRequests)
+            return new RejectedRecords(RefusalText.FindNewStream(text, entries, entries.All), entries.All);
+
         var behind = RefusalText.FindBehind(text, entries, entries.All, isOneElement: request.Own is not null);
         if (behind is not null)
         {
             _knowledge.NoteTooFarBehind(LateLines.Hash(entries[behind.Stream[0]].Stream), behind.OldestAccepted);
-            return behind.IsExact && request.Own is not null ? behind.Rejected : null;
+            return behind.IsExact && request.Own is not null ? new RejectedRecords(behind.Rejected, []) : null;
         }
 
-        var named = RefusalText.Find(text, entries, entries.All);
-        return named.IsWhole ? named.Refused : null;
+        OtlpSizes.Measure(entries);
+        var named = RefusalText.Find(text, entries, entries.All, settled.LongDetail);
+        if (named.IsWhole) return new RejectedRecords(named.Refused, []);
+        return named.Suspects is null ? null : new RejectedRecords([], named.Suspects);
     }
 
     private List<ComposedRequest> Compose(List<Fragment> fragments)
@@ -122,4 +137,7 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
         var entries = lane.Decode(fragments);
         return entries is not null && OtlpStreams.TryDescribe(entries, Now) ? entries : null;
     }
+
+    /// <param name="Suspects">Records that Loki may have, unless they are absent.</param>
+    private sealed record RejectedRecords(int[] Absent, int[] Suspects);
 }

@@ -12,7 +12,6 @@ internal static class OtlpStreams
     private const int ResourceField = 1;
     private const int AttributesField = 1;
     private const int TimeField = 1;
-    private const int BodyField = 5;
     private const int ObservedTimeField = 11;
 
     /// <summary><c>default_resource_attributes_as_index_labels</c>, in the order of their labels.</summary>
@@ -24,7 +23,9 @@ internal static class OtlpStreams
         "k8s.replicaset.name", "k8s.statefulset.name", "service.instance.id", "service.name", "service.namespace",
     ];
 
-    /// <summary>Gives each record its stream, its timestamp and the length of its line.</summary>
+    public static bool IsLabel(string resourceAttribute) => IndexAttributes.Contains(resourceAttribute);
+
+    /// <summary>Gives each record its stream and its timestamp.</summary>
     /// <param name="now">The timestamp of a record that has none.</param>
     /// <returns>False if the request is malformed.</returns>
     public static bool TryDescribe(PushEntries entries, long now)
@@ -38,11 +39,7 @@ internal static class OtlpStreams
             foreach (var record in scopes.SelectMany(scope => scope.Messages(ExportRequest.ItemsField)))
             {
                 var time = (long)record.Number(record.Number(TimeField) != 0 ? TimeField : ObservedTimeField);
-                var lineBytes = record.Message(BodyField)?.Bytes(OtlpValue.TextField).Length ?? 0;
-                entries[place] = entries[place] with
-                {
-                    Stream = stream, Timestamp = time > 0 ? time : now, LineBytes = lineBytes,
-                };
+                entries[place] = entries[place] with { Stream = stream, Timestamp = time > 0 ? time : now };
                 place++;
             }
         }

@@ -14,7 +14,11 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 /// <param name="Refused">Entries that were refused for sure.</param>
 /// <param name="Stored">Entries that were stored for sure.</param>
 /// <param name="IsWhole">No other entry is invalid.</param>
-internal readonly record struct NamedEntries(int[] Refused, int[] Stored, bool IsWhole);
+internal readonly record struct NamedEntries(int[] Refused, int[] Stored, bool IsWhole)
+{
+    /// <summary>The entries of the named streams; null unless the text shows that no other stream is invalid.</summary>
+    public int[]? Suspects { get; init; }
+}
 
 /// <summary>An ingester's rejection of entries as too far behind.</summary>
 /// <param name="Stream">The entries of the stream that it names.</param>
@@ -24,7 +28,7 @@ internal sealed record BehindEntries(int[] Stream, int[] Rejected, bool IsExact,
 
 /// <summary>Reads from Loki's answer which entries it refused.</summary>
 /// <remarks>
-/// A distributor refuses an entry that is too old, too new or too long, and a stream whose labels break a limit. It
+/// A distributor refuses entries and streams for each <see cref="ValidationError"/>, and stores the others. It
 /// groups equal texts, says how many there are of each, and puts the groups in a row: <c>2 errors like: …; 1 errors
 /// like: …</c>. Where the numbers add up, the text lists all invalid entries. An ingester's text is about one stream,
 /// and takes the place of all others.
@@ -36,39 +40,47 @@ internal static class RefusalText
     private const string TooOld = "timestamp too old";
     private const long Second = 1_000_000_000;
 
-    // Loki cuts its text at 1,024 characters: what is nearly as long may name only some of the refusals.
-    private const int DetailMax = 1000;
+    // A text can arrive cut at 1,024 characters or more, and then names only some of the refusals.
+    private const int UncutLengthMax = 1000;
+    private const int CutLength = 1024;
 
     private static readonly SearchValues<char> AfterTime = SearchValues.Create(" ,;'\n)");
-    private static readonly string[] LabelWords = ["label name too long", "label value too long", "label names; limit"];
 
     /// <summary>Finds what a 400 names among the entries of a part.</summary>
-    public static NamedEntries Find(string detail, PushEntries entries, int[] part)
+    /// <param name="complete">The <see cref="PushAnswer.LongDetail"/> after <see cref="Condense"/>.</param>
+    public static NamedEntries Find(string detail, PushEntries entries, int[] part, string? complete = null)
     {
-        var isWhole = detail.Length <= DetailMax;
+        var namesAllStreams = complete is not null || detail.Length <= UncutLengthMax;
+        var streams = ListStreams(entries, part);
         var stated = 0L;
         HashSet<int> certain = [], counted = [], examined = [];
-        foreach (var (text, errors) in Groups(detail))
+        foreach (var (text, errors) in Groups(complete ?? detail))
         {
-            var stream = FindStream(StreamIn(text), entries, part);
-            if (stream.Length > 0 && AnswerText.HasAny(text, LabelWords)) certain.UnionWith(stream);
-            else if (stream.Length > 0 && RuleOf(text) is var (isRefused, isCertain))
+            var error = ValidationError.Read(text);
+            var stream = error.Kind == ValidationKind.Unknown ? [] : FindStream(error.Stream, streams);
+            if (stream.Length == 0)
             {
-                var (matching, _) = entries.Separate(stream, isRefused);
-                // The cutoff is rounded down to the second, so the count tells where it is within that second.
-                var cutoff = FindCutoff(text);
-                var (near, _) = entries.Separate(stream, entry => entry.Timestamp < cutoff + Second);
-                counted.UnionWith(near.OrderBy(place => entries[place].Timestamp).Take((int)errors));
-                stated += errors;
-                counted.UnionWith(matching);
-                if (isCertain) certain.UnionWith(matching);
-                examined.UnionWith(stream); // Loki looks at the entries of a stream only when it is not blocked
+                namesAllStreams = false;
+                continue;
             }
-            else isWhole = false;
+
+            var (matching, _) = entries.Separate(stream, error.Rejects);
+            if (error.IsCertain) certain.UnionWith(matching);
+            examined.UnionWith(stream); // Loki looks at the entries of a stream only when it is not blocked
+            if (error.Kind == ValidationKind.Labels) continue;
+
+            stated += errors;
+            counted.UnionWith(matching);
+            if (error.Kind != ValidationKind.TooOld) continue;
+
+            // The cutoff is rounded down to the second, so the count tells where it is within that second.
+            var (near, _) = entries.Separate(stream, entry => entry.Timestamp < error.Limit + Second);
+            counted.UnionWith(near.OrderBy(place => entries[place].Timestamp).Take((int)errors));
         }
 
-        if (!isWhole || stated != counted.Count || certain.Count + counted.Count == 0)
-            return new NamedEntries([.. certain.Order()], [], IsWhole: false);
+        if (!namesAllStreams) return new NamedEntries([.. certain.Order()], [], IsWhole: false);
+        if (stated != counted.Count || certain.Count + counted.Count == 0)
+            return new NamedEntries([.. certain.Order()], [], IsWhole: false) { Suspects = [.. examined.Order()] };
         certain.UnionWith(counted);
         return new NamedEntries([.. certain.Order()], [.. examined.Except(certain).Order()], IsWhole: true);
     }
@@ -77,25 +89,32 @@ internal static class RefusalText
     public static long? FindCutoff(string text) =>
         text.Contains(TooOld, StringComparison.Ordinal) ? TimeAfter(text, Oldest) : null;
 
-    /// <summary>Loki lists a group for each second that is too old. This joins those of each stream, so that the text
-    /// of a large request is still complete.</summary>
+    /// <summary>Loki lists a group for each second or size that it rejects. This joins those of each stream and kind.
+    /// </summary>
+    /// <returns>With a <see cref="PushAnswer.LongDetail"/> only if that is a complete list of errors.</returns>
     public static PushAnswer Condense(in PushAnswer answer)
     {
-        var whole = answer.LongDetail ?? answer.Detail;
-        if (answer.Status != 400 || !whole.Contains(ManyErrors, StringComparison.Ordinal) || FindCutoff(whole) is null)
-            return answer with { LongDetail = null };
+        var text = answer.LongDetail ?? answer.Detail;
+        var mayBeCut = text.Length > UncutLengthMax && (text.Length == CutLength || !ValidationError.HasEnding(text));
+        if (answer.Status != 400 || mayBeCut) return answer with { LongDetail = null };
+        if (!text.Contains(ManyErrors, StringComparison.Ordinal)) return answer with { LongDetail = text };
 
-        var groups = Groups(whole)
-            .GroupBy(group => FindCutoff(group.Text) is null ? group.Text : StreamIn(group.Text) ?? group.Text)
-            .Select(alike => $"{alike.Sum(group => (decimal)group.Errors)}{ManyErrors}{alike.First().Text}");
-        var text = string.Join("; ", groups.Select(group => group.TrimEnd(';', ' ', '\n')));
-        return answer with { Detail = FaultText.Cut(text, PushAnswer.DetailMax), LongDetail = null };
+        // Of the times that are too new, the earliest is the limit.
+        var groups =
+            from listed in Groups(text)
+            let error = ValidationError.Read(listed.Text)
+            group (listed.Text, listed.Errors, error.Limit)
+                by error.Kind == ValidationKind.Unknown ? listed.Text : $"{error.Kind}{error.Stream}" into alike
+            let first = alike.MinBy(member => member.Limit).Text.TrimEnd(';', ' ', '\n')
+            select $"{alike.Sum(member => (decimal)member.Errors)}{ManyErrors}{first}";
+        text = string.Join("; ", groups);
+        return answer with { Detail = FaultText.Cut(text, PushAnswer.DetailMax), LongDetail = text };
     }
 
     /// <summary>The entries of the stream that a 429 for the stream limit names.</summary>
     public static int[] FindNewStream(string detail, PushEntries entries, int[] part) =>
         AnswerText.Between(detail, "create stream {", "}, reduce") is { } labels
-            ? FindStream($"{{{labels}}}", entries, part) : [];
+            ? FindStream($"{{{labels}}}", ListStreams(entries, part)) : [];
 
     /// <summary>The text ends with <c>total ignored: 2 out of 5 for stream: {…}</c>.</summary>
     /// <param name="isOneElement">Loki has compared all entries of the stream with the same limit.</param>
@@ -106,7 +125,7 @@ internal static class RefusalText
         if (Rejections.Classify(detail) != RejectionFaults.TooFarBehind) return null;
         var at = detail.IndexOf(ForStream, StringComparison.Ordinal);
         var name = at < 0 ? null : detail[(at + ForStream.Length)..].Trim();
-        var stream = isOneElement ? part : FindStream(name, entries, part);
+        var stream = isOneElement ? part : FindStream(name, ListStreams(entries, part));
         if (stream.Length == 0 || TimeAfter(detail, Oldest) is not { } oldest) return null;
         // Each shard has its own limit.
         if (name is null || name.Contains(AnswerText.StreamShardLabel, StringComparison.Ordinal))
@@ -129,15 +148,22 @@ internal static class RefusalText
     }
 
     /// <param name="name">As Loki writes it, with the labels that it adds.</param>
-    private static int[] FindStream(string? name, PushEntries entries, int[] part)
+    private static int[] FindStream(string? name, List<SentStream> streams)
     {
         if (name is null) return [];
         var named = Parse(name)?.Labels;
         var more = new Dictionary<string, string>(StringComparer.Ordinal);
-        bool IsNamed(string stream) => stream == name
-            || (named is not null && Parse(stream) is { } ours && ours.IsNamedBy(named, more) && more.Count == 0);
-        return [.. entries.ByStream(part).Where(one => IsNamed(entries[one[0]].Stream)).SelectMany(one => one).Order()];
+        bool IsNamed(SentStream stream) => stream.Text == name
+            || (named is not null && stream.Parsed?.IsNamedBy(named, more) == true && more.Count == 0);
+        return [.. streams.Where(IsNamed).SelectMany(stream => stream.Places).Order()];
     }
+
+    private static List<SentStream> ListStreams(PushEntries entries, int[] part) =>
+    [
+        .. from places in entries.ByStream(part)
+           let text = entries[places[0]].Stream
+           select new SentStream(text, Parse(text), places),
+    ];
 
     private static DoubtfulStream? Parse(string stream) => DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream));
 
@@ -164,25 +190,7 @@ internal static class RefusalText
         return end;
     }
 
-    /// <returns>Also whether the rule never takes in an entry that was stored.</returns>
-    private static (Func<PushEntry, bool> IsRefused, bool IsCertain)? RuleOf(string text)
-    {
-        if (FindCutoff(text) is { } oldest) return (entry => entry.Timestamp < oldest, true);
-        // The time is the entry's own, to the second: earlier ones of that second may have been taken.
-        if (TimeAfter(text, "timestamp too new: ") is { } tooNew) return (entry => entry.Timestamp >= tooNew, false);
-        if (NumberAfter(text, "ax entry size '") is { } longest) return (entry => entry.LineBytes > longest, true);
-        return null;
-    }
-
-    private static string? StreamIn(string text)
-    {
-        const string Start = "stream '{";
-        // Two streams named: the text speaks of more than one refusal.
-        return text.AsSpan().Count(Start) == 1 && AnswerText.Between(text, Start, "}'") is { } labels
-            ? $"{{{labels}}}" : null;
-    }
-
-    private static long? NumberAfter(string detail, string word)
+    public static long? NumberAfter(string detail, string word)
     {
         var at = detail.IndexOf(word, StringComparison.Ordinal);
         if (at < 0) return null;
@@ -193,7 +201,7 @@ internal static class RefusalText
     }
 
     /// <summary>A time as Loki writes it, RFC 3339 to the second.</summary>
-    private static long? TimeAfter(string detail, string word)
+    public static long? TimeAfter(string detail, string word)
     {
         var at = detail.IndexOf(word, StringComparison.Ordinal);
         if (at < 0) return null;
@@ -204,4 +212,6 @@ internal static class RefusalText
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? UnixNanoseconds.Of(time) : null;
     }
+
+    private sealed record SentStream(string Text, DoubtfulStream? Parsed, int[] Places);
 }
