@@ -17,5 +17,6 @@ internal static class SpoolReport
         var losses = spool.ListLosses().Select(events.DeliveryNotes.Describe)
             .Concat(events.DeliveryNotes.ListPaces(now)).Concat(events.LateClocks.Review(UnixNanoseconds.Of(now)));
         state.Losses.Add(losses.Select(loss => FaultMessages.Write(loss)));
+        state.Losses.Add(events.EndpointWarnings.List(now).Select(warning => FaultMessages.Write(warning)));
     }
 }

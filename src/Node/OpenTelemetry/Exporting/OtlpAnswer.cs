@@ -15,15 +15,19 @@ internal static class OtlpAnswer
         PushOutcome.Answered, OtlpAnswers.PartialSuccess, default, "invalid response: some data may be rejected");
 
     /// <summary>What the message of a success says.</summary>
-    /// <returns>Null when all records were taken.</returns>
+    /// <returns>Null when all records were taken without a warning.</returns>
     public static PushAnswer? FindRejected(ReadOnlySpan<byte> message)
     {
         // Only a partial success begins with field 1. Some receivers answer a word instead of a message.
         if (!ExportResponse.TryRead(message, out var answer)) return message[0] == 0x0a ? Unreadable : null;
-        return answer.Rejected > 0
-            ? new(PushOutcome.Answered, OtlpAnswers.PartialSuccess, default,
-                LokiServer.Cut($"{answer.Rejected} were rejected: {answer.Message}"))
-            : null;
+        if (answer.Rejected > 0)
+        {
+            return new(PushOutcome.Answered, OtlpAnswers.PartialSuccess, default,
+                LokiServer.Cut($"{answer.Rejected} were rejected: {answer.Message}"));
+        }
+
+        return string.IsNullOrWhiteSpace(answer.Message)
+            ? null : new(PushOutcome.Answered, 200, default, LokiServer.Cut(answer.Message)) { IsWarning = true };
     }
 
     /// <returns>The beginning of the message; null when it is damaged or the encoding is not known.</returns>

@@ -31,7 +31,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             _lately[_bucket % Buckets] += entries;
             var answer = LaneErrors.Describe(status, detail.AsSpan().Trim().IsEmpty ? reason : detail);
             var wire = FragmentKinds.Of(lane.Destination);
-            var isPartial = reason == DropReason.PartlyStored && wire == FragmentKind.RemoteWrite;
+            var isPartial = reason == DropReason.PartlyStored && wire != FragmentKind.LokiPush;
             var fate = isPartial ? PartlyStored : "become dead letters";
             var kind = Rejections.Classify(lane.Tenant, reason, detail);
             // Its usual remedy, a resend to time shards, would duplicate the stored lines.

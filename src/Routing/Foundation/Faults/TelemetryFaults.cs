@@ -1,6 +1,6 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Faults of OpenTelemetry load balancing, tail sampling and delta metrics.</summary>
+/// <summary>Faults of OpenTelemetry endpoints, load balancing, tail sampling and delta metrics.</summary>
 internal static class TelemetryFaults
 {
     public static readonly FaultKind NoBackend = new("telemetry.no_backend", FaultLevel.Error)
@@ -16,6 +16,13 @@ internal static class TelemetryFaults
         Meaning = "The resolver finds more backends than one exporter can use.",
         Cause = "only {used} of {found} backends are used",
         Remedy = "spread them over several exporters",
+    };
+
+    public static readonly FaultKind EndpointWarning = new("telemetry.endpoint_warning", FaultLevel.Note)
+    {
+        Meaning = "In the last five minutes, an OTLP endpoint sent a partial success with a text and a count of 0.",
+        Cause = "the endpoint accepted the data with a warning: {answer}",
+        Remedy = "look the warning up in the endpoint's documentation; Weir does not resend the data",
     };
 
     public static readonly FaultKind SamplingFull = new("telemetry.sampling_full", FaultLevel.Error)

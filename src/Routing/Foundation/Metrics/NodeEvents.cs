@@ -51,6 +51,8 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     internal DeliveryNotes DeliveryNotes { get; } = new();
 
+    internal EndpointWarnings EndpointWarnings { get; } = new();
+
     /// <summary>While there are any, <c>series_guard</c> keeps places for them.</summary>
     internal UnscrapedTargets UnscrapedTargets { get; } = new();
 

@@ -35,6 +35,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The text of a 400 that does not fit into <see cref="Detail"/>; otherwise null.</summary>
     internal string? LongDetail { get; init; }
 
+    /// <summary>The detail is the text of an OTLP partial success with a count of 0.</summary>
+    internal bool IsWarning { get; init; }
+
     /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
     public long? Written { get; init; }
 

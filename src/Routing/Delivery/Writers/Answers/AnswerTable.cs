@@ -49,6 +49,9 @@ internal static class AnswerTable
     public const int IngestionBlocked = 260;
     public const int TooManyRequests = 429;
 
+    /// <summary>Mimir can be set to send it instead of a 429 for its rate limits.</summary>
+    public const int ServiceOverloaded = 529;
+
     /// <returns>Null if the backend has to decide.</returns>
     public static Decision? DecideCommon(in PushAnswer answer)
     {

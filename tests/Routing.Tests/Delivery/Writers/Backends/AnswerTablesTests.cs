@@ -23,6 +23,7 @@ public sealed class AnswerTablesTests
     [InlineData(500, "received message larger than max", "TooLarge", "TooLarge", "TooLarge")]
     [InlineData(500, "label name is empty", "Tainted", "Tainted", "Tainted")]
     [InlineData(503, "", "Failed", "Failed", "Failed")]
+    [InlineData(529, "(err-mimir-tenant-max-request-rate)", "Failed", "Failed", "Throttled")]
     public void Each_backend_has_its_verdict(int status, string text, string loki, string prometheus, string otlp)
     {
         var answer = ScriptedPushClient.Status(status, text);

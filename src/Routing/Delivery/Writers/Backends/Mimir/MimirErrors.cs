@@ -34,7 +34,10 @@ internal enum MimirEffect : byte
 /// <seealso href="docs/grafana-cloud.md"/>
 internal static partial class MimirErrors
 {
-    public static MimirEffect GetEffect(int status, string text) => (status / 100 == 4 ? FindId(text) : "") switch
+    public static MimirEffect GetEffect(int status, string text) =>
+        status / 100 == 4 ? GetEffect(text) : MimirEffect.Unknown;
+
+    public static MimirEffect GetEffect(string text) => FindId(text) switch
     {
         "max-active-series" or "max-series-per-user" or "max-series-per-metric" => MimirEffect.SeriesLimit,
         "tenant-max-ingestion-rate" or "tenant-max-request-rate" or "distributor-max-ingestion-rate"

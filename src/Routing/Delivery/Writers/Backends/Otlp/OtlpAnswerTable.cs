@@ -15,8 +15,18 @@ internal static class OtlpAnswerTable
     /// <summary>Stands for a success that says that records were rejected. It does not say which ones.</summary>
     public const int PartialSuccess = 207;
 
+    /// <summary>Everything is stored, and the answer has a text for the operator.</summary>
+    public static readonly Decision AcceptedWithWarning = new(Verdict.Accepted, "warning");
+
     public static Decision Decide(in PushAnswer answer)
     {
+        if (answer.IsWarning)
+        {
+            // Some versions of Mimir reject samples in this way, without counting them.
+            var isStored = MimirErrors.GetEffect(answer.Detail) is MimirEffect.Unknown or MimirEffect.InvalidMetadata;
+            return isStored ? AcceptedWithWarning : new Decision(Verdict.Refused, DropReason.PartlyStored);
+        }
+
         var mimir = MimirErrors.Decide(answer, new(Verdict.Refused, DropReason.PartlyStored), retryOnRateLimit: true);
         return mimir ?? AnswerTable.DecideCommon(answer) ?? answer.Status switch
         {
@@ -28,7 +38,7 @@ internal static class OtlpAnswerTable
             413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
             429 when AnswerText.IsStreamLimit(answer.Detail) =>
                 new Decision(Verdict.Refused, DropReason.StreamLimitReached),
-            429 => new Decision(Verdict.Throttled, DropReason.RateLimited),
+            429 or AnswerTable.ServiceOverloaded => new Decision(Verdict.Throttled, DropReason.RateLimited),
             // Address, credentials, a proxy, or an endpoint that does not speak this: the data is not to blame.
             401 or 403 or 404 or 405 or 407 or 415 or (>= 300 and < 400) => new Decision(Verdict.Misconfigured),
             _ => new Decision(Verdict.Refused, DropReason.IngesterError),

@@ -18,6 +18,8 @@ internal sealed class OtlpBackend(BackendContext lane, IPushPort port) : IBacken
 
     public async ValueTask<Conclusion> ConcludeAsync(PushPart part, Settlement settled, CancellationToken cancel)
     {
+        if (settled.Decision == OtlpAnswerTable.AcceptedWithWarning)
+            lane.Writer.Events.EndpointWarnings.Add(lane.Lane.Destination, settled.Detail, lane.Time.GetUtcNow());
         if (settled.Verdict == Verdict.Accepted) return Conclusion.Stored;
         var halves = Conclusion.TryHalve(part.Request, settled);
         if (halves is not null) return halves;
