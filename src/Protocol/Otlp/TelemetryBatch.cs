@@ -75,6 +75,9 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
     /// <summary>Headers and user of its request; null where the receiver keeps none.</summary>
     internal RequestMetadata? Metadata { get; set; }
 
+    /// <summary>The names of the metrics whose totals this node has summed from deltas; null for none.</summary>
+    internal IReadOnlySet<string>? SummedMetrics { get; set; }
+
     /// <summary>The lowest <see cref="Entry.Resume"/> of the lines that it was made of; null where it was made of
     /// none.</summary>
     internal long? Resume { get; set; }
@@ -105,6 +108,7 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
             Sender = Sender,
             Metadata = Metadata,
             Resume = Resume,
+            SummedMetrics = SummedMetrics,
             Arrival = Arrival == LedgerOutcome.Read ? LedgerOutcome.Again : Arrival,
         };
     }

@@ -146,6 +146,30 @@ public sealed class DeltaToCumulativeTests : IAsyncLifetime
         await cleared;
     }
 
+    [Theory]
+    [Provokes("telemetry.delta_series_shared")]
+    [InlineData("process.pid", 1, 3, true)]
+    [InlineData("process.pid", 1, 1, false)] // Prometheus sees this restart
+    [InlineData("process.pid", 2, 3, false)]
+    [InlineData("service.instance.id", 1, 3, false)]
+    public async Task Runs_whose_totals_hide_each_other_in_one_series_get_a_note(
+        string attribute, int temporality, int second, bool hasNote)
+    {
+        var exporter = new PrometheusExporterComponent(_host);
+        await using var running = await RunningComponent.StartAsync(exporter, new PrometheusExporterOptions());
+        await _component.ApplyAsync(new DeltaToCumulativeOptions { Output = new() { Metrics = [exporter] } }, default);
+
+        await SendAsync(Point(2, "'asInt':1", temporality: temporality), $"@service.name=shop,@{attribute}=1");
+        await SendAsync(Point(3, "'asInt':2", temporality: temporality), $"@service.name=shop,@{attribute}=1");
+        Assert.Empty(_host.Codes);
+        await SendAsync(Point(4, $"'asInt':{second}", temporality: temporality), $"@service.name=shop,@{attribute}=2");
+
+        Assert.Equal(hasNote ? ["telemetry.delta_series_shared"] : [], _host.Codes);
+        if (!hasNote) return;
+        var note = await _host.ReportedAsync("telemetry.delta_series_shared");
+        Assert.Equal(("shop", attribute), (note.Subject, note["attributes"]));
+    }
+
     private static string Point(
         int time, string value = "'asInt':1", string kind = "sum", int temporality = 1, int? start = null) =>
         $"{{'name':'orders','{kind}':{{'aggregationTemporality':{temporality},"

@@ -46,6 +46,18 @@ internal static class TelemetryFaults
         Remedy = "if several processes send this metric, give each its own service.instance.id",
     };
 
+    public static readonly FaultKind DeltaSeriesShared = new("telemetry.delta_series_shared", FaultLevel.Note)
+    {
+        Meaning = "Delta metrics are summed for each resource, but several resources become one Prometheus series, as "
+            + "with the runs of a job.",
+        Cause = "counters[[ of the service {subject}]], such as {metric}, are wrong: its resources differ in "
+            + "{attributes}, so each has its own total, but they share one series",
+        Remedy = "for a job that runs repeatedly, remove those attributes in an otelcol.processor.transform before "
+            + "otelcol.processor.deltatocumulative, with delete_key(resource.attributes, \"{attribute}\"); set "
+            + "max_stale of deltatocumulative above the time between two runs; for processes that run at the same "
+            + "time, give each its own service.instance.id instead",
+    };
+
     public static readonly FaultKind DeltaStreamLimit = new("telemetry.delta_stream_limit", FaultLevel.Warning)
     {
         Meaning = "otelcol.processor.deltatocumulative has reached max_streams or its memory limit.",

@@ -4,6 +4,7 @@ using Weir.Protocol.Otlp;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Ottl;
 
@@ -36,6 +37,14 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
 
     /// <summary>The name of a metric whose points were dropped for their delta temporality.</summary>
     public string? DeltaMetric { get; private set; }
+
+    /// <summary>The metrics that are checked against <see cref="Totals"/>; null for none.</summary>
+    public IReadOnlySet<string>? SummedMetrics { get; init; }
+
+    public SharedTotals? Totals { get; init; }
+
+    /// <summary>Set if the totals of several resources become one series.</summary>
+    public Fault? SharedSeries { get; private set; }
 
     public void Convert(OtlpMessage request)
     {
@@ -102,11 +111,14 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
 
         Describe(name, metric.Text(2), unit, isCounter ? MetricKindOf.Counter : isGauge ? MetricKindOf.Gauge
             : kind == Summary ? MetricKindOf.Summary : MetricKindOf.Histogram);
+        var needsCheck = !isGauge && SummedMetrics?.Contains(metric.Text(1)) == true;
         foreach (var point in data.Messages(1))
         {
             var labels = new Dictionary<string, string>(common, StringComparer.Ordinal);
             AddTo(labels, new OtlpAttributes(point, OttlField.PointAttributesField(kind)).All);
             if (options.ConvertsResources) AddTo(labels, resource);
+            if (needsCheck) CheckTotal(name, labels, kind == Sum ? GetNumber(point) : point.Number(4), resource);
+            needsCheck = false; // one point of each metric is enough
             if (kind is Gauge or Sum) AddNumber(name, labels, point);
             else if (kind == Histogram) AddHistogram(name, labels, point);
             else if (kind == Summary) AddSummary(name, labels, point);
@@ -115,9 +127,18 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         }
     }
 
+    private static double GetNumber(OtlpMessage point) => point.Has(6) ? (long)point.Number(6) : point.Double(4);
+
+    private void CheckTotal(
+        string name, Dictionary<string, string> labels, double total, Dictionary<string, object?> resource)
+    {
+        var series = (name, sets.Of(labels).Hash).GetHashCode();
+        SharedSeries = Totals!.Observe(series, total, resource)?.With("metric", name) ?? SharedSeries;
+    }
+
     private void AddNumber(string name, Dictionary<string, string> labels, OtlpMessage point)
     {
-        var value = point.Has(6) ? (long)point.Number(6) : point.Double(4);
+        var value = GetNumber(point);
         Add(name, labels, (long)point.Number(3), IsStale(point, 8) ? SampleNumber.Stale : value);
         foreach (var exemplar in point.Messages(5)) AttachExemplar(exemplar);
     }

@@ -13,6 +13,7 @@ public sealed class PrometheusExporterComponent(IComponentHost host)
     : Component<PrometheusExporterOptions>(host), ITelemetryReceiver
 {
     private readonly RecentFaults _faults = new(host);
+    private readonly SharedTotals _totals = new();
     private volatile PrometheusExporterOptions _options = new();
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
@@ -42,8 +43,12 @@ public sealed class PrometheusExporterComponent(IComponentHost host)
 
             var samples = new SampleBatch();
             var points = new PointSamples(
-                owner.Labels, owner._options, samples, UnixNanoseconds.Of(owner.Time.GetUtcNow()));
+                owner.Labels, owner._options, samples, UnixNanoseconds.Of(owner.Time.GetUtcNow()))
+            {
+                SummedMetrics = batch.SummedMetrics, Totals = owner._totals,
+            };
             points.Convert(batch.Open());
+            if (points.SharedSeries is not null) owner._faults.Add(points.SharedSeries);
             owner.Events.Ledger.Dropped(batch, owner.Id, "", "delta or unknown points", points.Dropped, 0);
             if (points.DeltaMetric is { } metric)
                 owner._faults.Add(TelemetryFaults.DeltaDropped.Create().With("metric", metric));

@@ -34,6 +34,7 @@ internal sealed class DeltaStreams(long bytesMax)
     private DeltaToCumulativeOptions _options = new();
     private TimeSpan _now;
     private DeltaResult _result;
+    private HashSet<string>? _summed;
 
     /// <summary>Replaces the deltas of a request with totals, and removes those that cannot be added.</summary>
     /// <param name="now">Of a monotonic clock.</param>
@@ -42,6 +43,7 @@ internal sealed class DeltaStreams(long bytesMax)
         _options = options;
         _now = now;
         _result = default;
+        _summed = null;
         if (now - _sweptAt >= options.StaleAfter / Sweeps) RemoveStale();
         var sender = $"{batch.Metadata?.Username}\n{batch.Metadata?.Headers.GetValueOrDefault("X-Scope-OrgID")}";
         var tenant = WireAttributes.KeyOf(MemoryMarshal.AsBytes(sender.AsSpan()));
@@ -57,6 +59,7 @@ internal sealed class DeltaStreams(long bytesMax)
             }
         }
 
+        batch.SummedMetrics ??= _summed;
         return _result with { Streams = _streams.Count };
     }
 
@@ -69,6 +72,8 @@ internal sealed class DeltaStreams(long bytesMax)
         var data = metric.GetOrAdd(field);
         if (data.Number(TemporalityField) != Delta) return true;
 
+        _summed ??= [];
+        _summed.Add(metric.Text(1));
         var nameAndUnit = Combine(Combine(scopeKey, metric.Bytes(1).Span), metric.Bytes(3).Span);
         var key = Combine(nameAndUnit, [(byte)kind, (byte)data.Number(MonotonicField)]);
         var attributes = OttlField.PointAttributesField(field);

@@ -1,0 +1,38 @@
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Pipeline.Ottl;
+
+namespace Weir.Routing.Pipeline.Bridges;
+
+/// <summary>Finds totals of delta metrics that are summed for different resources, and become the same series.
+/// Prometheus notices that a counter starts again only if its value falls, so it misses the rest. Thread-safe.
+/// </summary>
+internal sealed class SharedTotals
+{
+    /// <summary>A series replaces another one in its slot. A sample of the series is enough for a note.</summary>
+    private const int Slots = 4096;
+
+    private const int AttributesMax = 64;
+
+    private Total?[]? _totals;
+
+    /// <param name="series">A hash of its name and labels.</param>
+    /// <returns>Null unless this value hides that another resource has taken over the series.</returns>
+    public Fault? Observe(int series, double value, Dictionary<string, object?> resource)
+    {
+        var attributes = resource.Take(AttributesMax);
+        var total = new Total(series, value, [.. attributes.Select(Hash)]);
+        var totals = LazyInitializer.EnsureInitialized(ref _totals, () => new Total?[Slots]);
+        var before = Interlocked.Exchange(ref totals[(uint)series % Slots], total);
+        if (before is null || before.Series != series || before.Value <= 0 || value < before.Value) return null;
+
+        var changed = attributes.Where((_, index) => !before.Attributes.Contains(total.Attributes[index]))
+            .Select(pair => pair.Key).ToList();
+        if (changed.Count == 0) return null;
+        return TelemetryFaults.DeltaSeriesShared.Create(OttlText.Of(resource.GetValueOrDefault("service.name")))
+            .With("attributes", string.Join(", ", changed)).With("attribute", changed[0]);
+    }
+
+    private static int Hash(KeyValuePair<string, object?> pair) => (pair.Key, OttlText.Of(pair.Value)).GetHashCode();
+
+    private sealed record Total(int Series, double Value, int[] Attributes);
+}
