@@ -45,7 +45,8 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
         var report = new SeriesReport(query, fleet);
         var basis = await observation.RunAsync(
             report.Add,
-            progress => streams ? ProgressEvents.SendAsync(context, ProgressEvents.Progress, progress) : Task.CompletedTask,
+            progress => streams ? ProgressEvents.SendAsync(context, ProgressEvents.Progress, progress)
+                : Task.CompletedTask,
             context.RequestAborted);
         var answer = report.Complete(basis);
         await (streams ? ProgressEvents.SendAsync(context, ProgressEvents.Report, answer)

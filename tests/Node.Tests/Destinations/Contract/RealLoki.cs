@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Weir.Node.Destinations;
@@ -59,12 +60,30 @@ public sealed class RealLoki : IDisposable
         return _http;
     }
 
+    /// <summary>Replaces the limits that an earlier call has set, and waits until Loki has loaded them.</summary>
+    /// <param name="limits">Pairs of YAML, with commas between them.</param>
+    public async Task SetLimitsAsync(string tenant, string limits)
+    {
+        await ConnectAsync();
+        var overrides = Encoding.UTF8.GetBytes($"{Overrides}\n  {tenant}: {{{limits}}}\n");
+        await File.WriteAllBytesAsync($"{_folder}/next.yaml", overrides);
+        File.Move($"{_folder}/next.yaml", $"{_folder}/overrides.yaml", overwrite: true);
+        await AwaitMetricAsync(Convert.ToHexStringLower(SHA256.HashData(overrides)));
+    }
+
+    public async Task AwaitMetricAsync(string part)
+    {
+        using var late = new CancellationTokenSource(StartPatience);
+        while (!(await _http.GetStringAsync(new Uri("metrics", UriKind.Relative), late.Token)).Contains(part))
+            await Task.Delay(200, late.Token);
+    }
+
     /// <summary>The lines of a tenant that contain a text.</summary>
     public async Task<IEnumerable<string>> QueryAsync(string tenant, string part = "")
     {
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         using var request = new HttpRequestMessage(HttpMethod.Get, "loki/api/v1/query_range?query="
-            + Uri.EscapeDataString($"{{app=~\".+\"}} |= `{part}`")
+            + Uri.EscapeDataString($"{{service_name=~\".+\"}} |= `{part}`")
             + $"&start={now - 10 * 24 * 3600}&end={now + 24 * 3600}&limit=5000");
         request.Headers.Add("X-Scope-OrgID", tenant);
         using var response = await _http.SendAsync(request);
@@ -163,7 +182,7 @@ public sealed class RealLoki : IDisposable
           lifecycler: {min_ready_duration: 0s}
           wal: {enabled: false}
         query_scheduler: {use_scheduler_ring: false}
-        runtime_config: {file: overrides.yaml}
+        runtime_config: {file: overrides.yaml, period: 200ms}
         limits_config:
           max_line_size: 200B
           max_label_names_per_series: 3

@@ -14,7 +14,7 @@ public sealed class LokiOtlpTests : IPushClient
     private int _requests;
     private string? _fault;
 
-    private LokiRules Loki => field ??= new LokiRules(_fixture.Time) { LineBytesMax = 100 };
+    private LokiRules Loki => field ??= new LokiRules(_fixture.Time) { LineBytesMax = 100, StreamsMax = 100 };
 
     private int Rejected => _fixture.Spool.DeadLetters.Sum(stored => stored.Letter.Facts.Entries);
 
@@ -48,6 +48,32 @@ public sealed class LokiOtlpTests : IPushClient
         Assert.Equal((2, 1, 1), (_held.Count, Rejected, _requests));
     }
 
+    [Fact]
+    public void Oversized_records_in_many_streams_are_the_only_dead_letters()
+    {
+        Send("/otlp/v1/logs", [.. Enumerable.Range(0, 120).Select(i => Records($"s{i % 60}", new('x', 41 + i), 0))]);
+
+        Assert.Equal((60, 60, 1), (_held.Count, Rejected, _requests));
+    }
+
+    [Fact]
+    public void A_record_that_fails_the_whole_request_is_found()
+    {
+        Send("/otlp/v1/logs", Records("shop", "x", 0), Records("shop", "bad name", 0), Records("web", "x", 0));
+
+        Assert.Equal((2, 1), (_held.Count, Rejected));
+    }
+
+    [Fact]
+    public void At_the_stream_limit_only_the_named_stream_is_certainly_absent()
+    {
+        Send("/otlp/v1/logs", [.. Enumerable.Range(0, 101).Select(i => Records($"s{i}", "x", 0))]);
+
+        Assert.Equal(
+            ["100 partly_stored", "1 stream_limit_reached"],
+            _fixture.Spool.DeadLetters.Select(stored => $"{stored.Letter.Facts.Entries} {stored.Letter.Reason}"));
+    }
+
     ValueTask<PushAnswer> IPushClient.PushAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel, Func<bool>? mayLeave)
     {
@@ -58,6 +84,8 @@ public sealed class LokiOtlpTests : IPushClient
             from record in resource.ScopeLogs[0].LogRecords
             let stream = $"{{service_name=\"{resource.Resource.Attributes[0].Value.StringValue}\"}}"
             select new ReceivedEntry("", stream, (long)record.TimeUnixNano, record.Body.StringValue);
+        if (entries.Any(entry => entry.Line == "bad name"))
+            return new(ScriptedPushClient.Status(400, "symbolizer lookup: label name is empty"));
         return new(Loki.Take([.. entries], 0, _held.Add));
     }
 
