@@ -295,6 +295,7 @@ internal sealed class TargetScraper(
     {
         var skipped = Interlocked.Read(ref _skipped);
         _isSending = true;
+        using var grace = new SendGrace(() => IsBlocked, host.Time, cancel);
         try
         {
             var batches = samples.Take();
@@ -307,7 +308,7 @@ internal sealed class TargetScraper(
                 sent += count;
                 batch.Losses = metrics;
                 batch.Scrape = scrape;
-                await _inlet.SendAsync(batch, cancel);
+                await _inlet.SendAsync(batch, grace.Token);
                 metrics.Latency.Observe(host.Time.GetElapsedTime(started).TotalSeconds);
                 metrics.Forwarded.Add(count);
             }

@@ -64,8 +64,9 @@ public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
             while (IsQuiet()) await _seen.WaitAsync(cancel);
             var interval = _options.FlushInterval;
             await Task.Delay(interval > TimeSpan.Zero ? interval : IntervalMin, Time, cancel);
+            using var grace = new SendGrace(isBlocked: () => false, Time, cancel);
             foreach (var request in Collect())
-                await next.SendAsync(new TelemetryBatch(OtlpSignal.Metrics, request) { Losses = this }, cancel);
+                await next.SendAsync(new TelemetryBatch(OtlpSignal.Metrics, request) { Losses = this }, grace.Token);
         }
     }
 

@@ -79,6 +79,23 @@ public sealed class ScrapeProgressTests
         Assert.Equal("loss.not_collected", Losses.CreateFault("", reason, lost).Code);
     }
 
+    [Fact]
+    public async Task A_stop_lets_a_fetched_page_reach_its_destination_for_a_few_seconds()
+    {
+        var gate = new Gate();
+        await using var rig = await ScrapeRig.StartAsync("a 1\n", options => options with { ForwardTo = [gate] });
+        await rig.TurnAsync();
+        var send = await gate.TakeAsync();
+
+        await rig.BeginStopAsync();
+        var isCancelledAtOnce = gate.SendToken.IsCancellationRequested;
+        rig.Time.Advance(TimeSpan.FromSeconds(5));
+        var isCancelledLater = gate.SendToken.IsCancellationRequested;
+        send.SetResult();
+
+        Assert.Equal((false, true), (isCancelledAtOnce, isCancelledLater));
+    }
+
     private sealed class LosingReceiver : ISamplesReceiver, ISamplesInlet
     {
         public TaskCompletionSource<int> Lost { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -103,6 +120,8 @@ public sealed class ScrapeProgressTests
     {
         private readonly Channel<TaskCompletionSource> _calls = Channel.CreateBounded<TaskCompletionSource>(1);
 
+        public CancellationToken SendToken { get; private set; }
+
         public Task<TaskCompletionSource> TakeAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Signals.Patience);
 
         public ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel) => WaitAsync();
@@ -121,6 +140,7 @@ public sealed class ScrapeProgressTests
             public ValueTask SendAsync(SampleBatch batch, CancellationToken cancel)
             {
                 batch.Dispose();
+                gate.SendToken = cancel;
                 return gate.WaitAsync();
             }
 

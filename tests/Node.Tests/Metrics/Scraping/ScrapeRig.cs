@@ -142,6 +142,8 @@ internal sealed class ScrapeRig : IAsyncDisposable
     /// <summary>Waits until no scrape is at work.</summary>
     public Task IdleAsync() => Task.WhenAll(_component.Scrapers.Select(scraper => scraper.Running));
 
+    public Task BeginStopAsync() => _stop.CancelAsync();
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
