@@ -113,6 +113,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ServicesAnswer))]
 [JsonSerializable(typeof(Services.ServiceList))]
 [JsonSerializable(typeof(KnownServices))]
+[JsonSerializable(typeof(MatchingLines))]
 [JsonSerializable(typeof(StoreUsageAnswer))]
 [JsonSerializable(typeof(FiringAlerts))]
 [JsonSerializable(typeof(ValidationAnswer))]

@@ -15,7 +15,10 @@ internal static class LogToolFlags
             "--tail" or "--lines" when options.Contains("--limit") =>
                 $"--limit {(value is not null && value.All(char.IsAsciiDigit) ? value : "100")}",
             "--level" or "--priority" => $"the filter 'level>={value ?? "error"}'",
-            "--service" or "--container" or "--unit" or "--namespace" or "--pod" or "--host" or "--job" =>
+            "--host" when options.Contains("--node") => $"--node {value ?? "NAME"}",
+            // Lines need not have these labels, but they always have a service.
+            "--container" or "--unit" => "the filter service=NAME, with a name from `weir services`",
+            "--service" or "--namespace" or "--pod" or "--host" or "--job" =>
                 $"the filter {flag[2..]}={value ?? "NAME"}",
             "--grep" => $"the filter {value ?? "WORD"}, without an option",
             _ => null,

@@ -38,7 +38,12 @@ public sealed class FleetServicesTests : OperatorTrial
     [Theory]
     [InlineData("test timeout", "`weir logs service=test timeout --addr")]
     [InlineData("level:error", "`weir logs level=error --addr")]
+    [InlineData("container:test", "`weir logs service=test --addr")]
     [InlineData("tes", null)]
+    [InlineData("service:tes", null)]
+    [InlineData("level:loud", null)]
+    [InlineData("host:nowhere", null)]
+    [InlineData("test --tenant other", null)]
     public async Task A_search_for_the_name_of_a_service_suggests_its_filter(string terms, string? hint)
     {
         await using var rig = await StartAsync();

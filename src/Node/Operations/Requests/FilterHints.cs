@@ -1,4 +1,7 @@
+using Microsoft.AspNetCore.WebUtilities;
+using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.Requests;
 
@@ -7,10 +10,18 @@ internal sealed record KnownService(string Name, IReadOnlyList<string> Container
 /// <summary>The part of the list of services that hints need.</summary>
 internal sealed record KnownServices(IReadOnlyList<KnownService> Services);
 
+internal sealed record MatchingLine(string Line);
+
+/// <summary>The part of a search result that hints need.</summary>
+internal sealed record MatchingLines(IReadOnlyList<MatchingLine> Lines);
+
 /// <summary>Explains the terms of a filter that are searched as text, but were probably meant to select.</summary>
 internal static class FilterHints
 {
     public const string ServicesPath = "/api/v1/services/status";
+    public const string SearchPath = "/api/v1/logs";
+
+    private const string NodesPath = "/api/v1/nodes";
 
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(4);
 
@@ -27,11 +38,18 @@ internal static class FilterHints
     public static async Task PrintAsync(AdminClient client, string command, string[] terms, CancellationToken cancel)
     {
         if (terms is [] or [['{', ..], ..]) return;
-        var services = terms.Any(IsWord) ? await ListServicesAsync(client, cancel) : [];
-        var corrections = terms.Select(term => Correct(term, services)).ToList();
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(TimeMax);
+        var hasName = terms.Any(term => IsWord(term) || term.Split(':') is ["service" or "container" or "unit", _]);
+        var known = hasName
+            ? await FindAsync<KnownServices>(client, $"{ServicesPath}?brief=true", timeout.Token) : null;
+        var corrections = new List<Correction?>();
+        foreach (var term in terms)
+            corrections.Add(await CorrectAsync(client, command, term, known?.Services ?? [], timeout.Token));
         var first = corrections.FindIndex(correction => correction is not null);
         if (first < 0) return;
-        var arguments = terms.Zip(corrections, (term, correction) => correction?.Argument ?? term);
+        var arguments = terms.Zip(corrections, (term, correction) => correction?.Arguments ?? [term])
+            .SelectMany(words => words);
         (client.Screen with { Output = client.Errors }).WriteWrapped(
             $"weir: {terms[first]} is searched as text. To select {corrections[first]!.Subject}, run "
             + $"{client.Screen.Suggest($"weir {command}", arguments)}.");
@@ -40,11 +58,52 @@ internal static class FilterHints
     private static bool IsWord(string term) =>
         term.Length > 0 && term.All(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/');
 
-    private static Correction? Correct(string term, IReadOnlyList<KnownService> services)
+    /// <summary>Suggests a field only if lines can have it. Which labels exist depends on the configuration.</summary>
+    private static async Task<Correction?> CorrectAsync(
+        AdminClient client, string command, string term, IReadOnlyList<KnownService> services, CancellationToken cancel)
     {
-        var parts = term.Split(':');
-        if (parts is ["level" or "service" or "container" or "host" or "unit" or "status", var value] && IsWord(value))
-            return new Correction("by a field", CreateArgument(parts[0], value));
+        if (term.Split(':') is not [var field, var value] || !IsWord(value)) return FindService(term, services);
+        var byField = new Correction("by a field", CreateArgument(field, value));
+        switch (field)
+        {
+            case "level":
+                return IsFilter(byField.Arguments[0]) ? byField : null;
+            case "service":
+                return FindService(value, services);
+            case "container" or "unit":
+                return await HasLineAsync() ? byField : FindService(value, services);
+            case "host":
+                if (await HasLineAsync()) return byField;
+                var nodes = command == "tail" ? null : await FindAsync<List<MemberView>>(client, NodesPath, cancel);
+                return nodes?.Exists(node => node.Name == value) == true ? new("the node", "--node", value) : null;
+            case "status":
+                return await HasLineAsync() ? byField : null;
+            default:
+                return null;
+        }
+
+        async Task<bool> HasLineAsync()
+        {
+            var path = $"{SearchPath}?limit=1&filter={Uri.EscapeDataString(byField.Arguments[0])}";
+            return (await FindAsync<MatchingLines>(client, path, cancel))?.Lines?.Count > 0;
+        }
+    }
+
+    private static bool IsFilter(string text)
+    {
+        try
+        {
+            _ = LogFilter.Parse(text);
+            return true;
+        }
+        catch (LogQlException)
+        {
+            return false;
+        }
+    }
+
+    private static Correction? FindService(string term, IReadOnlyList<KnownService> services)
+    {
         var named = services.FirstOrDefault(service => service.Name == term || service.Name == $"{term}.service");
         if (named is not null) return new Correction("the service", CreateArgument("service", named.Name));
         // The lines of a container need not have a container label, but they always have a service.
@@ -52,21 +111,22 @@ internal static class FilterHints
         return owner is null ? null : new Correction("that container's service", CreateArgument("service", owner.Name));
     }
 
-    private static async Task<IReadOnlyList<KnownService>> ListServicesAsync(
-        AdminClient client, CancellationToken cancel)
+    /// <summary>Asks within the caller's tenant, where the suggested command will search.</summary>
+    private static async Task<T?> FindAsync<T>(AdminClient client, string path, CancellationToken cancel)
+        where T : class
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(TimeMax);
+        var tenant = client.Screen.Caller.Tenant;
+        if (tenant is not null) path = QueryHelpers.AddQueryString(path, "tenant", tenant);
         try
         {
-            return (await client.GetAsync<KnownServices>($"{ServicesPath}?brief=true", timeout.Token)).Services ?? [];
+            return await client.GetAsync<T>(path, cancel);
         }
         catch (Exception failure)
             when (failure is OperationCanceledException or AdminRefusalException or HttpRequestException)
         {
-            return []; // the result does not depend on a hint
+            return null; // the result does not depend on a hint
         }
     }
 
-    private sealed record Correction(string Subject, string Argument);
+    private sealed record Correction(string Subject, params string[] Arguments);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
@@ -12,7 +13,7 @@ namespace Weir.Node.Operations.Search;
 /// stands around one.</summary>
 internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
-    public const string Path = "/api/v1/logs";
+    public const string Path = FilterHints.SearchPath;
 
     private const long Minute = 60 * UnixNanoseconds.PerSecond;
 
