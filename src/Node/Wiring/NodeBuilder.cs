@@ -135,7 +135,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     }
 
     private ComponentState FitRemedies(ComponentState component) =>
-        IsPromtail() ? component with { Health = component.Health.FitToPromtail() } : component;
+        component with { Health = component.Health.FitTo(component.Id, IsPromtail()) };
 
     private NodeSearch CreateSearch(
         SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list) =>

@@ -51,6 +51,13 @@ public sealed class PrometheusServer : IAsyncDisposable
         }
     }
 
+    public async Task ReconfigureAsync(string configuration)
+    {
+        await LeaveAsync();
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "prometheus.yml"), configuration);
+        await ReturnAsync();
+    }
+
     /// <summary>Ends it as an operator does.</summary>
     public async Task LeaveAsync()
     {

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.Node.Operations.Search;
 using Weir.Protocol.Time;
-using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
@@ -10,23 +9,7 @@ namespace Weir.Node.Tests.Faults;
 [Trait("Kind", "Wording")]
 public sealed partial class PromtailRemedyTests : FaultTrial
 {
-    /// <summary>Codes and areas for components and settings that no Promtail file has.</summary>
-    private static readonly string[] OnlyInAlloy =
-    [
-        "destination.left_out", "lane.tenant_held", "loss.backlog_dropped", "loss.pod_log_removed",
-        "alert.", "exporter.", "revision.", "scrape.", "telemetry.",
-    ];
-
     private string LogPath => Path.Combine(Folder.FullName, "it's.log");
-
-    [Fact]
-    public void No_remedy_names_a_setting_of_the_Alloy_syntax_without_the_conversion()
-    {
-        var unfit = FaultCatalogue.All.Where(kind => !OnlyInAlloy.Any(kind.Code.StartsWith)
-            && AlloySetting().IsMatch((kind.PromtailRemedy ?? kind.Remedy).Split(FaultText.Convert)[0]));
-
-        Assert.False(unfit.Any(), $"Without a PromtailRemedy: {string.Join(' ', unfit)}");
-    }
 
     [Fact]
     public async Task Lines_that_are_too_far_behind_arrive_after_adding_the_printed_comment()

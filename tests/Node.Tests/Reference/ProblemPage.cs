@@ -14,7 +14,7 @@ internal static class ProblemPage
         `weir status` prints a code with each problem. Codes are stable across releases, and the wording is not.
         [Health](../health.md) explains the levels. In the remedies below, words in upper case stand for values, and
         parts in square brackets are printed only where they apply.
-        With a Promtail file, they name its settings instead.
+        In `weir status`, they name the settings of the affected component, or of a Promtail file.
 
         """;
 
@@ -27,8 +27,7 @@ internal static class ProblemPage
             page.Append($"\n## {area.Key}\n\n| code | level | meaning | remedy |\n|---|---|---|---|\n");
             foreach (var kind in area)
             {
-                var remedy = FaultText.Render(
-                    kind.Remedy.Replace("[[", @"\[").Replace("]]", @"\]"), name => name.ToUpperInvariant());
+                var remedy = FaultText.Render(kind.Remedy.Replace("[[", @"\[").Replace("]]", @"\]"), Describe);
                 var section = kind.Runbook.ToLowerInvariant().Replace(' ', '-');
                 page.Append($"| `{kind.Code}` | {kind.Level.ToString().ToLowerInvariant()} | {kind.Meaning} | ")
                     .Append($"{remedy.Replace("|", @"\|")} ([runbook](../runbook.md#{section})) |\n");
@@ -37,4 +36,7 @@ internal static class ProblemPage
 
         return page.ToString();
     }
+
+    private static string Describe(string name) => name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal)
+        ? SettingNames.Find(name) : name.ToUpperInvariant();
 }

@@ -31,7 +31,8 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
         }
         catch (InvalidDataException mistake)
         {
-            if (context.Response.HasStarted) await ProgressEvents.SendAsync(context, ProgressEvents.Failure, mistake.Message);
+            if (context.Response.HasStarted)
+                await ProgressEvents.SendAsync(context, ProgressEvents.Failure, mistake.Message);
             else await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)

@@ -1,3 +1,4 @@
+using Weir.Protocol.Fragments;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
@@ -10,8 +11,13 @@ internal sealed class DeadLetterProblems : IProblemKind
     {
         // What is refused now is the lane's problem.
         if (facts.DeadLetters is not { Kept: > 0 and var kept, RefusedLately: 0 }) yield break;
-        yield return Problem.Create(
-            RejectionFaults.DeadLetters.Create().With("count", kept), "", "dead letters", "deadletters", null);
+        // The letters can be of any destination, and only those of loki.write need a setting before a resend.
+        var hasLines = facts.Destinations.Any(destination => FragmentKinds.Of(destination.Id) == FragmentKind.LokiPush);
+        var writers = facts.Shown.Where(member => member.IsWriter).ToList();
+        var fault = RejectionFaults.DeadLetters.Create().With("count", kept).With("has_lines", hasLines)
+            .With(Fault.Promtail, writers.Exists(writer => writer.State.IsPromtail));
+        var remedy = fault.RemedyParts with { ReloadsWriters = facts.Shown.Count > 1 || writers.Count == 0 };
+        yield return Problem.Create(fault, "", "dead letters", "deadletters", null).WithRemedy(remedy);
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>

@@ -67,7 +67,9 @@ internal sealed class LaneProblems : IProblemKind
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var fault = Judge(lane, parts.Any(IsStuck), parts.Sum(part => part.RefusedLately)) with { Subject = lane.Id };
         if (parts.Any(IsFarBehind)) fault = fault with { Level = FaultLevel.Error };
-        fault = fault.With(Fault.Promtail, facts.HasPromtailClient(lane));
+        var hasWriters = facts.Shown.Any(member => member.IsWriter && member.Id != lane.Node);
+        fault = fault.FitTo(lane.Destination, facts.HasPromtailClient(lane));
+        if (fault.Kind == RejectionFaults.StreamLimit) fault = AddGuardFacts(fault, facts, lane, hasWriters);
         fault = BacklogAdvice.AddFacts(fault.With("has_tenant", lane.Tenant.Length > 0), facts, lane, parts);
         // A writer must not send its reader to a writer.
         if (LaneErrors.IsWithheld(fault) && facts.Shown.Any(member => member.IsWriter))
@@ -76,8 +78,7 @@ internal sealed class LaneProblems : IProblemKind
             fault, facts.Names.Of(lane.Node), $"lane {lane.Destination} → {NameEndpoint(lane)}", $"lanes/{lane.Id}",
             oldest > TimeSpan.Zero ? facts.Now - oldest : null);
         var remedy = RemedyText.Create(fault.RemedyTemplate + LaneFaults.Alternatives, fault);
-        var hasWriters = facts.Shown.Any(member => member.IsWriter && member.Id != lane.Node);
-        var reloadsWriters = lane.IsWriterError || (hasWriters && fault.Kind == RejectionFaults.TooFarBehind);
+        var reloadsWriters = lane.IsWriterError || (hasWriters && lane.RefusedLately > 0);
         return problem.WithRemedy(remedy with { ReloadsWriters = reloadsWriters }) with
         {
             Title = $"delayed delivery to {NameEndpoint(lane)}",
@@ -86,6 +87,12 @@ internal sealed class LaneProblems : IProblemKind
             Impact = DescribeImpact(lane, parts.Sum(part => part.BacklogBytes), oldest),
         };
     }
+
+    /// <summary>The guard runs where lines are collected, and changes only certain dead letters in that node's spool.
+    /// </summary>
+    private static Fault AddGuardFacts(Fault fault, ClusterFacts facts, LaneView lane, bool hasWriters) => fault
+        .With("has_writers", hasWriters || facts.HasBroker).With("needs_alloy", facts.RunsPromtailFile(lane.Node))
+        .With("keeps_labels", facts.HasBroker);
 
     private static string DescribeImpact(LaneView lane, long backlogBytes, TimeSpan oldest)
     {

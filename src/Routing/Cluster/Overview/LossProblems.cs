@@ -32,7 +32,7 @@ internal sealed class LossProblems : IProblemKind
         from member in facts.Members
         from fault in member.State.Spool?.Losses.Select(FaultMessages.Read) ?? []
         where member.IsLive || GetNumber(fault, "until_ms") > facts.Now.ToUnixTimeMilliseconds()
-        select (member.Id, fault.With(Fault.Promtail, member.State.IsPromtail));
+        select (member.Id, fault.FitTo(fault.Subject, member.State.IsPromtail));
 
     /// <summary>A ledger row without a node is the sum of several, and can repeat the losses of newer ones.</summary>
     private static IEnumerable<(string Node, Fault Fault)> ReadLedger(ClusterFacts facts)

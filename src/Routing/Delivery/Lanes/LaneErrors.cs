@@ -31,11 +31,13 @@ internal static partial class LaneErrors
     {
         var fault = lane.State != LaneState.Orphaned ? lane.Fault
             : CreateOrphaned(LanePauses.IdOf(lane.Lane), lane.Lane.Endpoint).With("fragments", lane.BacklogFragments);
+        var remedy = fault?.FitTo(lane.Lane.Destination, isPromtail: false).Remedy;
+        var promtailRemedy = fault?.FitTo(lane.Lane.Destination, isPromtail: true).Remedy;
         return (DestinationFaults.LaneFailing.Create(lane.Lane.Endpoint) with { Level = level })
             .With("tenant", lane.Lane.Tenant)
             .With("code", fault?.Code).With("cause", fault?[Answer] is "" ? fault.Cause : lane.LastError)
-            .With("promtail_remedy", fault?.Kind.PromtailRemedy is null ? "" : fault.With(Fault.Promtail, true).Remedy)
-            .With("remedy", fault?.Remedy).With("is_kept", lane is { RefusedLately: 0, DroppedEntries: 0 });
+            .With("promtail_remedy", promtailRemedy == remedy ? "" : promtailRemedy)
+            .With("remedy", remedy).With("is_kept", lane is { RefusedLately: 0, DroppedEntries: 0 });
     }
 
     /// <summary>Formats a response. Only the title of an HTML page is kept.</summary>

@@ -42,6 +42,8 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             var fault = kind.Create().With("is_partial", isPartial)
                 .With(LaneErrors.Answer, $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer})");
             var earlier = _kinds.Find(tally => tally.Fault.Kind == kind);
+            if (kind == RejectionFaults.StreamLimit)
+                fault = fault.With("keeps_labels", isLookedUp || earlier?.Fault["keeps_labels"].Length > 0);
             if (earlier is not null) _kinds.Remove(earlier);
             _kinds.Insert(0, new Tally(fault, (earlier?.Entries ?? 0) + entries, _bucket));
         }

@@ -39,7 +39,7 @@ internal static class DestinationFaults
     {
         Meaning = "The destination has no endpoint, and all of its sources also feed a destination that has one.",
         Cause = "it has no endpoint, so its data is dropped and counted while other destinations continue",
-        Remedy = "add an endpoint, or remove it from forward_to",
+        Remedy = "add an endpoint, or remove it from {own_receivers}",
     };
 
     public static readonly FaultKind TenantsFileUnusable = new("destination.tenants_file_unusable", FaultLevel.Error)
@@ -69,7 +69,7 @@ internal static class DestinationFaults
         Meaning = "The data has more active tenants than `max_tenants` allows.",
         Cause = "max_tenants is reached: entries of additional tenants go to the default tenant, or become dead "
             + "letters if tenant entries or tenant_label are used",
-        Remedy = "check stage.tenant and tenant_label, or raise max_tenants",
+        Remedy = "check {own_tenant}, or raise max_tenants",
         PromtailRemedy = "check the tenant stages, or " + FaultText.Convert + "raise max_tenants",
     };
 

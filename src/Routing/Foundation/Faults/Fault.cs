@@ -15,6 +15,9 @@ internal sealed record Fault(FaultKind Kind, string Subject)
     /// <summary>The fact which says that the configuration to change is a Promtail file.</summary>
     public const string Promtail = "is_promtail";
 
+    /// <summary>The fact with the component whose <see cref="SettingNames"/> the remedy uses.</summary>
+    public const string Owner = "owner_id";
+
     public string Code => Kind.Code;
 
     /// <summary>Differs from the kind's only where the effect varies, as with an outage that has just begun.</summary>
@@ -63,6 +66,11 @@ internal sealed record Fault(FaultKind Kind, string Subject)
 
     /// <summary>Adds a fact that only selects an optional part of a template.</summary>
     public Fault With(string name, bool isSet) => With(name, isSet ? "true" : null);
+
+    /// <summary>Makes the remedy name the settings of a component, in the syntax of its configuration.</summary>
+    /// <param name="component">Its id, or that of one of its destinations.</param>
+    public Fault FitTo(string component, bool isPromtail) =>
+        With(Owner, component[(component.LastIndexOf('/') + 1)..]).With(Promtail, isPromtail);
 
     /// <summary>Keeps the first fault of each code and counts the others, so that a report has a bounded size.
     /// </summary>

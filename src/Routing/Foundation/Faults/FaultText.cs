@@ -49,7 +49,13 @@ internal static partial class FaultText
         return isArgument ? ShellWord.Quote(value) : Format(value, format);
     });
 
-    private static string Find(Fault fault, string name) => name == "subject" ? fault.Subject : fault[name];
+    private static string Find(Fault fault, string name) => name switch
+    {
+        "subject" => fault.Subject,
+        _ when name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal) =>
+            SettingNames.Find(name, fault[Fault.Owner], fault[Fault.Promtail].Length > 0),
+        _ => fault[name],
+    };
 
     private static string SelectParts(string template, Func<string, string> find) =>
         OptionalPart().Replace(template, part =>

@@ -60,7 +60,7 @@ internal static class FileFaults
     {
         Meaning = "A target has no path, or a malformed glob.",
         Cause = "[[{error}]][[a target has no {label}]]",
-        Remedy = "set __path__ to a file path or a valid glob, then `weir reload`",
+        Remedy = "set {own_path} to a file path or a valid glob, then `weir reload`",
     };
 
     public static readonly FaultKind Hidden = new("file.hidden", FaultLevel.Error)
@@ -83,8 +83,7 @@ internal static class FileFaults
     {
         Meaning = "A target names a directory.",
         Cause = "[[{subject}: ]]it is a directory",
-        Remedy = "select the files in it with a glob in local.file_match",
-        PromtailRemedy = "select the files in it with a glob in __path__",
+        Remedy = "select the files in it with a glob in {own_glob}",
         Summary = Unread,
     };
 

@@ -7,7 +7,7 @@ internal static class KubernetesFaults
     {
         Meaning = "The component has no cluster to connect to, or cannot load its kubeconfig or certificates.",
         Cause = "{error}",
-        Remedy = "run Weir in a pod with a service account, or correct kubeconfig_file or api_server",
+        Remedy = "run Weir in a pod with a service account[[, or correct {own_api_client}]]",
     };
 
     public static readonly FaultKind Unreachable = new("kubernetes.unreachable", FaultLevel.Error)

@@ -9,9 +9,10 @@ internal static class LaneFaults
         + "about {full_in:time}]]";
 
     /// <summary>Follows the remedy of any problem of a lane.</summary>
-    public const string Alternatives = "[[{can_drop:if}; to keep other endpoints current, give this one backlog { "
-        + "when_full = \"drop_oldest\" }]][[{can_discard:if}; to discard the backlog instead: `weir lanes discard "
-        + "{subject} --force`]][[{withheld:if}; the endpoint is configured on the writers: @" + AskAWriter + "]]";
+    public const string Alternatives = "[[{can_drop:if}; to keep other endpoints current, give this one "
+        + "{own_backlog} { when_full = \"drop_oldest\" }]]"
+        + "[[{can_discard:if}; to discard the backlog instead: `weir lanes discard {subject} --force`]]"
+        + "[[{withheld:if}; the endpoint is configured on the writers: @" + AskAWriter + "]]";
 
     /// <summary>Writers of 0.3.0 look for these words in the last error of a host's lane.</summary>
     public const string AskAWriter = "`weir status` on a writer says more";

@@ -6,6 +6,21 @@ internal static class RejectionFaults
     private const string Section = "WeirEntriesRefused";
     private const string Resend = "then `weir deadletters resend --all`";
 
+    /// <summary>By the time of a resend, a stream has newer lines, and Loki rejects those an hour behind them.
+    /// </summary>
+    private const string ShardAndResend = "[[{own_time_sharding}, run `weir reload`, ]]" + Resend;
+
+    private const string ShardIfOld =
+        "; to resend lines that are over an hour old, {own_time_sharding}, and run `weir reload`";
+
+    private const string LokiSharding = "set time_sharding_enabled: true under shard_streams in Loki's limits_config, ";
+
+    /// <summary>For rejections that only Loki makes. Over OTLP, it has to shard by itself.</summary>
+    private const string ResendToLoki = "[[{own_time_sharding:unless}" + LokiSharding + "]]" + ShardAndResend;
+
+    private const string RaiseStreams =
+        "these dead letters keep their labels, so raise Loki's max_global_streams_per_user if you need them";
+
     private const string Rejected = "[[{rejected:if}the endpoint rejected ]][[{rejected:if}{is_partial:if}some of "
         + "]][[{rejected:entry|entries} in the last 5 minutes: ]]{answer}"
         + "[[{is_mixed:if}; some have other reasons, which the dead letters show]]";
@@ -14,7 +29,7 @@ internal static class RejectionFaults
     {
         Meaning = "Entries were rejected for a reason that has no code of its own.",
         Cause = Rejected,
-        Remedy = "`weir deadletters` shows each response; fix the cause, " + Resend,
+        Remedy = "`weir deadletters` shows each response; fix the cause[[" + ShardIfOld + "]]; " + Resend,
         Runbook = Section,
     };
 
@@ -22,7 +37,7 @@ internal static class RejectionFaults
     {
         Meaning = "The data has more active tenants than `max_tenants` allows.",
         Cause = Rejected,
-        Remedy = "check stage.tenant and tenant_label, or raise max_tenants; `weir deadletters` shows the entries",
+        Remedy = "check {own_tenant}, or raise max_tenants; `weir deadletters` shows the entries",
         PromtailRemedy = "check the tenant stages, or " + FaultText.Convert
             + "raise max_tenants; `weir deadletters` shows the entries",
         Runbook = Section,
@@ -32,8 +47,7 @@ internal static class RejectionFaults
     {
         Meaning = "The pipeline sets a tenant id that cannot be sent, or that the endpoint rejects.",
         Cause = Rejected,
-        Remedy = "change the tenant id where it is set, such as in stage.tenant: use ASCII letters, digits, - and _",
-        PromtailRemedy = "change the tenant id in tenant_id or the tenant stage: use ASCII letters, digits, - and _",
+        Remedy = "change the tenant id where it is set, such as in {own_tenant}: use ASCII letters, digits, - and _",
         Runbook = Section,
     };
 
@@ -41,8 +55,8 @@ internal static class RejectionFaults
     {
         Meaning = "The tenant has reached the endpoint's limit of active series.",
         Cause = Rejected,
-        Remedy = "the endpoint rejects new series at the tenant's series limit: `weir series` shows where they come "
-            + "from; drop series with write_relabel_config, or raise the limit",
+        Remedy = "the endpoint rejects new series at the tenant's series limit[[{own_series_guard:if}: `weir series` "
+            + "shows where they come from]]; drop series with {own_filter}, or raise the limit",
         Runbook = Section,
     };
 
@@ -50,10 +64,17 @@ internal static class RejectionFaults
     {
         Meaning = "The tenant has reached Loki's limit of active streams.",
         Cause = Rejected,
-        Remedy = "labels create too many streams: move those with many values to structured metadata "
-            + "(cardinality_guard { action = \"demote\" } in loki.write)[[{rejected:if}; " + Resend + "]]",
-        PromtailRemedy = "labels create too many streams: move those with many values to a structured_metadata "
-            + "stage[[{rejected:if}; then `weir deadletters resend --all`]]",
+        Remedy = "labels create too many streams: [[{needs_alloy:if}" + FaultText.Convert + "]]"
+            + "[[add {own_guard} { action = \"demote\" } to loki.write]]"
+            + "[[{own_guard:if}{has_writers:if} on the hosts, and reload them]]"
+            + "[[{own_guard:if}{has_writers:unless}, and run `weir reload`]]"
+            + "[[{own_guard:unless}remove resource attributes with many values in an otelcol.processor.transform]]; "
+            + "[[{own_guard:if}{keeps_labels:unless}wait about 30 minutes, until Loki has freed the idle streams]]"
+            + "[[{own_guard:if}{keeps_labels:if}" + RaiseStreams + "]][[{own_guard:unless}" + RaiseStreams + "]]; "
+            + ResendToLoki,
+        PromtailRemedy = "labels create too many streams: move those with many values to a structured_metadata stage; "
+            + RaiseStreams + "; " + ResendToLoki + "[[{keeps_labels:unless}; if you cannot raise the limit, "
+            + FaultText.Convert + "add cardinality_guard { action = \"demote\" } before the resend]]",
         Runbook = Section,
     };
 
@@ -61,7 +82,8 @@ internal static class RejectionFaults
     {
         Meaning = "Loki responds with status 260: its operator has blocked ingestion.",
         Cause = Rejected,
-        Remedy = "ingestion is blocked for this tenant: contact the endpoint's operator; " + Resend,
+        Remedy = "ingestion is blocked for this tenant: contact the endpoint's operator; when it is lifted, "
+            + ResendToLoki,
         Runbook = Section,
     };
 
@@ -70,7 +92,8 @@ internal static class RejectionFaults
         Meaning = "The timestamps are too far in the future.",
         Cause = Rejected,
         Remedy = "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`); "
-            + "if they are ahead by hours, correct the sender's time zone, or the location of the timestamp stage",
+            + "if they are ahead by hours, correct the sender's time zone[[, or {own_time_zone}]]; to deliver "
+            + "them with these timestamps, wait until that time, " + Resend,
         Runbook = Section,
     };
 
@@ -78,11 +101,8 @@ internal static class RejectionFaults
     {
         Meaning = "The entries are much older than the newest entry of their stream.",
         Cause = Rejected,
-        Remedy = "set time_sharding = true in the endpoint block, run `weir reload`, " + Resend + "; if several "
-            + "hosts or replicas send this stream, add a label that tells them apart, such as host",
-        PromtailRemedy = "add the comment line \"# weir: time_sharding: true\" to the Promtail file, run `weir "
-            + "reload`, then `weir deadletters resend --all`; if several hosts or replicas send this "
-            + "stream, add a label that tells them apart, such as host",
+        Remedy = ResendToLoki + "; if several hosts or replicas send this stream, add a label that tells them apart, "
+            + "such as host",
         Runbook = Section,
     };
 
@@ -90,8 +110,8 @@ internal static class RejectionFaults
     {
         Meaning = "OTLP log records are much older than the newest entry of their stream in Loki.",
         Cause = Rejected,
-        Remedy = "set time_sharding_enabled: true under shard_streams in Loki's limits_config, " + Resend + "; if "
-            + "several replicas send this stream, give each its own service.instance.id",
+        Remedy = LokiSharding + Resend
+            + "; if several replicas send this stream, give each its own service.instance.id",
         Runbook = Section,
     };
 
@@ -100,7 +120,7 @@ internal static class RejectionFaults
         Meaning = "Loki rejected lines that it may have stored all the same, as after a kill during their push.",
         Cause = Rejected,
         Remedy = "Loki may have these lines: with read access, Weir looks them up for four hours and counts the stored "
-            + "ones as delivered; if `weir deadletters` still lists some then, `weir deadletters resend --all`",
+            + "ones as delivered; if `weir deadletters` still lists some after that, " + ResendToLoki,
         Runbook = Section,
     };
 
@@ -108,7 +128,7 @@ internal static class RejectionFaults
     {
         Meaning = "The timestamps are older than the endpoint accepts.",
         Cause = Rejected,
-        Remedy = "if you need these lines, raise Loki's reject_old_samples_max_age, " + Resend + "; otherwise, "
+        Remedy = "if you need these lines, raise Loki's reject_old_samples_max_age; " + ResendToLoki + "; otherwise, "
             + "if `weir deadletters` lists no others that you need, `weir deadletters discard --all`; if they are not "
             + "really old, check the host's clock",
         Runbook = Section,
@@ -128,8 +148,8 @@ internal static class RejectionFaults
     {
         Meaning = "Entries that were rejected more than five minutes ago are still kept.",
         Cause = "{count:dead letter} with entries that endpoints permanently rejected",
-        Remedy = "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
-            + "`weir deadletters discard --all` deletes them",
+        Remedy = "`weir deadletters` lists them with the reasons[[{has_lines:if}" + ShardIfOld + "]]; "
+            + "`weir deadletters resend --all` sends them again, `weir deadletters discard --all` deletes them",
         Runbook = Section,
     };
 }

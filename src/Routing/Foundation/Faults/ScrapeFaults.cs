@@ -14,14 +14,14 @@ internal static class ScrapeFaults
     {
         Meaning = "A target sends no complete response within scrape_timeout.",
         Cause = "a target cannot be scraped: {subject}: {error}",
-        Remedy = "check the target's load and the network, or raise scrape_timeout",
+        Remedy = "check the target's load and the network, or raise {own_scrape_timeout}",
     };
 
     public static readonly FaultKind Rejected = new("scrape.rejected", FaultLevel.Warning)
     {
         Meaning = "A target responds with a status other than 200.",
         Cause = "a target cannot be scraped: {subject}: {error}",
-        Remedy = "check metrics_path, the credentials and the target's log",
+        Remedy = "check {own_metrics_path}, the credentials and the target's log",
     };
 
     public static readonly FaultKind InvalidResponse = new("scrape.invalid_response", FaultLevel.Warning)
@@ -42,7 +42,7 @@ internal static class ScrapeFaults
     {
         Meaning = "A job has more targets than target_limit, so none is scraped.",
         Cause = "a target cannot be scraped: {subject}: {error}",
-        Remedy = "raise target_limit, or drop targets with discovery.relabel",
+        Remedy = "raise {own_target_limit}, or drop targets with {own_target_rules}",
     };
 
     public static readonly FaultKind Hung = new("scrape.hung", FaultLevel.Error)
@@ -64,7 +64,7 @@ internal static class ScrapeFaults
     {
         Meaning = "A response has duplicate series, or timestamps that are out of range.",
         Cause = "{subject}: {error}",
-        Remedy = "correct the target's metrics; for wrong timestamps, set honor_timestamps = false",
+        Remedy = "correct the target's metrics; for wrong timestamps, set {own_scrape_time}",
     };
 
     public static readonly FaultKind Blocked = new("scrape.blocked", FaultLevel.Error)

@@ -55,11 +55,11 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
         return new Health(state, worst.Message, worst.Since ?? now) { Faults = all };
     }
 
-    /// <summary>The same, with the remedies for a node that runs a Promtail file.</summary>
-    internal Health FitToPromtail()
+    /// <summary>The same, with the remedies for this component and the syntax of its configuration.</summary>
+    internal Health FitTo(string component, bool isPromtail)
     {
-        if (Faults.All(fault => fault.Kind.PromtailRemedy is null)) return this;
-        var faults = Faults.Select(fault => fault.With(Fault.Promtail, true));
+        if (!Faults.Any(fault => fault.Kind.NamesOwnSettings)) return this;
+        var faults = Faults.Select(fault => fault.Kind.NamesOwnSettings ? fault.FitTo(component, isPromtail) : fault);
         return (this with { Faults = [] }).Add(faults, Since) with { State = State, Since = Since };
     }
 

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Weir.Node.Destinations;
+using Weir.Protocol.Otlp;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -52,6 +53,17 @@ public sealed class RealLoki : IDisposable
         using var client = new LokiPushClient(
             new() { Url = new Uri(_http.BaseAddress!, path), Timeout = Signals.Patience }, new(), TimeProvider.System);
         return await client.PushAsync([body], tenant, default);
+    }
+
+    /// <summary>Sends an uncompressed request to the OTLP endpoint.</summary>
+    public async Task<PushAnswer> ExportAsync(byte[] request, string tenant)
+    {
+        using var content = new ByteArrayContent(request);
+        content.Headers.Add("Content-Type", "application/x-protobuf");
+        content.Headers.Add("X-Scope-OrgID", tenant);
+        using var response = await (await ConnectAsync()).PostAsync("otlp/v1/logs", content);
+        var hasStatus = RpcStatus.TryRead(await response.Content.ReadAsByteArrayAsync(), out var status);
+        return ScriptedPushClient.Status((int)response.StatusCode, hasStatus ? status.Message : "");
     }
 
     public async Task<HttpClient> ConnectAsync()
@@ -180,6 +192,7 @@ public sealed class RealLoki : IDisposable
           max_decompressed_size: {{DecompressedBytesMax}}
         ingester:
           lifecycler: {min_ready_duration: 0s}
+          flush_check_period: 1s
           wal: {enabled: false}
         query_scheduler: {use_scheduler_ring: false}
         runtime_config: {file: overrides.yaml, period: 200ms}

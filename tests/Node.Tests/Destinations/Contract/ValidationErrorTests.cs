@@ -12,6 +12,7 @@ using Weir.Routing.Delivery.Writers.Backends.Loki;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
+using Weir.Support.Otlp;
 
 namespace Weir.Node.Tests.Destinations.Contract;
 
@@ -91,11 +92,22 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
 
         var size = Decode(request, isOtlp: true)[0].Metadata;
 
-        Assert.Equal(new MetadataSize(10, 155), size);
+        Assert.Equal(new MetadataSize(12, 182), size);
         if (!NeedsAttribute.Has(Need.Loki)) return;
         Assert.Contains($"'{size.Bytes}'", await SendAsync("m", "max_structured_metadata_size: 1B", request, true));
         Assert.Contains(
             $"'{size.Pairs}'", await SendAsync("m", "max_structured_metadata_entries_count: 1", request, true));
+    }
+
+    [Fact]
+    [Needs(Need.Loki)]
+    public async Task An_attribute_name_without_a_letter_fails_the_whole_OTLP_request()
+    {
+        var request = TelemetryText.Request(
+            OtlpSignal.Logs, "{'body':{'stringValue':'valid'}},{'attributes':[{'key':'?','value':{'intValue':1}}]}");
+
+        Assert.StartsWith("symbolizer lookup", await SendAsync("name", "", request, isOtlp: true));
+        Assert.Empty(await loki.QueryAsync("name"));
     }
 
     [Fact]
@@ -126,14 +138,10 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
     private async Task<string> SendAsync(string tenant, string limits, byte[] request, bool isOtlp)
     {
         await loki.SetLimitsAsync(tenant, limits);
-        if (!isOtlp) return (await loki.PushAsync(_encoders.CompressToArray(request), tenant)).Detail;
-        using var content = new ByteArrayContent(request);
-        content.Headers.Add("Content-Type", "application/x-protobuf");
-        content.Headers.Add("X-Scope-OrgID", tenant);
-        using var response = await (await loki.ConnectAsync()).PostAsync("otlp/v1/logs", content);
-        Assert.Equal(400, (int)response.StatusCode);
-        Assert.True(RpcStatus.TryRead(await response.Content.ReadAsByteArrayAsync(), out var status));
-        return status.Message;
+        var answer = await (isOtlp
+            ? loki.ExportAsync(request, tenant) : loki.PushAsync(_encoders.CompressToArray(request), tenant));
+        Assert.Equal(400, answer.Status);
+        return answer.Detail;
     }
 
     private PushEntries Decode(byte[] request, bool isOtlp)
@@ -164,13 +172,14 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
 
     private byte[] CreateRecords(long time)
     {
-        return
-        [
-            .. TelemetryText.Request(
-                OtlpSignal.Logs, $"{Create(time, "invalid", "@user=anna,@cart=full")},{Create(_now, "valid", "")}",
-                "@cloud.region=far,@k8s.namespace.name=checkout,@service.name=a"),
-            .. TelemetryText.Request(OtlpSignal.Logs, Create(_now, "other", ""), "@k8s.pod.name=p,@service.name=b"),
-        ];
+        var first = Group(
+            "@cloud.region=far,@k8s.namespace.name=checkout,@service.name=a",
+            $"{Create(time, "invalid", "@user=anna,@cart=full")},{Create(_now, "valid", "")}");
+        var other = Group("@k8s.pod.name=p,@service.name=b", Create(_now, "other", ""));
+        return ShortJson.Parse(OtlpSignal.Logs, $"{{'resourceLogs':[{first},{other}]}}");
+
+        static string Group(string resource, string records) =>
+            $"{{'resource':{{'attributes':[{resource}]}},'scopeLogs':[{{'logRecords':[{records}]}}]}}";
 
         static string Create(long at, string text, string attributes) =>
             $"{{'timeUnixNano':'{at}','body':{{'stringValue':'{text}'}},'attributes':[{attributes}]}}";

@@ -1,26 +1,11 @@
-using System.Text.RegularExpressions;
 using Weir.Node.Terminal;
 using Weir.Routing.Foundation.Faults;
-using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Status;
 
 /// <summary>A command in a remedy runs as it is printed.</summary>
-public sealed partial class RemedyTests
+public sealed class RemedyTests
 {
-    [Fact]
-    [Trait("Kind", "Wording")]
-    public void Every_command_in_the_text_of_a_problem_is_complete()
-    {
-        var commands = Directory.GetFiles(Path.Combine(Repository.Root, "src/Routing/Cluster/Overview"))
-            .SelectMany(File.ReadLines).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
-            .Concat(FaultCatalogue.All.Select(kind => FaultText.Render(kind.Remedy, _ => "1")))
-            .SelectMany(line => Command().Matches(line)).Select(match => match.Groups[1].Value).Distinct().ToList();
-
-        Assert.Contains("reload", commands);
-        Assert.All(commands, command => Assert.Empty(WeirCommand.Create().Parse(command).Errors));
-    }
-
     [Fact]
     public void Commands_reach_the_node_that_was_asked()
     {
@@ -66,7 +51,4 @@ public sealed partial class RemedyTests
     [InlineData("`sudo systemctl restart weir`", false, "`sudo systemctl|restart weir`")]
     public void A_long_command_stays_whole_where_the_terminal_wraps_it(string text, bool mayOverflow, string lines) =>
         Assert.Equal(lines.Split('|'), ProblemText.Wrap(text, 20, mayOverflow));
-
-    [GeneratedRegex("`weir ([^`]+)`")]
-    private static partial Regex Command();
 }

@@ -1,0 +1,75 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>What each kind of component calls the settings that shared remedies refer to. A template inserts one as
+/// <c>{own_timeout}</c>. It is missing for a component without that setting, which leaves out an optional part.
+/// </summary>
+internal static class SettingNames
+{
+    public const string Prefix = "own_";
+
+    private const string Loki = "loki.", RemoteWrite = "prometheus.remote_write", Otel = "otelcol.";
+    private const string OtlpHttp = "otelcol.exporter.otlphttp", Balancer = "otelcol.exporter.loadbalancing";
+    private const string Scrape = "prometheus.scrape", Operator = "prometheus.operator.";
+
+    // The first row whose beginning fits the component applies. Without a component, the first row of the name does.
+    private static readonly Row[] Rows =
+    [
+        new("own_url", [Loki, RemoteWrite], "the endpoint's url", Promtail: "the client's url"),
+        new("own_url", [Balancer], "the resolver block"),
+        new("own_url", [Otel], "the client's endpoint"),
+        new("own_timeout", [Loki, RemoteWrite], "remote_timeout", Promtail: "the client's timeout"),
+        new("own_timeout", [OtlpHttp], "the client's timeout"),
+        new("own_timeout", [Balancer], "the timeout in the otlp block"),
+        new("own_timeout", [Otel], "the exporter's timeout"),
+        new("own_tls", [Loki, RemoteWrite], "the endpoint's tls_config", Promtail: "the client's tls_config"),
+        new("own_tls", [Otel], "the client's tls block"),
+        new("own_proxy", [Loki, RemoteWrite, OtlpHttp], "proxy_url"),
+        new("own_tenant_entry", [Loki, RemoteWrite], "tenant entry", Promtail: ""),
+        new("own_backlog", [Loki, RemoteWrite], "backlog", Promtail: ""),
+        new("own_receivers", [Loki, RemoteWrite], "forward_to"),
+        new("own_receivers", [Otel], "the outputs of other components"),
+        new("own_tenant", [Loki], "stage.tenant or tenant_label", Promtail: "tenant_id or the tenant stage"),
+        new("own_tenant", [RemoteWrite], "tenant_label"),
+        new("own_tenant", [Otel], "the X-Scope-OrgID header"),
+        new("own_filter", [Loki], "stage.drop or stage.sampling", Promtail: "a drop or sampling stage"),
+        new("own_filter", [RemoteWrite], "write_relabel_config"),
+        new("own_filter", [Otel], "otelcol.processor.filter"),
+        new("own_series_guard", [RemoteWrite], "series_guard"),
+        new("own_guard", [Loki], "cardinality_guard"),
+        new("own_time_sharding", [Loki], "set time_sharding = true in the endpoint block",
+            Promtail: "add the comment line \"# weir: time_sharding: true\" to the Promtail file"),
+        new("own_time_zone", [Loki], "the location of the timestamp stage"),
+        new("own_rate_limit", [Loki], "the rate of any stage.limit in its pipeline",
+            Promtail: "readline_rate or the rate of any limit stage"),
+        new("own_incoming_time",
+            ["loki.source.syslog", "loki.source.gelf", "loki.source.api", "loki.source.kafka", "loki.source.heroku",
+                "loki.source.awsfirehose"], "use_incoming_timestamp"),
+        new("own_path", [Loki, "local."], "__path__"),
+        new("own_path", [Otel], "include"),
+        new("own_glob", [Loki, "local."], "local.file_match", Promtail: "__path__"),
+        new("own_glob", [Otel], "include"),
+        new("own_api_client", [Loki, "discovery.", "remote.", Operator], "kubeconfig_file or api_server"),
+        new("own_scrape_timeout", [Scrape], "scrape_timeout"),
+        new("own_scrape_timeout", [Operator], "scrapeTimeout in the resource"),
+        new("own_metrics_path", [Scrape], "metrics_path"),
+        new("own_metrics_path", [Operator], "the path in the resource"),
+        new("own_target_limit", [Scrape], "target_limit"),
+        new("own_target_limit", [Operator], "targetLimit in the resource"),
+        new("own_target_rules", [Scrape], "discovery.relabel"),
+        new("own_target_rules", [Operator], "its relabelings"),
+        new("own_scrape_time", [Scrape], "honor_timestamps = false"),
+        new("own_scrape_time", [Operator], "honorTimestamps: false in the resource"),
+    ];
+
+    /// <param name="component">Its id without a module; "" if it is unknown.</param>
+    /// <returns>"" if the component has no such setting.</returns>
+    public static string Find(string name, string component = "", bool isPromtail = false)
+    {
+        var row = Array.Find(Rows, row => row.Name == name && (component.Length == 0
+            || Array.Exists(row.Components, start => component.StartsWith(start, StringComparison.Ordinal))));
+        return (isPromtail ? row?.Promtail : null) ?? row?.Alloy ?? "";
+    }
+
+    /// <param name="Promtail">Null if it is the same as in Alloy syntax.</param>
+    private sealed record Row(string Name, string[] Components, string Alloy, string? Promtail = null);
+}
