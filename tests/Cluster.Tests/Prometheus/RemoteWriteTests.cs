@@ -165,6 +165,28 @@ public sealed class RemoteWriteTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("1 node_cpu_seconds_total Seconds the CPUs spent in each mode.", endpoint.Metadata);
     }
 
+    [Fact]
+    [Trait("Kind", "Wording")]
+    public async Task Late_samples_arrive_once_after_following_their_remedy()
+    {
+        var url = new Uri(_prometheus.Address, "/api/v1/write");
+        await using var weir = WeirProcess.Start(Write(Samples(url)), Storage);
+        using var current = new SampleSender(url, Series, minutesAgo: 1);
+        await current.SendAsync(1);
+        await _sender.SendAsync(1);
+        await weir.ShowsProblemAsync("rejected.late_samples");
+        var address = (await weir.AddressAsync()).Authority;
+
+        var status = (await WeirCommand.RunAsync("status", "--addr", address)).Output;
+        var setting = status.Split("raise ")[1].Split(' ')[0];
+        await _prometheus.ReconfigureAsync($"storage: {{ tsdb: {{ {setting}: 1h }} }}\n");
+        var resend = status.Split('`').Single(part => part.StartsWith("weir deadletters", StringComparison.Ordinal));
+        Assert.Equal(0, (await WeirCommand.RunAsync(resend.Split(' ')[1..])).ExitCode);
+
+        await _prometheus.UntilAsync("sum(count_over_time(numbered[1h]))", 2 * Series, Patience, () => weir.Log);
+        Assert.Equal("[]", (await WeirCommand.RunAsync("deadletters", "--json", "--addr", address)).Output.Trim());
+    }
+
     private string Storage => Path.Combine(_folder.FullName, "storage");
 
     private string Write(string configuration)

@@ -27,7 +27,8 @@ public sealed class OtlpWarningTests : FaultTrial
         await inlet.SendAsync(
             TelemetryText.Batch(OtlpSignal.Metrics, "{'name':'a','gauge':{'dataPoints':[{'asInt':1}]}}"), default);
 
-        await UntilAsync(code, async () => await CheckAsync() == letters && $"{Output}".Contains($"[{code}]"));
+        await UntilAsync(code, async () => await AskAsync("status") >= 0 && $"{Output}".Contains($"[{code}]"));
+        Assert.Equal(letters, await CheckAsync());
         await UntilAsync("the dead letters", () => Running.Delivery.SpoolUsage.DeadLetters == letters);
         Assert.Equal(1, _endpoint.Requests);
     }

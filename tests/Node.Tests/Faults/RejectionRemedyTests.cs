@@ -68,7 +68,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         }
         """;
 
-    /// <summary><c>LateSamplesTests</c> follows the remedy for samples, with Prometheus.</summary>
+    /// <summary><c>RemoteWriteTests</c> follows the remedy for samples, with Prometheus.</summary>
     [Fact]
     public void Every_remedy_with_a_resend_is_followed() => Assert.Equal(
         FaultCatalogue.All.Where(kind => kind.Remedy.Contains("deadletters resend")).Select(kind => kind.Code).Order(),

@@ -34,6 +34,8 @@ public sealed partial class RemedySettingsTests
           - job_name: a
             syslog: {listen_address: "127.0.0.1:1", idle_timeout: 1m, use_incoming_timestamp: true}
             pipeline_stages: [{structured_metadata: {id: id}}]
+          - job_name: k
+            kubernetes_sd_configs: [{role: pod, api_server: "https://api"}, {role: pod, kubeconfig_file: /k}]
           - job_name: b
             kafka:
               brokers: ["kafka:1"]
@@ -153,7 +155,7 @@ public sealed partial class RemedySettingsTests
     private static string[] ListRaisers(FaultKind kind) =>
         (Array.Find(Raisers, row => row[0].Split(' ').Any(kind.Code.StartsWith))?[1] ?? "").Split(' ');
 
-    /// <summary>With all facts and with each one left out, which selects every optional part.</summary>
+    /// <summary>With all facts, and without each one whose absence selects a part.</summary>
     private static IEnumerable<Rendered> RenderAll() =>
         from kind in FaultCatalogue.All
         from component in ListRaisers(kind)
@@ -163,7 +165,7 @@ public sealed partial class RemedySettingsTests
         let template = bare.RemedyTemplate + (kind == EndpointFaults.Failed ? LaneFaults.Alternatives : "")
         let facts = FactName().Matches(template).Select(name => name.Value).Distinct()
             .Where(name => FactOwners.GetValueOrDefault(name, component) == component).ToList()
-        from absent in facts.Append("")
+        from absent in facts.Where(name => template.Contains($"{{{name}:unless}}")).Append("")
         let fault = facts.Except([absent]).Aggregate(bare, (made, name) => made.With(name, "1"))
         select new Rendered(kind.Code, component, isPromtail, RemedyText.Create(template, fault));
 

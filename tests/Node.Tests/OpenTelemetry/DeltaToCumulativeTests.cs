@@ -159,10 +159,14 @@ public sealed class DeltaToCumulativeTests : IAsyncLifetime
         await using var running = await RunningComponent.StartAsync(exporter, new PrometheusExporterOptions());
         await _component.ApplyAsync(new DeltaToCumulativeOptions { Output = new() { Metrics = [exporter] } }, default);
 
-        await SendAsync(Point(2, "'asInt':1", temporality: temporality), $"@service.name=shop,@{attribute}=1");
-        await SendAsync(Point(3, "'asInt':2", temporality: temporality), $"@service.name=shop,@{attribute}=1");
+        Task CountAsync(int time, int value, int run) => SendAsync(
+            Point(time, $"'asInt':{value}", temporality: temporality).Replace("'sum':{", "'sum':{'isMonotonic':true,"),
+            $"@service.name=shop,@{attribute}={run}");
+
+        await CountAsync(time: 2, value: 1, run: 1);
+        await CountAsync(time: 3, value: 2, run: 1);
         Assert.Empty(_host.Codes);
-        await SendAsync(Point(4, $"'asInt':{second}", temporality: temporality), $"@service.name=shop,@{attribute}=2");
+        await CountAsync(time: 4, second, run: 2);
 
         Assert.Equal(hasNote ? ["telemetry.delta_series_shared"] : [], _host.Codes);
         if (!hasNote) return;

@@ -67,7 +67,7 @@ internal static class FilterHints
         switch (field)
         {
             case "level":
-                return IsFilter(byField.Arguments[0]) ? byField : null;
+                return SelectsLevel(byField.Arguments[0]) ? byField : null;
             case "service":
                 return FindService(value, services);
             case "container" or "unit":
@@ -89,12 +89,11 @@ internal static class FilterHints
         }
     }
 
-    private static bool IsFilter(string text)
+    private static bool SelectsLevel(string text)
     {
         try
         {
-            _ = LogFilter.Parse(text);
-            return true;
+            return LogFilter.Parse(text).Levels != LogFilter.AllLevels;
         }
         catch (LogQlException)
         {
