@@ -59,6 +59,7 @@ public sealed class RemedyTests
         var node = NodeNamed("a");
         var lane = Lane("idle", error, 0, TimeSpan.Zero);
         lane.RefusedLately = 7;
+        if (remedy == "`weir series`") lane.Destination = "prometheus.remote_write.default";
         node.Lanes.Add(lane);
 
         var overview = Of(node);
