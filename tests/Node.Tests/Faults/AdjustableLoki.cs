@@ -53,7 +53,7 @@ internal sealed class AdjustableLoki(RealLoki? real) : IPushClient
         if (real is not null)
         {
             await real.FlushAsync();
-            await real.AwaitMetricAsync($"loki_ingester_memory_streams{{tenant=\"{Tenant}\"}} 0");
+            await real.AwaitMetricAsync(line => line == $"loki_ingester_memory_streams{{tenant=\"{Tenant}\"}} 0");
         }
 
         await SetLimitsAsync(Limits);

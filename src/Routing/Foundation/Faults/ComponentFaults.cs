@@ -49,10 +49,8 @@ internal static class ComponentFaults
             + "ends when nothing unread is older than a minute.",
         Cause = "reading[[ of {subject}]] is {lag:time} behind and has not caught up"
             + "[[: {bytes:bytes} unread]][[: {entries:entry|entries} unread]]",
-        Remedy = "raise the rate of any stage.limit in its pipeline, simplify slow stages, or give Weir more CPU; "
+        Remedy = "[[raise {own_rate_limit}, ]]simplify its pipeline, or give Weir more CPU; "
             + "`weir nodes NODE` shows the lag of each source",
-        PromtailRemedy = "raise readline_rate or the rate of any limit stage, simplify slow stages, or give Weir more"
-            + " CPU; `weir nodes NODE` shows the lag of each source",
         Summary = "{count:source is|sources are} falling behind",
         Effect = HealthEffect.None,
         Runbook = "WeirReadLag",

@@ -16,7 +16,7 @@ internal static class EndpointFaults
         Meaning = "The endpoint's host name cannot be resolved. Like other outages, it is a warning during the first "
             + "minute.",
         Cause = OnPath,
-        Remedy = "check the host name in the endpoint's url, and this node's DNS servers",
+        Remedy = "check the host name in {own_url}, and this node's DNS servers",
         Runbook = Late,
     };
 
@@ -44,7 +44,7 @@ internal static class EndpointFaults
         Cause = OnPath,
         Remedy = "check that the proxy[[ {proxy}]] is running, accepts the user and password in its URL, and allows "
             + "the endpoint's host and port; to connect directly, add the host to NO_PROXY in Weir's environment and "
-            + "restart Weir, or remove proxy_url",
+            + "restart Weir[[, or remove {own_proxy}]]",
         Runbook = Late,
     };
 
@@ -53,10 +53,7 @@ internal static class EndpointFaults
         Meaning = "The endpoint did not respond in time.",
         Cause = OnPath,
         Remedy = "check for a slow or congested uplink, an overloaded server, or a firewall that drops the traffic; "
-            + "Weir sends smaller requests after timeouts, and remote_timeout allows more time",
-        PromtailRemedy = "check for a slow or congested uplink, an overloaded server, or a firewall that drops the "
-            + "traffic; Weir sends smaller requests after timeouts, and the client's timeout allows more "
-            + "time",
+            + "Weir sends smaller requests after timeouts, and {own_timeout} allows more time",
         Runbook = Late,
     };
 
@@ -64,7 +61,7 @@ internal static class EndpointFaults
     {
         Meaning = "The TLS handshake with the endpoint failed.",
         Cause = OnPath,
-        Remedy = "check ca_file and server_name in the endpoint's tls_config, and that the server uses TLS on this "
+        Remedy = "check ca_file and server_name in {own_tls}, and that the server uses TLS on this "
             + "port; if a certificate is outside its validity period, renew it or correct this host's clock",
         Runbook = Late,
     };
@@ -74,7 +71,7 @@ internal static class EndpointFaults
         Meaning = "The endpoint rejects Weir's client certificate or requires one, or it closes the connection right "
             + "after the TLS handshake.",
         Cause = OnPath,
-        Remedy = "set cert_file and key_file in the endpoint's TLS settings to a valid certificate from a CA that the "
+        Remedy = "set cert_file and key_file in {own_tls} to a valid certificate from a CA that the "
             + "server trusts, followed by its intermediates; the server's log has the exact reason",
         Runbook = Late,
     };
@@ -117,8 +114,7 @@ internal static class EndpointFaults
     {
         Meaning = "A rate limit of the endpoint, or `tenant_limits`, has delayed the lane by more than a minute.",
         Cause = "rate limited: {answer}",
-        Remedy = "raise this tenant's rate limit, or send less (stage.drop, stage.sampling)",
-        PromtailRemedy = "raise this tenant's rate limit, or send less with a drop or sampling stage",
+        Remedy = "raise this tenant's rate limit, or send less with {own_filter}",
         Runbook = Late,
     };
 
@@ -126,9 +122,9 @@ internal static class EndpointFaults
     {
         Meaning = "The endpoint responds with 401 or 403.",
         Cause = Returns,
-        Remedy = "check user, password or token of the endpoint[[{has_tenant:if} or its tenant entry (`weir tenants` "
-            + "shows which), and whether they may write for this tenant]], then `weir reload`, or restart Weir if "
-            + "they come from the environment",
+        Remedy = "check user, password or token of the endpoint[[{has_tenant:if} or its {own_tenant_entry} (`weir "
+            + "tenants` shows which)]][[{has_tenant:if}, and whether they may write for this tenant]], then `weir "
+            + "reload`, or restart Weir if they come from the environment",
         Runbook = RefusesNode,
     };
 
@@ -136,7 +132,7 @@ internal static class EndpointFaults
     {
         Meaning = "The endpoint's url leads to a missing path, a redirect or a web page.",
         Cause = Returns,
-        Remedy = "check the endpoint's url, then `weir reload`[[{is_loki:if}: Loki accepts pushes at "
+        Remedy = "check {own_url}, then `weir reload`[[{is_loki:if}: Loki accepts pushes at "
             + "/loki/api/v1/push]]",
         Runbook = RefusesNode,
     };
@@ -161,7 +157,7 @@ internal static class EndpointFaults
     {
         Meaning = "A gateway responds with the same 400 to every request, even to an empty one. The backlog is kept.",
         Cause = Returns,
-        Remedy = "check whether the endpoint needs https in its url, a client certificate in tls_config, or other "
+        Remedy = "check whether the endpoint needs https, a client certificate in {own_tls}, or other "
             + "headers, then `weir reload`",
         Runbook = RefusesNode,
     };
@@ -170,7 +166,7 @@ internal static class EndpointFaults
     {
         Meaning = "The endpoint or a proxy responds with another 4xx status that is not about the data.",
         Cause = Returns,
-        Remedy = "check the endpoint's url, [[{is_format:if}protobuf_message, ]]user and password, then `weir reload`",
+        Remedy = "check {own_url}, [[{is_format:if}protobuf_message, ]]user and password, then `weir reload`",
         Runbook = RefusesNode,
     };
 

@@ -33,7 +33,7 @@ internal static class LossFaults
             + "ends 15 minutes after the last such line.",
         Cause = "the timestamps of {stream}[[ and {others:more stream}]] are {lag:time} behind",
         Remedy = "correct the sender's time zone or clock; if a timestamp stage reads local times, set its location; "
-            + "to use the time of arrival instead, remove that stage or use_incoming_timestamp",
+            + "to use the time of arrival instead, remove that stage[[ or {own_incoming_time}]]",
         Runbook = Section,
     };
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Weir.Node.Destinations;
@@ -18,6 +17,7 @@ public sealed class RealLoki : IDisposable
     public const int DecompressedBytesMax = 64 * 1024;
 
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MetricPatience = TimeSpan.FromSeconds(30);
 
     private const string Overrides = """
         overrides:
@@ -77,17 +77,26 @@ public sealed class RealLoki : IDisposable
     public async Task SetLimitsAsync(string tenant, string limits)
     {
         await ConnectAsync();
-        var overrides = Encoding.UTF8.GetBytes($"{Overrides}\n  {tenant}: {{{limits}}}\n");
-        await File.WriteAllBytesAsync($"{_folder}/next.yaml", overrides);
+        const string Hash = "loki_runtime_config_hash{";
+        var before = await AwaitMetricAsync(line => line.StartsWith(Hash, StringComparison.Ordinal));
+        // The unused tenant changes the hash even if the limits stay.
+        await File.WriteAllTextAsync(
+            $"{_folder}/next.yaml", $"{Overrides}\n  {tenant}: {{{limits}}}\n  t{Guid.NewGuid():N}: {{}}\n");
         File.Move($"{_folder}/next.yaml", $"{_folder}/overrides.yaml", overwrite: true);
-        await AwaitMetricAsync(Convert.ToHexStringLower(SHA256.HashData(overrides)));
+        await AwaitMetricAsync(line => line.StartsWith(Hash, StringComparison.Ordinal) && line != before);
     }
 
-    public async Task AwaitMetricAsync(string part)
+    /// <returns>The first line of Loki's metrics that matches.</returns>
+    public async Task<string> AwaitMetricAsync(Predicate<string> matches)
     {
-        using var late = new CancellationTokenSource(StartPatience);
-        while (!(await _http.GetStringAsync(new Uri("metrics", UriKind.Relative), late.Token)).Contains(part))
-            await Task.Delay(200, late.Token);
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < MetricPatience; await Task.Delay(200))
+        {
+            var page = await _http.GetStringAsync(new Uri("metrics", UriKind.Relative));
+            var found = Array.Find(page.Split('\n'), matches);
+            if (found is not null) return found;
+        }
+
+        lock (_log) throw new TimeoutException($"Loki did not show the metric:\n{_log}");
     }
 
     /// <summary>The lines of a tenant that contain a text.</summary>

@@ -35,7 +35,7 @@ internal static class AnswerFaults
         407 => EndpointFaults.ProxyFailed,
         408 => EndpointFaults.Timeout,
         429 when Rejections.Classify(answer.Detail) == RejectionFaults.StreamLimit => RejectionFaults.StreamLimit,
-        429 => EndpointFaults.RateLimited,
+        429 or AnswerTable.ServiceOverloaded => EndpointFaults.RateLimited,
         >= 500 => EndpointFaults.ServerError,
         _ => EndpointFaults.UnexpectedStatus,
     };
