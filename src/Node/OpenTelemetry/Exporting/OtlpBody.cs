@@ -12,6 +12,9 @@ internal static class OtlpBody
     /// <summary>Of gzip or deflate, with what stands behind the data.</summary>
     private const int HeaderBytesMax = 64;
 
+    private static readonly byte[] EmptyGzip = Convert.FromHexString("1f8b08000000000000ff03000000000000000000");
+    private static readonly byte[] EmptyZlib = Convert.FromHexString("789c030000000001");
+
     /// <summary>The header that names it; "" for none.</summary>
     public static string EncodingOf(OtlpCompression compression) => compression switch
     {
@@ -76,6 +79,8 @@ internal static class OtlpBody
         var packed = ArrayPool<byte>.Shared.Rent(head + request.Count + request.Count / 8 + HeaderBytesMax);
         var target = new MemoryStream(packed) { Position = head };
         using (var stream = Open(target, encoding)) stream.Write(request);
+        // The runtime writes nothing for no input, which Go's servers cannot decompress.
+        if (target.Position == head) target.Write(encoding == "gzip" ? EmptyGzip : EmptyZlib);
         return new ArraySegment<byte>(packed, 0, (int)target.Position);
     }
 
