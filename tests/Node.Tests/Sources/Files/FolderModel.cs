@@ -50,6 +50,8 @@ internal sealed class FolderModel
     /// <summary>The indexes of the <see cref="Lines"/> that no file has any more.</summary>
     public HashSet<int> Destroyed { get; } = [];
 
+    public int Replacements { get; private set; }
+
     public bool HasOldFolder => _rotatedLog != Log;
 
     public string Log => _folder + "a.log";
@@ -105,7 +107,11 @@ internal sealed class FolderModel
     /// <summary>All workers reopen their log.</summary>
     public void EndLateWrites() => _renamed = 0;
 
-    private void ReplaceWithLongerCopy() => _files.Replace(Log, _files.Read(Log) + NextLines([]));
+    public void ReplaceWithLongerCopy()
+    {
+        Replacements++;
+        _files.Replace(Log, _files.Read(Log) + NextLines([]));
+    }
 
     private void WriteNeighbours()
     {

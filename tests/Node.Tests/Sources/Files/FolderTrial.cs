@@ -92,6 +92,7 @@ internal sealed class FolderTrial : IAsyncDisposable
             || _files.Positions.Durable.Any(position => PathRecord.Parse(position)?.OldFolder is not null);
         var destroys = _random.Next(4) == 0 && isSearched;
         var lastRead = Log.Modified;
+        var replacements = _model.Replacements;
         if (isBlocked) await BlockAsync();
         if (isStopped) await StopAsync();
         // A closed file is only watched with inotify, and until Weir stops.
@@ -115,7 +116,14 @@ internal sealed class FolderTrial : IAsyncDisposable
         }
 
         _files.Receiver.Reopen();
-        if (_random.Next(3) == 0) StepOn(); // it overtakes the start, or the catching up
+        // A start in the middle of copytruncate would find two equal copies of a replaced file, and read both.
+        var mayCopy = !isStopped || replacements == _model.Replacements;
+        if (_random.Next(3) == 0) // a step overtakes the start, or the catching up
+        {
+            if (mayCopy) StepOn();
+            else _model.Take(_model.Append, _model.Rename, _model.ReplaceWithLongerCopy);
+        }
+
         if (!destroys || isBlocked) return BlindSpot.None;
         if (isStopped) return BlindSpot.ReplacedWhileStopped;
         return Log.Modified - lastRead >= UnixNanoseconds.PerSecond ? BlindSpot.QuietTruncation : BlindSpot.None;

@@ -121,6 +121,49 @@ public sealed class LongerCopyTests : IAsyncLifetime
         await ExpectAsync("one edited two");
     }
 
+    [Fact]
+    public async Task An_unread_file_that_is_replaced_during_a_stop_is_no_loss()
+    {
+        await RotateWhileBlockedAsync();
+        await Files.StopAsync();
+        await Files.KillAsync();
+
+        Files.Replace("a.log", "waiting\nmore\n");
+        await Files.StartAsync("a.log");
+
+        await ExpectAsync("two waiting more");
+    }
+
+    [Fact]
+    public async Task The_age_of_a_copy_hides_no_archive_of_an_unread_file()
+    {
+        await RotateWhileBlockedAsync();
+        var thaw = new TaskCompletionSource();
+        Files.FileSystem.Freeze = thaw.Task;
+
+        Files.Compress("a.log.1", keepsTime: false);
+        Files.Rewrite("a.log.2", "waiting\n");
+        Files.Rewrite("a.log", "new\n");
+        Files.Compress("a.log.2", keepsTime: false);
+        Files.Replace("a.log", "new\nmore\n");
+        thaw.SetResult();
+        Files.Receiver.Reopen();
+
+        await ExpectAsync("one two waiting new more");
+    }
+
+    private async Task RotateWhileBlockedAsync()
+    {
+        await StartAsync("one\n");
+        var waiting = Files.Receiver.WaitingCount;
+        Files.Receiver.Close();
+        Files.Write("a.log", "two\n");
+        await Files.Receiver.UntilAsync(() => Files.Receiver.WaitingCount > waiting, "a send that waits");
+        Files.Move("a.log", "a.log.1");
+        Files.Rewrite("a.log", "waiting\n");
+        await Files.UntilShownAsync("the new file", state => state is { Size: 8, Position: 0 });
+    }
+
     private async Task StartAsync(string text)
     {
         Files.Write("a.log", text);

@@ -40,6 +40,9 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>The size of the file when it was opened.</summary>
     public long InitialSize { get; } = file.Facts.Size;
 
+    /// <summary>When its first file was created. A copy in which it continues is younger.</summary>
+    public long Born { get; } = file.Facts.Born;
+
     public FileIdentity Identity => File.Identity;
 
     public ILogsInlet Inlet { get; private set; } = inlet;

@@ -86,7 +86,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
             .Concat(_files.Where(file => !file.IsDiscarded).Select(file => (file.Sequence, file.Read)))
             .OrderBy(one => one.Sequence).ToList();
         var last = all.FindLastIndex(one => one.Read.Offset > 0);
-        var nextBorn = last + 1 < all.Count ? all[last + 1].Read.Place.Born : 0;
+        var nextBorn = last + 1 < all.Count ? GetBirth(all[last + 1].Sequence, all[last + 1].Read) : 0;
         if (last < 0) return new PathHistory(since, CompressedAfter: nextBorn);
         var (sequence, read) = all[last];
         if (_files.Find(file => file.Sequence == sequence && !file.IsGone)?.File is not { } open)
@@ -272,6 +272,9 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
             files.Insert(next < 0 ? files.Count : next, archive);
         }
     }
+
+    private long GetBirth(long sequence, in ReadPart read) =>
+        _files.Find(file => file.Sequence == sequence)?.Born ?? read.Place.Born;
 
     private bool TryFinish(Generation file)
     {

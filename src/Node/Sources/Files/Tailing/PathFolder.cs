@@ -105,7 +105,10 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
 
         bool IsCopy(Sibling file)
         {
-            if (file.Kinship is not (Kinship.Backup or Kinship.Rotated) || !IsWrittenSince(file, since)) return false;
+            var isLongerCopy = file.Path == path.Name && !read.IsFrom(file.Facts)
+                && seen.Tail.Length > 0 && file.Facts.Size > seen.Offset;
+            var isCandidate = isLongerCopy || file.Kinship is Kinship.Backup or Kinship.Rotated;
+            if (!isCandidate || !IsWrittenSince(file, since)) return false;
             using var opened = TryOpen(file, out _, claims: false);
             return opened is not null && seen.IsIn(opened);
         }
