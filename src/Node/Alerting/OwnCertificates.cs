@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Weir.Node.Alerting.Rules;
@@ -19,31 +18,55 @@ internal sealed class OwnCertificates(TimeProvider time)
     private static readonly TimeSpan ReadEvery = TimeSpan.FromMinutes(1);
     private static readonly HostCheckOptions Defaults = new();
 
-    /// <summary>By a component's options, so a changed component is read at once.</summary>
-    private readonly ConditionalWeakTable<object, Reading> _readings = [];
+    private readonly Lock _gate = new();
 
+    /// <summary>By component id. Each pass replaces it.</summary>
+    private volatile Dictionary<string, Reading> _readings = [];
+
+    /// <summary>The latest pass over the files. Nothing in a node waits for it, because a mount can hang.</summary>
+    public Task Pass { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Adds the notes of the last finished pass, and starts another if one is due.</summary>
     public IReadOnlyList<ComponentState> AddNotes(IReadOnlyList<ComponentState> components)
+    {
+        lock (_gate)
+        {
+            if (Pass.IsCompleted && components.Any(IsStale)) Pass = Task.Run(() => ReadAll(components));
+        }
+
+        return [.. components.Select(AddNote)];
+    }
+
+    private bool IsStale(ComponentState component) => !_readings.TryGetValue(component.Id, out var reading)
+        || !ReferenceEquals(reading.Options, component.Options) || time.GetElapsedTime(reading.At) >= ReadEvery;
+
+    private ComponentState AddNote(ComponentState component) =>
+        _readings.TryGetValue(component.Id, out var reading) && reading.Notes.Count > 0
+            ? component with { Health = component.Health.Add(reading.Notes, reading.Since) } : component;
+
+    private void ReadAll(IReadOnlyList<ComponentState> components)
     {
         var alerting = components.Select(component => component.Options).OfType<AlertingOptions>().FirstOrDefault();
         var days = (alerting?.HostChecks ?? Defaults).CertificateDays;
-        return days == 0 ? components : [.. components.Select(component => AddNote(component, days))];
+        var readings = new Dictionary<string, Reading>();
+        foreach (var component in components)
+            readings[component.Id] = IsStale(component) ? Read(component, days) : _readings[component.Id];
+        _readings = readings;
     }
 
-    private ComponentState AddNote(ComponentState component, int days)
+    private Reading Read(ComponentState component, int days)
     {
-        if (component.Options is not { } options) return component;
-        if (!_readings.TryGetValue(options, out var reading) || time.GetElapsedTime(reading.At) >= ReadEvery)
+        List<Fault> notes = [];
+        if (days > 0 && component.Options is { } options)
         {
             var loaded = (component.Component as ILoadedOptions)?.LoadedOptions ?? [];
-            var notes = loaded.Prepend(options).SelectMany(FindSources).Distinct().Take(CertificatesMax)
-                .Select(source => Check(source, days)).OfType<Fault>().ToList();
-            var since = reading?.Notes.Count > 0 ? reading.Since : time.GetUtcNow();
-            reading = new Reading(time.GetTimestamp(), notes, since);
-            _readings.AddOrUpdate(options, reading);
+            var sources = loaded.Prepend(options).SelectMany(FindSources).Distinct().Take(CertificatesMax);
+            notes.AddRange(sources.Select(source => Check(source, days)).OfType<Fault>());
         }
 
-        return reading.Notes.Count == 0
-            ? component : component with { Health = component.Health.Add(reading.Notes, reading.Since) };
+        var before = _readings.GetValueOrDefault(component.Id);
+        var since = before?.Notes.Count > 0 ? before.Since : time.GetUtcNow();
+        return new Reading(component.Options, time.GetTimestamp(), notes, since);
     }
 
     private static IEnumerable<Source> FindSources(object? block)
@@ -52,10 +75,10 @@ internal sealed class OwnCertificates(TimeProvider time)
         if (block is IEnumerable<object> repeated) return repeated.SelectMany(FindSources);
         var schema = RecordSchema.Of(block.GetType());
         var below = schema.Blocks.Values.SelectMany(slot => FindSources(slot.Get(block)));
-        var source = new Source(Read("cert_file"), Read("cert_pem"));
+        var source = new Source(Get("cert_file"), Get("cert_pem"));
         return source.Path.Length + source.Pem.Length > 0 ? below.Prepend(source) : below;
 
-        string Read(string name) => schema.Arguments.GetValueOrDefault(name)?.Get(block) as string ?? "";
+        string Get(string name) => schema.Arguments.GetValueOrDefault(name)?.Get(block) as string ?? "";
     }
 
     private Fault? Check(Source source, int days)
@@ -85,5 +108,5 @@ internal sealed class OwnCertificates(TimeProvider time)
     private sealed record Source(string Path, string Pem);
 
     /// <param name="At">A timestamp of the monotonic clock.</param>
-    private sealed record Reading(long At, List<Fault> Notes, DateTimeOffset Since);
+    private sealed record Reading(object? Options, long At, List<Fault> Notes, DateTimeOffset Since);
 }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Weir.Node.Alerting;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
@@ -46,7 +48,25 @@ public sealed class OwnCertificateTests : FaultTrial
 
         await StartAsync(Expand(Client + more));
 
-        Assert.Equal(isDue, HasNote);
+        var certificates = new OwnCertificates(Time);
+        certificates.AddNotes(Running.Graph.Components);
+        await certificates.Pass;
+        var faults = certificates.AddNotes(Running.Graph.Components).SelectMany(component => component.Health.Faults);
+        Assert.Equal(isDue, faults.Any(fault => fault.Code == Code));
+    }
+
+    [Fact]
+    public async Task A_file_that_hangs_does_not_delay_the_status()
+    {
+        var path = $"{Folder.FullName}/own.crt";
+        using (var mkfifo = Process.Start("mkfifo", [path])) await mkfifo.WaitForExitAsync();
+        // Reads wait until this writer is closed.
+        await using var writer = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+
+        await StartAsync(Expand(Client)).WaitAsync(Signals.Patience);
+
+        await ExpectHealthyAsync().WaitAsync(Signals.Patience);
+        File.Delete(path);
     }
 
     private string Expand(string text) => text.Replace('\'', '"').Replace("FOLDER", Folder.FullName);
