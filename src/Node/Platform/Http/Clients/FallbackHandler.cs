@@ -7,12 +7,16 @@ namespace Weir.Node.Platform.Http.Clients;
 /// <summary>Chooses how a request connects. In two cases, Weir's first choice is not what Go's client does, and users
 /// depend on each: a <c>Host</c> header names the TLS server, and some settings tunnel plain HTTP through the proxy. If
 /// the first choice is refused, nothing has been sent, and the request is repeated in Go's way.</summary>
-internal sealed class FallbackHandler(HttpClientOptions options, HttpMessageHandler inner) : DelegatingHandler(inner)
+internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider time, HttpMessageHandler inner)
+    : DelegatingHandler(inner)
 {
     /// <summary>With more servers, all are tried anew.</summary>
     private const int ServersMax = 4096;
 
-    private readonly ConcurrentDictionary<string, Choice> _choices = new(concurrencyLevel: 1, capacity: 1);
+    /// <summary>After this time, the first choice is tried again.</summary>
+    private static readonly TimeSpan FallbackLifetime = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<string, Decision> _choices = new(concurrencyLevel: 1, capacity: 1);
     private readonly string _serverName = options.Tls?.ServerName ?? "";
     private readonly bool _hasConnectHeaders = options.Proxy.ConnectHeaders.Count > 0;
 
@@ -48,18 +52,24 @@ internal sealed class FallbackHandler(HttpClientOptions options, HttpMessageHand
     {
         var url = request.RequestUri!;
         var server = $"{url.Scheme}://{url.Authority}";
-        var choice = _choices.GetValueOrDefault(server);
+        var choice = Recall(server);
         if (choice != Choice.Fallback)
         {
-            try
+            var first = await TryFirstAsync(request, isSecure, choice, cancel);
+            if (first is null && isSecure)
             {
-                var first = await base.SendAsync(request, cancel);
-                if (choice != Choice.First) Remember(server, Choice.First);
-                return first;
+                // An outage also fails the handshake. The name is the cause only if it fails again after the URL's
+                // name has worked.
+                await ConnectionTest.RunAsync(url, options, cancel);
+                new ConnectionAttempt().AttachTo(request);
+                first = await TryFirstAsync(request, isSecure, choice, cancel);
             }
-            catch (HttpRequestException failure) when (isSecure ? IsWrongName(failure, choice) : IsNoTunnel(failure))
+
+            if (first is not null)
             {
-                // Continues in Go's way.
+                // With AlwaysSendsHost, both ways share their connections, so a response proves nothing.
+                if (choice != Choice.First && !options.AlwaysSendsHost) Remember(server, Choice.First);
+                return first;
             }
         }
 
@@ -78,6 +88,20 @@ internal sealed class FallbackHandler(HttpClientOptions options, HttpMessageHand
         }
     }
 
+    /// <returns>Null if the connection was refused, and Go's way may work.</returns>
+    private async Task<HttpResponseMessage?> TryFirstAsync(
+        HttpRequestMessage request, bool isSecure, Choice choice, CancellationToken cancel)
+    {
+        try
+        {
+            return await base.SendAsync(request, cancel);
+        }
+        catch (HttpRequestException failure) when (isSecure ? IsWrongName(failure, choice) : IsNoTunnel(failure))
+        {
+            return null;
+        }
+    }
+
     /// <summary>A server that does not know a name presents another certificate, sends an alert or hangs up. Once it
     /// has known the name, its failures must not divert data to another virtual host.</summary>
     private static bool IsWrongName(HttpRequestException failure, Choice choice) =>
@@ -87,9 +111,18 @@ internal sealed class FallbackHandler(HttpClientOptions options, HttpMessageHand
     private static bool IsNoTunnel(HttpRequestException failure) =>
         failure is ProxyException { Refusal: not TunnelRefusal.None };
 
+    private Choice Recall(string server)
+    {
+        if (!_choices.TryGetValue(server, out var decision)) return Choice.Untried;
+        var hasExpired = decision.Choice == Choice.Fallback && time.GetElapsedTime(decision.At) >= FallbackLifetime;
+        return hasExpired ? Choice.Untried : decision.Choice;
+    }
+
     private void Remember(string server, Choice choice)
     {
         if (_choices.Count >= ServersMax) _choices.Clear();
-        _choices[server] = choice;
+        _choices[server] = new Decision(choice, time.GetTimestamp());
     }
+
+    private sealed record Decision(Choice Choice, long At);
 }

@@ -37,7 +37,7 @@ public static class HttpClients
     internal static HttpMessageHandler CreateHandler(
         HttpClientOptions options, TimeProvider time, bool pings = false, ReadTick? tick = null)
     {
-        var connections = new FallbackHandler(options, new ConnectionsHandler(options, pings) { Tick = tick });
+        var connections = new FallbackHandler(options, time, new ConnectionsHandler(options, pings) { Tick = tick });
         HttpMessageHandler handler = new CredentialsHandler(Credentials.From(options, time), options, connections);
         return options.FollowRedirects ? new RedirectHandler(handler) : handler;
     }

@@ -6,11 +6,13 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
 
-/// <summary>The parts of a <see cref="Transport"/> in which probes differ from other clients.</summary>
+/// <summary>The parts of a <see cref="Transport"/> in which clients, probes and connection tests differ.</summary>
 internal interface IConnector
 {
     /// <summary>Sets how connections are kept and responses are read.</summary>
-    void Configure(SocketsHttpHandler sockets);
+    void Configure(SocketsHttpHandler sockets)
+    {
+    }
 
     Task<IPAddress[]> ResolveAsync(DnsEndPoint target, CancellationToken cancel) =>
         AddressRace.ResolveAsync(target.Host, cancel);

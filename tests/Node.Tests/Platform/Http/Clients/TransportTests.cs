@@ -16,6 +16,7 @@ namespace Weir.Node.Tests.Platform.Http.Clients;
 public sealed class TransportTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-transport-").FullName;
+    private readonly ManualTime _time = new();
     private readonly TcpListener _peer = new(IPAddress.Loopback, 0);
 
     public TransportTests() => _peer.Start();
@@ -69,7 +70,7 @@ public sealed class TransportTests : IDisposable
     [Theory]
     [InlineData(false, "localhost")]
     [InlineData(true, "logs.test")]
-    public async Task A_Host_header_that_the_server_does_not_know_is_tried_once(bool isOpenTelemetry, string host)
+    public async Task A_Host_header_that_the_server_does_not_know_gives_way(bool isOpenTelemetry, string host)
     {
         List<string?> asked = [];
         await using var server = await StartAsync(name =>
@@ -82,8 +83,50 @@ public sealed class TransportTests : IDisposable
         await client.GetStringAsync(server.Url);
         await client.GetStringAsync(server.Url);
 
-        Assert.Equal(["logs.test", "localhost", "localhost"], asked);
+        Assert.Equal(["logs.test", "localhost", "logs.test", "localhost", "localhost"], asked);
         Assert.Equal([host, host], server.Seen.Select(request => $"{request.Headers.Host}".Split(':')[0]));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task An_outage_at_the_start_sends_nothing_to_another_virtual_host(int failures)
+    {
+        await using var server = await StartAsync(
+            name => failures-- > 0 ? throw new IOException("reloading") : name == "logs.test" ? "named" : "plain");
+        using var client = CreateWithHost(isOpenTelemetry: false);
+
+        await Record.ExceptionAsync(() => client.GetStringAsync(server.Url));
+        await client.GetStringAsync(server.Url);
+
+        Assert.All(server.Seen, request => Assert.Equal("logs.test", $"{request.Headers.Host}"));
+    }
+
+    [Fact]
+    public async Task A_Host_header_is_tried_again_later()
+    {
+        var certificate = "plain";
+        await using var server = await StartAsync(name => name == "logs.test" ? certificate : "plain");
+        using var client = CreateWithHost(isOpenTelemetry: false);
+        await client.GetStringAsync(server.Url);
+
+        certificate = "named";
+        _time.Advance(TimeSpan.FromMinutes(1));
+        await client.GetStringAsync(server.Url);
+
+        Assert.Equal("logs.test", $"{server.Seen.Last().Headers.Host}");
+    }
+
+    [Fact]
+    public async Task A_connection_test_uses_the_server_name()
+    {
+        await using var server = await StartAsync(_ => "named");
+        var tls = new TlsOptions { CaFile = $"{_folder}/root.crt", ServerName = "logs.test" };
+
+        await ConnectionTest.RunAsync(server.Url, new() { Tls = tls }, default);
+
+        Assert.Empty(server.Seen);
     }
 
     [Fact]
@@ -146,7 +189,7 @@ public sealed class TransportTests : IDisposable
         }
     }
 
-    private static HttpClient Create(HttpClientOptions options) => HttpClients.Create(options, TimeProvider.System);
+    private HttpClient Create(HttpClientOptions options) => HttpClients.Create(options, _time);
 
     private HttpClient CreateWithHost(bool isOpenTelemetry)
     {
