@@ -112,6 +112,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(SeriesProgress))]
 [JsonSerializable(typeof(ServicesAnswer))]
 [JsonSerializable(typeof(Services.ServiceList))]
+[JsonSerializable(typeof(BuiltInAnswer))]
 [JsonSerializable(typeof(KnownServices))]
 [JsonSerializable(typeof(MatchingLines))]
 [JsonSerializable(typeof(StoreUsageAnswer))]

@@ -22,6 +22,7 @@ internal static partial class RulesCommand
             var answer = await client.GetAsync<RulesAnswer>(RuleRoutes.Path, token);
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
             else Print(answer, client.Screen);
+            if (answer.Rules.Count == 0 && !parsed.GetValue(json)) await BuiltInHint.PrintAsync(client, token);
             return ExitCodes.Done;
         }, cancel));
         return command;

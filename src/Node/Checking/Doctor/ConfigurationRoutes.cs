@@ -1,5 +1,6 @@
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
@@ -43,11 +44,25 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
             return;
         }
 
+        if (context.Request.Query["built_in"] == "true")
+        {
+            await AdminServer.JsonAsync(context, new BuiltInAnswer(ExportBuiltIn(inForce.Files)));
+            return;
+        }
+
         var onDisk = path is null ? inForce
             : await ComponentTrial.RunAsync(reader().ReadPath(path), Scratch, context.RequestAborted);
         await AdminServer.JsonAsync(context, new ConfigurationAnswer(
             path ?? Name, state.InForceSince, onDisk.Plans is not null,
             Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)]));
+    }
+
+    /// <summary>The token for the node's own store changes at each start, and a file needs none.</summary>
+    private static string? ExportBuiltIn(IReadOnlyList<SourceFile> files)
+    {
+        var lines = Shown(Find(files, BuiltInConfiguration.Name))?.Split('\n');
+        return lines is null ? null
+            : string.Join('\n', lines.Where(line => !line.Contains("bearer_token", StringComparison.Ordinal)));
     }
 
     private static List<ConfigurationFile> Compare(

@@ -143,7 +143,9 @@ internal sealed class PatternsCommand
         if (FindStage(parsed, answer) is not { } stage) return printer.PrintUnknown(id, answer.Basis);
         query = query.Add("id", id).Add("expression", stage.Expression)
             .Add("keep", stage.Keep.ToString(CultureInfo.InvariantCulture));
-        return printer.Print(await client.GetAsync<StageAnswer>(PatternRoutes.StagePath + query, cancel));
+        var exitCode = printer.Print(await client.GetAsync<StageAnswer>(PatternRoutes.StagePath + query, cancel));
+        await BuiltInHint.PrintAsync(client, cancel);
+        return exitCode;
     }
 
     private string? GetId(ParseResult parsed) => parsed.GetValue(_drop) ?? parsed.GetValue(_sample);

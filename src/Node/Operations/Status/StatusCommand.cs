@@ -94,6 +94,7 @@ internal static class StatusCommand
                 firing = firing.PrintFindings(client.Screen, isFirst: false);
             firing.Print(overview.Problems, client.Screen);
             ProblemText.PrintNotes(overview, client.Screen);
+            if (overview.Problems.Count + overview.Notes.Count > 0) await BuiltInHint.PrintAsync(client, cancel);
         }
         else
         {

@@ -20,8 +20,18 @@ internal static class ConfigCommand
         new("config", "Plan, apply and roll back the configuration of managed hosts.")
         {
             plan, new ApplyCommand(review).Create(), CreatePause(), CreateResume(), CreateStatus(), CreateHistory(),
-            CreateRollback(),
+            CreateRollback(), CreateExport(),
         };
+
+    private static Command CreateExport() => Asking(
+        new Command("export", "Print a running node's built-in configuration, as the start of your own file."),
+        async (_, client, cancel) =>
+        {
+            var answer = await client.GetAsync<BuiltInAnswer>(BuiltInHint.Path, cancel);
+            await client.Output.WriteAsync(answer.BuiltIn ?? throw new AdminRefusalException(
+                "the node already has a configuration of its own, or runs a release before 0.8.0"));
+            return ExitCodes.Done;
+        });
 
     private static Command CreatePause() => Asking(
         new Command("pause", "Give the running rollout to no further hosts. Hosts on trial finish it."),
