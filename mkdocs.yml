@@ -43,6 +43,7 @@ nav:
       - Contents: README.md
       - What Weir is: project/README.md
       - first-hour.md
+      - compose.md
       - install.md
       - coming-from/promtail.md
       - coming-from/alloy.md

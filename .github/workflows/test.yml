@@ -59,7 +59,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        example: [single, fleet]
+        example: [standalone, single, fleet]
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     steps:

@@ -90,12 +90,17 @@ printf '#!/bin/sh\ncp -a "/made$1" "$1"\n' > "$copy/deploy/package/publish.sh"
 
 import_runtime
 add_build "$binary" "$work/files/made/weir"
-[ "$example" = single ] || add_build "${WEIR_WRITER_BINARY:-$ordinary}" "$work/files/made/weir-writer"
+[ "$example" != fleet ] || add_build "${WEIR_WRITER_BINARY:-$ordinary}" "$work/files/made/weir-writer"
 build_image local/sdk
-build_loki
-cp "$(command -v prometheus)" "$work/files/server"
-build_image "$(find_image prom/prometheus)" 'RUN install -d -o 65534 /prometheus' 'USER 65534' 'ENTRYPOINT ["/server"]'
-build_image "$(find_image grafana/grafana)" 'CMD ["sleep", "3600"]'
+if [ "$example" = standalone ]; then
+  sed -i "s|/var/run/docker.sock|$socket|" "$copy/deploy/compose/standalone/init.sh"
+  rm -f "$copy/deploy/compose/standalone/.env"
+else
+  build_loki
+  cp "$(command -v prometheus)" "$work/files/server"
+  build_image "$(find_image prom/prometheus)" 'RUN install -d -o 65534 /prometheus' 'USER 65534' 'ENTRYPOINT ["/server"]'
+  build_image "$(find_image grafana/grafana)" 'CMD ["sleep", "3600"]'
+fi
 
 # On a busy machine, the kernel would give all containers together the CPU time of one process.
 shares=/sys/fs/cgroup/cpu/$(basename "$work")/cpu.shares

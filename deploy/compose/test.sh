@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Starts an example with real Compose. A container's lines must arrive once, also across a recreation of Weir, the
 # status must be green, and no alert may fire.
-#   deploy/compose/test.sh single|fleet           in an isolated engine, with the images of stand-ins.sh; needs root
-#   deploy/compose/test.sh single|fleet --pull    on this machine's engine, with the real images
+#   deploy/compose/test.sh EXAMPLE           in an isolated engine, with the images of stand-ins.sh; needs root
+#   deploy/compose/test.sh EXAMPLE --pull    on this machine's engine, with the real images
 # shellcheck disable=SC2317 # await and trap call functions by name
 set -euo pipefail
-example=${1:?usage: deploy/compose/test.sh single|fleet [--pull]} pull=${2:-}
+example=${1:?usage: deploy/compose/test.sh standalone|single|fleet [--pull]} pull=${2:-}
 source=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d /tmp/weir-compose.XXXXXX)
 engine=$work/$(basename "$work")
@@ -37,14 +37,16 @@ await() {
 compose() { docker compose "$@" > "$work/compose.log" 2>&1 || fail "compose $*: $(tail -30 "$work/compose.log")"; }
 get() { docker exec "$talker" wget -q -O - "http://$1"; }
 say() { docker exec "$talker" sh -c "seq $1 $2 | sed 's/^/row-/' > /proc/1/fd/1"; }
-has_rows() {
-  get "loki:3100/loki/api/v1/query_range?limit=1000&query=%7Bcontainer=%22$talker%22%7D" \
-    | grep -o 'row-[0-9]*' | cut -d - -f 2 | sort -n | diff - <(seq "$1") | head -5
+read_rows() {
+  if [ "$example" = standalone ]; then weir logs "container=$talker" --limit 1000
+  else get "loki:3100/loki/api/v1/query_range?limit=1000&query=%7Bcontainer=%22$talker%22%7D"
+  fi
 }
+has_rows() { read_rows | grep -o 'row-[0-9]*' | cut -d - -f 2 | sort -n | diff - <(seq "$1") | head -5; }
 has_samples() { get 'prometheus:9090/api/v1/query?query=up' | grep '"value"'; }
 
 talker=$COMPOSE_PROJECT_NAME-talker
-if [ "$example" = single ]; then
+if [ "$example" != fleet ]; then
   collector=weir
   weir() { docker compose exec -T weir weir "$@"; }
 else
@@ -68,16 +70,22 @@ fi
 
 DOCKER_GROUP=$(stat -c %g "$socket")
 export DOCKER_GROUP
+[ "$example" != standalone ] || ./init.sh > /dev/null
 compose up --build -d
 docker run -d --name "$talker" --network "${COMPOSE_PROJECT_NAME}_default" "$box" sleep 3600 > /dev/null
 say 1 100
 await has_rows 100
+if [ "$example" = standalone ]; then # continues with a configuration file, as in docs/compose.md
+  weir config export > "$work/config.alloy"
+  sed "s|  run |&/etc/weir/config.alloy |; s|^    volumes:|&\n      - $work/config.alloy:/etc/weir/config.alloy:ro|" compose.yaml > "$work/own.yaml"
+  export COMPOSE_FILE=$PWD/compose.yaml:$work/own.yaml
+  sed -i '/group_add:/d' "$work/own.yaml" # Compose appends to this list
+fi
 compose stop "$collector"
 say 101 200
 compose up -d --force-recreate --no-deps "$collector"
 say 201 300
 await has_rows 300
-await has_samples
 await weir status --check
 weir status | tee "$work/status"
 ! grep systemctl "$work/status" || fail "a remedy for systemd"
@@ -85,6 +93,13 @@ weir status | tee "$work/status"
 # The state of the machine is not the example's.
 weir alerts > "$work/alerts"
 ! grep ^firing "$work/alerts" | grep -vE 'DiskSpaceLow|DiskInodesLow|OutOfMemoryKill' || fail "Weir has alerts"
+if [ "$example" = standalone ]; then
+  await weir services "$COMPOSE_PROJECT_NAME" --check
+  ! weir config export || fail "the built-in configuration still runs"
+  exit 0
+fi
+
+await has_samples
 rulers=(prometheus:9090)
 if [ -n "$pull${WEIR_LOKI:-}" ]; then
   rulers+=(loki:3100/prometheus)

@@ -19,7 +19,7 @@ public sealed partial class ComposeTests
     public static TheoryData<string> ComposeFiles => [.. Files("compose.yaml")];
 
     public static TheoryData<string> ComposeFilesWithExporters =>
-        [.. Files("compose.yaml").Where(path => path != "compose/tenants/compose.yaml")];
+        [.. Files("compose.yaml").Except(["compose/tenants/compose.yaml", "compose/standalone/compose.yaml"])];
 
     [Theory]
     [MemberData(nameof(Configurations))]

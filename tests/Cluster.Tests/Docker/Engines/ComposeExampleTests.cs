@@ -6,6 +6,7 @@ namespace Weir.Cluster.Tests.Docker.Engines;
 public sealed class ComposeExampleTests
 {
     [Theory]
+    [InlineData("standalone")]
     [InlineData("single")]
     [InlineData("fleet")]
     public Task An_example_delivers_across_a_recreation_and_raises_no_alarm(string example) =>
