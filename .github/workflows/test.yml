@@ -11,6 +11,10 @@ on:
         default: all
 permissions:
   contents: read
+concurrency:
+  # In a called workflow, github.workflow is the caller's name, so a push cancels neither the long tests nor a release.
+  group: test-${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
 jobs:
   test:
     strategy:
@@ -32,6 +36,13 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.nuget/packages
+            ~/.npm
+          # A cache is written only once, and the parts download different packages.
+          key: packages-${{ matrix.part }}-${{ hashFiles('global.json', '*/*/packages.lock.json', 'tests/**/package-lock.json') }}
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
