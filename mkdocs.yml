@@ -108,6 +108,8 @@ nav:
       - reference/api.md
       - reference/config-doctor.md
       - reference/pipeline-tests.md
+      - reference/rollouts.md
+      - reference/alert-rules.md
       - Logs:
           - Files: reference/files.md
           - reference/syslog.md
