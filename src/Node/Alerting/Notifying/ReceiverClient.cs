@@ -58,7 +58,7 @@ internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClien
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         try
         {
-            await ConnectionTest.RunAsync(UserInfo.Without(receiver.Url), receiver.Options.Http, either.Token);
+            await ConnectionTest.RunAsync(UserInfo.Without(receiver.Url), receiver.Options.Http, time, either.Token);
             return null;
         }
         catch (Exception failure)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
@@ -9,31 +9,30 @@ namespace Weir.Node.Platform.Http.Clients;
 /// </summary>
 internal sealed class ConnectionTest : IConnector
 {
-    private bool _isConnected;
+    private volatile bool _isConnected;
 
     /// <exception cref="HttpRequestException">There is no connection.</exception>
-    public static async Task RunAsync(Uri server, HttpClientOptions options, CancellationToken cancel)
+    public static async Task RunAsync(
+        Uri server, HttpClientOptions options, TimeProvider time, CancellationToken cancel)
     {
         var test = new ConnectionTest();
+        var transport = new Transport(options.Proxy, new TlsMaterial(options.Tls ?? new TlsOptions()), test);
+        using var client = new HttpMessageInvoker(new FallbackHandler(options, time, transport));
+        using var request = new HttpRequestMessage(HttpMethod.Head, server);
         try
         {
-            var transport = new Transport(options.Proxy, new TlsMaterial(options.Tls ?? new TlsOptions()), test);
-            using var client = new HttpMessageInvoker(new FallbackHandler(options, TimeProvider.System, transport));
-            using var request = new HttpRequestMessage(HttpMethod.Head, server);
             using var response = await client.SendAsync(request, cancel);
         }
         catch (HttpRequestException) when (test._isConnected)
         {
-            // The runtime connects only for a request, which has ended before its first byte.
-        }
-        catch (ComponentException unusable)
-        {
-            throw new CredentialException(unusable.Message);
+            // The runtime connects only for a request, and NoteReady has ended that before its first byte.
         }
     }
 
-    public Task<Stream> ConnectAsync(DnsEndPoint target, IPAddress[] addresses, CancellationToken cancel) =>
-        Dialer.DialAsync(addresses, target.Port, tick: null, cancel);
+    public void Configure(SocketsHttpHandler sockets) => sockets.PooledConnectionLifetime = TimeSpan.Zero;
+
+    public async Task<Stream> ConnectAsync(DnsEndPoint target, IPAddress[] addresses, CancellationToken cancel) =>
+        new NetworkStream(await AddressRace.ConnectAsync(addresses, target.Port, cancel), ownsSocket: true);
 
     public void NoteReady(SslStream? secure)
     {

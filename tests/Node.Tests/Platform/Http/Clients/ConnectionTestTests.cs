@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Weir.Node.Platform.Http.Clients;
-using Weir.Routing.Configuration.Http;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Platform.Http.Clients;
@@ -14,7 +13,7 @@ public sealed class ConnectionTestTests
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
 
-        await ConnectionTest.RunAsync(new Uri($"http://{server.LocalEndpoint}/hook"), new HttpClientOptions(), default);
+        await ConnectionTest.RunAsync(new($"http://{server.LocalEndpoint}/hook"), new(), TimeProvider.System, default);
 
         using var accepted = await server.AcceptSocketAsync().WaitAsync(Signals.Patience);
         Assert.Equal(0, await accepted.ReceiveAsync(new byte[1]).WaitAsync(Signals.Patience));
@@ -22,5 +21,5 @@ public sealed class ConnectionTestTests
 
     [Fact]
     public Task A_closed_port_fails() => Assert.ThrowsAsync<HttpRequestException>(() =>
-        ConnectionTest.RunAsync(new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), new HttpClientOptions(), default));
+        ConnectionTest.RunAsync(new($"http://127.0.0.1:{LoopbackPort.Pick()}"), new(), TimeProvider.System, default));
 }
