@@ -90,14 +90,14 @@ internal sealed class ContainerLives(EngineRecord record)
                 TakeExit(GetOrAdd(id, owner, at), classified, at);
                 break;
             // A container that is stopped while it waits for its restart has no further exit.
-            case "stop" when known is not null && (known.HasFailed() || known.Phase == ContainerPhase.Restarting):
+            case "stop" when known?.Phase is ContainerPhase.Crashed or ContainerPhase.Restarting:
                 SetPhase(known, ContainerPhase.Ended, at);
                 break;
             case "destroy" or "remove":
                 record.Containers.Remove(id);
                 break;
             default:
-                return message.Action == "oom";
+                return message.Action is "oom" or "stop";
         }
 
         if (_changed.Count >= ContainersMax) _changed.Clear();
