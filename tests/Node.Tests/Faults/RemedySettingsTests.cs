@@ -108,7 +108,7 @@ public sealed partial class RemedySettingsTests
         "limits_config", "shard_streams", "time_sharding_enabled", "reject_old_samples_max_age",
         "max_global_streams_per_user", "out_of_order_time_window", "past_grace_period", "prometheus.yml", "add_vhost",
         "set_permissions", "quorum_status", "node_exporter", "delete_key", "--group-add", "--add", "--consumer",
-        "the", "authentication",
+        "tempo_discarded_spans_total", "the", "authentication",
     ];
 
     private static readonly ILookup<string, string> Settings = KnownArgument.FindAll()
@@ -133,9 +133,9 @@ public sealed partial class RemedySettingsTests
     public void Each_setting_exists_in_that_component_and_syntax()
     {
         var unknown = RenderAll().SelectMany(remedy => FindUnknown(remedy).Select(
-            name => $"{remedy.Code} in {remedy.Component}{(remedy.IsPromtail ? " (Promtail)" : "")}: {name}"));
+            name => $"{remedy.Code} in {remedy.Component}{(remedy.IsPromtail ? " (Promtail)" : "")}: {name}")).ToList();
 
-        Assert.True(!unknown.Any(), string.Join('\n', unknown.Distinct()));
+        Assert.True(unknown.Count == 0, string.Join('\n', unknown.Distinct()));
     }
 
     [Fact]

@@ -52,6 +52,7 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
 
     private readonly long _now = UnixNanoseconds.Of(TimeProvider.System.GetUtcNow());
     private readonly SnappyEncoders _encoders = new();
+    private string _region = "far";
 
     public static IEnumerable<object[]> Cases =>
         Rows.Keys.SelectMany(name => new object[][] { [name, false], [name, true] });
@@ -60,7 +61,9 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
     [MemberData(nameof(Cases))]
     public async Task Only_the_invalid_entries_are_rejected(string name, bool isOtlp)
     {
-        var row = Rows[name];
+        // Loki checks a set of labels only until one tenant's limits have allowed it.
+        _region = $"r{Rows.Keys.ToList().IndexOf(name)}";
+        var row = Rows[name] with { Text = Rows[name].Text.Replace("far", _region) };
         var time = row.Year == 0 ? _now : UnixNanoseconds.Of(new DateTimeOffset(row.Year, 1, 1, 0, 0, 0, default));
         var request = isOtlp ? CreateRecords(time) : CreateLines(time);
         var text = row.Text;
@@ -104,7 +107,7 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
     public async Task An_attribute_name_without_a_letter_fails_the_whole_OTLP_request()
     {
         var request = TelemetryText.Request(
-            OtlpSignal.Logs, "{'body':{'stringValue':'valid'}},{'attributes':[{'key':'?','value':{'intValue':1}}]}");
+            OtlpSignal.Logs, "{'body':{'stringValue':'valid'}},{'attributes':[{'key':'??','value':{'intValue':1}}]}");
 
         Assert.StartsWith("symbolizer lookup", await SendAsync("name", "", request, isOtlp: true));
         Assert.Empty(await loki.QueryAsync("name"));
@@ -156,7 +159,7 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
     {
         var sets = new LabelSets();
         var first = sets.Of(
-            [new Label("cloud_region", "far"), new("k8s_namespace_name", "checkout"), new("service_name", "a")]);
+            [new Label("cloud_region", _region), new("k8s_namespace_name", "checkout"), new("service_name", "a")]);
         var other = sets.Of([new Label("k8s_pod_name", "p"), new("service_name", "b")]);
         byte[] pairs =
             [.. PushRequestWriter.MetadataOf("user", "anna"), .. PushRequestWriter.MetadataOf("cart", "full")];
@@ -173,7 +176,7 @@ public sealed partial class ValidationErrorTests(RealLoki loki) : IClassFixture<
     private byte[] CreateRecords(long time)
     {
         var first = Group(
-            "@cloud.region=far,@k8s.namespace.name=checkout,@service.name=a",
+            $"@cloud.region={_region},@k8s.namespace.name=checkout,@service.name=a",
             $"{Create(time, "invalid", "@user=anna,@cart=full")},{Create(_now, "valid", "")}");
         var other = Group("@k8s.pod.name=p,@service.name=b", Create(_now, "other", ""));
         return ShortJson.Parse(OtlpSignal.Logs, $"{{'resourceLogs':[{first},{other}]}}");
