@@ -5,6 +5,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.DeadLetters;
 
@@ -75,7 +76,22 @@ internal static class DeadLettersCommand
         }
 
         table.Print(client.Screen);
+        if (client.Screen.Width is not null) PrintCauses(letters, client.Screen);
         return ExitCodes.Done;
+    }
+
+    /// <summary>A long list hides the few letters with another cause.</summary>
+    internal static void PrintCauses(List<DeadLetterAnswer> letters, Screen screen)
+    {
+        var causes = letters.GroupBy(letter => Rejections.Classify(letter.Tenant, letter.Reason, letter.Detail))
+            .ToList();
+        if (causes.Count < 2) return;
+        screen.WriteLine();
+        foreach (var cause in causes)
+        {
+            var entries = Amount.Of(cause.Sum(letter => (long)letter.Entries), "entry", "entries");
+            screen.WriteLine($"{cause.Key.Code}: {entries} in {Amount.Of(cause.Count(), "dead letter")}");
+        }
     }
 
     private static string ContentOf(DeadLetterAnswer letter) =>

@@ -122,7 +122,7 @@ internal static class AuditCommand
         {
             screen.WriteLine("Lacking lines include the backlog, dead letters, and lines that were discarded or "
                 + $"dropped from the backlog: see {screen.Suggest("weir ledger")} and "
-                + $"{screen.Suggest("weir deadletters")}. The endpoint has lost the others after accepting them.");
+                + $"{screen.Suggest("weir deadletters")}. The endpoint has lost any others after accepting them.");
         }
     }
 

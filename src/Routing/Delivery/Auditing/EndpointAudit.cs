@@ -173,6 +173,8 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
             return $"{answer.Detail}; give the endpoint a valid entry for it, as a tenant block or in tenants_file";
         if (answer.Failure == EndpointFaults.Timeout)
             return $"{answer.Detail}; if Loki is slow, raise the endpoint's remote_timeout (Promtail: timeout)";
+        if (answer.Outcome is QueryOutcome.Failed or QueryOutcome.Unreachable)
+            return $"{answer.Detail}; not all lines were compared, so run the audit again when queries reach Loki";
         if (answer.Status is 401 or 403)
         {
             return $"the endpoint returned {answer.Status}: {answer.Detail.Trim()}; the audit needs permission to read "

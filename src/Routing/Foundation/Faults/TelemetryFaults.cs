@@ -35,7 +35,7 @@ internal static class TelemetryFaults
     public static readonly FaultKind DeltaDropped = new("telemetry.delta_dropped", FaultLevel.Note)
     {
         Meaning = "otelcol.exporter.prometheus receives metrics with delta temporality, and Prometheus needs totals.",
-        Cause = "delta metrics[[ such as {metric}]] are dropped",
+        Cause = "delta metrics[[ such as {metric}]] were dropped in the last 5 minutes",
         Remedy = "send them through otelcol.processor.deltatocumulative first",
     };
 
@@ -50,12 +50,12 @@ internal static class TelemetryFaults
     {
         Meaning = "Delta metrics are summed for each resource, but several resources become one Prometheus series, as "
             + "with the runs of a job.",
-        Cause = "counters[[ of the service {subject}]], such as {metric}, are wrong: its resources differ in "
-            + "{attributes}, so each has its own total, but they share one series",
+        Cause = "counters[[ of the service {subject}]], such as {metric}, were wrong in the last 5 minutes: its "
+            + "resources differ in {attributes}, so each has its own total, but they share one series",
         Remedy = "for a job that runs repeatedly, remove those attributes in an otelcol.processor.transform before "
-            + "otelcol.processor.deltatocumulative, with delete_key(resource.attributes, \"{attribute}\"); set "
-            + "max_stale of deltatocumulative above the time between two runs; for processes that run at the same "
-            + "time, give each its own service.instance.id instead",
+            + "otelcol.processor.deltatocumulative, with delete_key(resource.attributes, \"{attribute}\") in "
+            + "metric_statements with context = \"resource\"; set max_stale of deltatocumulative above the time "
+            + "between two runs; for processes that run at the same time, give each its own service.instance.id",
     };
 
     public static readonly FaultKind DeltaStreamLimit = new("telemetry.delta_stream_limit", FaultLevel.Warning)

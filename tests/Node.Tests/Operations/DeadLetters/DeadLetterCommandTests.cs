@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Node.Cluster;
 using Weir.Node.Operations.DeadLetters;
 using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.RabbitMq;
 using Weir.Protocol.Batches;
@@ -30,6 +31,17 @@ public sealed class DeadLetterCommandTests : OperatorTrial
             () => DeadLettersCommand.WarnOfDuplicatesAsync([letter], person, TextWriter.Null, default));
 
         Assert.Equal(isDeclined, refusal is not null);
+    }
+
+    [Fact]
+    public void Letters_with_several_causes_are_summed_up_by_code()
+    {
+        var old = DeadLetterAnswer.Of("node", new(1, Letter())) with { Detail = "timestamp too old", Entries = 3 };
+        var limited = old with { Reason = DropReason.StreamLimitReached };
+
+        DeadLettersCommand.PrintCauses([limited, old, limited], Screen.Of(Output));
+
+        Assert.Matches(@"rejected.stream_limit: 6 .*\nrejected.too_old: 3 ", Output.ToString());
     }
 
     [Fact]
