@@ -50,6 +50,8 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             using var response = await _server.SendAsync(request, either.Token);
             var answer = await read(response, either.Token);
             answer = answer with { CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader) };
+            if (request.Options.TryGetValue(Transport.ClientCertificate, out var certificate))
+                answer = answer with { ClientCertificate = certificate };
             return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
                 ? answer with { Address = address } : answer;
         }

@@ -28,6 +28,8 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
         var weir = _network.Run(_network.CreateWeirCommand(WeirProcess.Binary, "weir.yaml", ToPromtail(All)));
 
         await ExpectAsync(weir, All, row => row.Delivers);
+        // nginx rejects an expired client certificate with a 400 that does not name it.
+        await weir.SaidAsync("our client certificate is \\\"CN=expired");
     }
 
     [Fact, Needs(Need.Prometheus)]

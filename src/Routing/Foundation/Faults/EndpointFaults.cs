@@ -43,8 +43,8 @@ internal static class EndpointFaults
             + "to the endpoint.",
         Cause = OnPath,
         Remedy = "check that the proxy[[ {proxy}]] is running, accepts the user and password in its URL, and allows "
-            + "the endpoint's host and port; to connect directly, add the host to NO_PROXY in Weir's environment and "
-            + "restart Weir[[, or remove {own_proxy}]]",
+            + "the endpoint's host and port; to connect directly, [[remove {own_proxy} if it is set, and otherwise ]]"
+            + "add the host to NO_PROXY in Weir's environment and restart Weir",
         Runbook = Late,
     };
 
@@ -61,8 +61,9 @@ internal static class EndpointFaults
     {
         Meaning = "The TLS handshake with the endpoint failed.",
         Cause = OnPath,
-        Remedy = "check ca_file and server_name in {own_tls}, and that the server uses TLS on this "
-            + "port; if a certificate is outside its validity period, renew it or correct this host's clock",
+        Remedy = "for an unknown issuer, set ca_file in {own_tls}, and for other names, server_name; for a wrong "
+            + "date, renew the certificate or correct this host's clock; otherwise check that the server uses TLS on "
+            + "this port",
         Runbook = Late,
     };
 
@@ -156,8 +157,9 @@ internal static class EndpointFaults
     public static readonly FaultKind GatewayRejects = new("endpoint.gateway_rejects", FaultLevel.Error)
     {
         Meaning = "A gateway responds with the same 400 to every request, even to an empty one. The backlog is kept.",
-        Cause = Returns,
-        Remedy = "check whether the endpoint needs https, a client certificate in {own_tls}, or other "
+        Cause = Returns + "[[; our client certificate is {certificate}]]",
+        Remedy = "check whether the endpoint needs [[{certificate:unless}https, a client certificate]]"
+            + "[[{certificate:if}a renewed client certificate or one from another CA]] in {own_tls}, or other "
             + "headers, then `weir reload`",
         Runbook = RefusesNode,
     };

@@ -50,6 +50,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>With a 5xx: the IP address to which the endpoint's name has led, if it is known.</summary>
     internal string? Address { get; init; }
 
+    /// <summary>With a 400: the subject and date of the client certificate, if there is one.</summary>
+    internal string? ClientCertificate { get; init; }
+
     internal static PushAnswer CreateUnsent(FaultKind failure, string detail) =>
         new(PushOutcome.NotSent, 0, default, detail) { Failure = failure };
 

@@ -135,6 +135,8 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         var status = (int)answer.StatusCode;
         var isValid = options.ValidStatusCodes.Count == 0
             ? answer.IsSuccessStatusCode : options.ValidStatusCodes.Contains(status);
+        if (!isValid && _redirects == RedirectsMax)
+            return probe.Fail($"unexpected HTTP status {status} after the limit of {RedirectsMax} redirects");
         if (!isValid) return probe.Fail($"unexpected HTTP status {status}");
         if (body is null) return probe.Fail("the response body is too large");
         if (!probe.PassesPatterns(ProblemOf(answer, body))) return false;

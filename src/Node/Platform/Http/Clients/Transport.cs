@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Weir.Node.Platform.Http.Certificates;
 using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -31,6 +32,10 @@ internal interface IConnector
 /// its step. All configured HTTP and gRPC clients use it, and so do probes.</summary>
 internal sealed class Transport : HttpMessageHandler
 {
+    /// <summary>Set on a request that got a 400, which is how nginx rejects a client certificate: its description.
+    /// </summary>
+    public static readonly HttpRequestOptionsKey<string> ClientCertificate = new("weir.client_certificate");
+
     private readonly ProxyOptions _options;
     private readonly ConfiguredProxy? _proxy;
     private readonly TlsMaterial _tls;
@@ -65,7 +70,10 @@ internal sealed class Transport : HttpMessageHandler
         _proxy?.Authorize(request, isProxied);
         try
         {
-            return await (isProxied ? _proxied! : _dialled).SendAsync(request, cancel);
+            var response = await (isProxied ? _proxied! : _dialled).SendAsync(request, cancel);
+            if (response.StatusCode == HttpStatusCode.BadRequest && IsSecure(request) && _tls.OwnCertificate is { } own)
+                request.Options.Set(ClientCertificate, CertificateText.Describe(own));
+            return response;
         }
         catch (OperationCanceledException cancelled) when (attempt.Step != ConnectionStep.None)
         {

@@ -17,6 +17,7 @@ internal static class AnswerFaults
         var fault = kind.Create().With(LaneErrors.Answer, LaneErrors.Describe(answer.Status, answer.Detail))
             .With("proxy", answer.Proxy)
             .With("address", answer.Address)
+            .With("certificate", answer.ClientCertificate)
             .With("is_loki", kind == EndpointFaults.WrongUrl && content == FragmentKind.LokiPush)
             .With("is_format", answer.Status == 415 && content == FragmentKind.RemoteWrite);
         return answer.Status > 0 ? fault.With("status", answer.Status) : fault;
