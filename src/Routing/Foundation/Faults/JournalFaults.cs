@@ -64,8 +64,8 @@ internal static class JournalFaults
     {
         Meaning = "libsystemd skips a journal file that is damaged, or whose format is newer than the library.",
         Cause = "{subject} is skipped: {error}",
-        Remedy = "remove it if `journalctl --verify` reports damage; otherwise run Weir with a libsystemd as new as "
-            + "the host's",
+        Remedy = "remove it if `journalctl --verify` reports damage (name the file with --file); otherwise run Weir "
+            + "with a libsystemd as new as the host's",
         Effect = HealthEffect.None,
     };
 }
