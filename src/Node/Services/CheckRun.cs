@@ -39,17 +39,22 @@ internal static class CheckRun
     {
         foreach (var failure in check.Failures) screen.WriteWrapped(Describe(failure), Tone.Bad);
         foreach (var doubt in check.Doubts) screen.WriteWrapped(Describe(doubt), Tone.Warning);
-        if (check.Failures.Count > 0)
-            screen.WriteWrapped($"See {screen.Suggest("weir services", check.Failures[0].Service.GetId())}.");
-        else if (check.Judged == 0)
-            screen.WriteWrapped("Cannot tell: there is no container to check, or the node runs an older release.");
-        else if (check.ExitCode == ExitCodes.Undecided)
-            screen.WriteWrapped("Cannot tell yet. --wait DURATION gives containers time to start.");
-        else
-            screen.WriteWrapped($"OK: {Amount.Of(check.Running, "container is", "containers are")} up.");
+        screen.WriteWrapped(Conclude(check, screen));
         if (check.ExitCode != ExitCodes.Done || check.Stopped.Count == 0) return;
         var stopped = check.Stopped.Select(known => known.Container.Name).Distinct().Take(ServiceLimits.NamesMax);
         screen.WriteWrapped($"Stopped on purpose: {string.Join(", ", stopped)}");
+    }
+
+    private static string Conclude(ServiceCheck check, Screen screen)
+    {
+        if (check.ExitCode == ExitCodes.Done)
+            return $"OK: {Amount.Of(check.Running, "container is", "containers are")} up.";
+        if (check.Failures.Count > 0)
+            return $"See {screen.Suggest("weir services", check.Failures[0].Service.GetId())}.";
+        if (check.Judged == 0) return "Cannot tell: there is no container to check, or the node runs an older release.";
+        var isStarting = check.Doubts.Exists(
+            doubt => doubt.Container.Condition is ContainerConditions.Created or ContainerConditions.Starting);
+        return isStarting ? "Cannot tell yet. A longer --wait gives containers time to start." : "Cannot tell.";
     }
 
     private static bool IsFinal(Objection failure) =>
@@ -67,7 +72,8 @@ internal static class CheckRun
             ContainerConditions.NotBack => "has not come back after a restart of the host or the engine",
             ContainerConditions.Created => "is created, and has not started",
             ContainerConditions.Starting => "is still starting",
-            ContainerConditions.Unknown => $"has exited with code {container.ExitCode}, for an unknown reason",
+            ContainerConditions.Unknown =>
+                $"has exited with code {container.ExitCode}, and Weir has not seen why: start it, or remove it",
             null or "" => "cannot be checked, because that node runs a release before 0.8.0",
             _ => $"is {container.Condition}",
         };

@@ -53,14 +53,12 @@ internal static class ContainerConditions
                 return Crashed;
             case ContainerPhase.Lost or ContainerPhase.ShutDown:
                 return NotBack;
-            case ContainerPhase.Unexplained:
-                return part.ExitCode == "137" ? Unknown : Crashed; // SIGKILL also ends a slow stop
             case ContainerPhase.Stopping or ContainerPhase.Ended:
                 // On Docker, a service that has ended after a crash was stopped in its crash loop.
                 if (HasCrashReason(part) && (isPodman || part.IsOptional)) return Crashed;
                 return part.ExitCode == "0" && part.ExitReason is "finished" or "" ? Finished : Stopped;
             default:
-                return Unknown; // its exit is still on the way
+                return Unknown; // the node has not seen the exit, and a requested stop can have any code
         }
     }
 }

@@ -27,9 +27,8 @@ public sealed class ServiceCheckTests
     [InlineData("start stop", 1)]
     [InlineData("start cut", 1)]
     [InlineData("off create break start on x:create", 1)]
-    [InlineData("off start die=1 forget on", 1)]
     [InlineData("web:start create", 2)]
-    [InlineData("off start stop=137 forget on", 2)]
+    [InlineData("off start stop=1 forget on", 2)]
     [InlineData("1", 2)]
     public void The_current_containers_decide(
         string steps, int exitCode, string policy = "no", string labels = Compose) =>
