@@ -22,8 +22,6 @@ internal static partial class AdminAddress
     public static string ProblemOf(string address) =>
         $"weir: --addr {new DisplayUrl(address).Bare}: expected an address such as 127.0.0.1:12345";
 
-    public static string Redact(string address) => new DisplayUrl(address).Bare;
-
     /// <param name="path">Appended to the path of the address.</param>
     /// <exception cref="UriFormatException">It is no address.</exception>
     public static Uri Url(string address, string path)

@@ -10,6 +10,7 @@ using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Requests;
 
@@ -240,7 +241,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             int failure = ExitCodes.Failed)
         {
             var streams = parsed.InvocationConfiguration;
-            var asked = AdminAddress.Redact(parsed.GetValue(address)!);
+            var asked = new DisplayUrl(parsed.GetValue(address)!).Bare;
             try
             {
                 using var http = CreateClient(parsed);
