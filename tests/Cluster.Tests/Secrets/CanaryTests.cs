@@ -77,7 +77,8 @@ public sealed class CanaryTests(ITestOutputHelper output) : IDisposable
     {
         var options = new CanaryOptions($"127.0.0.1:{_failing.Port}");
         var clients = options.ListAlloy()
-            .Where(option => Clients.Contains(option.Root) && CanRun(option) && IsValid(option.Text)).ToList();
+            .Where(option => Clients.Contains(option.Root) && CanRun(option) && IsValid(option.Text))
+            .DistinctBy(GetCodePath).ToList();
         Assert.Equal(Clients.Order(), clients.Select(option => option.Root).Distinct().Order());
         output.WriteLine($"{clients.Count} clients");
         var text = string.Concat(clients.Select(option => option.Text)) + ComposeSources(clients, options.Url);
@@ -128,6 +129,11 @@ public sealed class CanaryTests(ITestOutputHelper output) : IDisposable
 
     /// <summary>Cloud credentials are looked up at fixed addresses, and the canary is no valid private key.</summary>
     private static bool CanRun(CanaryOption option) => !Regex.IsMatch(option.Path, "azuread|sigv4|google|/tls");
+
+    /// <summary>Each client shows its own address, but all share the code for their other options.</summary>
+    private static string GetCodePath(CanaryOption option) =>
+        Regex.IsMatch(option.Path, "/(url|endpoint|host|api_server|targets)$")
+            ? option.Path : option.Path.Split('/')[^1];
 
     private bool IsValid(string text) => _reader.ReadFiles([new SourceFile("config", text)]).Plans is not null;
 

@@ -38,7 +38,9 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
 
         var scope = _open.TryPeek(out var block) ? block.Scope : outer;
         var reading = Read(line, indent, scope);
-        OpenBlocks(line, indent, reading.Inner);
+        // Below a complete URL, a single word is not a host.
+        var hasUrl = reading.Inner.Kind == OptionKind.Url && !ValueBelow().IsMatch(line, reading.Readable);
+        OpenBlocks(line, indent, hasUrl ? new Scope("", OptionKind.Unknown) : reading.Inner);
         if (tryParse?.Invoke(scope) == true) return;
 
         text.MarkPatterns(start, start + reading.Readable);
@@ -46,7 +48,11 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
             text.Hide(start + key.Index, start + key.Index + key.Length);
         var url = areComments && reading.Inner.Kind == OptionKind.Url
             ? SingleValue().Match(line, reading.Readable).Groups[1] : Match.Empty;
-        if (url.Success) text.MarkUrl(start + url.Index, start + url.Index + url.Length);
+        if (url.Success)
+        {
+            text.MarkUrl(start + url.Index, start + url.Index + url.Length);
+            text.MarkPatterns(start + url.Index + url.Length, end);
+        }
         else HideAllButNames(start + reading.Readable, end);
     }
 
@@ -89,7 +95,8 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
         {
             if (++count > NamesMax) return new Reading(name.Index, inner);
             var isInString = IsInString(line, name);
-            if (isInString && scope.Kind == OptionKind.Open) continue;
+            var isValue = isInString || line.AsSpan(0, name.Index).EndsWith("= ");
+            if (isValue && scope.Kind == OptionKind.Open && !areComments) continue;
             var entered = Enter(isInString ? new Scope("", OptionKind.Plain) : scope, line, name);
             if (areComments && IsProse(line, indent, name, entered)) continue;
 
@@ -131,7 +138,7 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
     {
         var before = line.AsSpan(0, name.Index + name.Length);
         var quotes = before.Count('"') - before.Count("\\\"");
-        var isFirst = !line.AsSpan(0, name.Index).ContainsAny('=', ':');
+        var isFirst = !line.AsSpan(0, name.Index).ContainsAnyInRange('a', 'z');
         return !isFirst && (quotes % 2 == 1 || before.Count('`') % 2 == 1 || before.Count('\'') % 2 == 1);
     }
 
@@ -176,8 +183,11 @@ internal sealed partial class UnparsedLines(MarkedText text, DisplaySchema schem
     [GeneratedRegex(@"\G\s*(?:[\w.]+\(|[\[`|>])")]
     private static partial Regex OpensValue();
 
-    [GeneratedRegex("""\G["']?\s*[=:]?\s*["']?([^\s"']+)["']?,?\s*$""")]
+    [GeneratedRegex("""\G["']?\s*[=:]?\s*["']?([^\s"']+)["']?,?(?:\s*|\s+(?:#|//)[^=:]*)$""")]
     private static partial Regex SingleValue();
+
+    [GeneratedRegex(@"\G\s*[=:]\s*(?:[|>][+-]?|\[)?\s*$")]
+    private static partial Regex ValueBelow();
 
     /// <summary>Unlike "Note: …" or "see: https://…", it looks like an option or a header.</summary>
     [GeneratedRegex("""\G["']?(?:[\w.-]+["']?\s*(?:=|(?:"\w*"\s*)?\{)|\w+-[\w-]+["']?:|[a-z_]+: +(?!http)\S+$)""")]

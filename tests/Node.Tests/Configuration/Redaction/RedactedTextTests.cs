@@ -100,6 +100,8 @@ public sealed class RedactedTextTests
     [InlineData("endpoint {\n tenant_id = shop-1\"\n url = \"http://\" + sys.env(\"H\") + \":3100/push\"\n}")]
     [InlineData("basic_auth {\n // Note: ask ops\n password = local.file.p.content\n}")]
     [InlineData("loki.process \"a\" {\n stage.regx {\n  expresion: 'a b\n }\n}")]
+    [InlineData("stage.replace {\n expression = password=(.+)\n}")]
+    [InlineData("syslog:\n#  listen_address: 0.0.0.0:1514 # open this port")]
     [InlineData("pipeline_stages:\n- regex:\n    expression = \"a\n   sorce: [b")]
     [InlineData("declare \"m\" {\n endpoint { tenant_id = argument.t.value }\n}\nm \"a\" { t = \"shop\" }")]
     [InlineData("names: [getty@tty1.service, nginx:1.27@sha256:4c0f]")]
