@@ -37,13 +37,13 @@ internal sealed class LongerCopies(
     }
 
     /// <summary>Call it before a survey opens the files of the same listing as new ones.</summary>
+    /// <param name="current">The generation that the path named before.</param>
     /// <param name="mayOpen">Whether this tail may read the file at the path.</param>
     /// <returns>False if the listing is out of date, or the search has failed.</returns>
-    public bool TryFollow(List<Sibling> siblings, Predicate<FileFacts> mayOpen)
+    public bool TryFollow(List<Sibling> siblings, Generation? current, Predicate<FileFacts> mayOpen)
     {
         if (path.IsArchive) return true;
         var named = siblings.Find(file => file.Path == path.Name).Facts;
-        var current = files.Current;
         var deleted = _deleted;
         if (current is not null && current.Identity != named.Identity && current != deleted?.File && IsDeleted(current))
             deleted = new Deleted(current, _time.GetTimestamp());

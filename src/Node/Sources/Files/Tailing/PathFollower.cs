@@ -107,7 +107,7 @@ internal sealed class PathFollower(
     {
         for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
         {
-            if (_survey.TryTake(out var emptied) is { } survey)
+            if (_survey.TryTake(isFirst: !_isSurveyed, out var emptied) is { } survey)
             {
                 Apply(survey);
                 return SurveyOutcome.Complete;

@@ -22,7 +22,7 @@ internal sealed class PathSurvey(
 
     /// <param name="emptied">A file that was emptied unnoticed: its copy is no file of its own.</param>
     /// <returns>Null: a file was emptied or renamed meanwhile, or the search has failed.</returns>
-    public SurveyResult? TryTake(out Generation? emptied)
+    public SurveyResult? TryTake(bool isFirst, out Generation? emptied)
     {
         (emptied, _doubt) = (null, null);
         folder.BeginSearch();
@@ -32,7 +32,8 @@ internal sealed class PathSurvey(
             siblings = folder.List();
         if (folder.Failure is not null) return null;
         if (!files.HasHistory) start.BeginHistory(siblings);
-        if (!copies.TryFollow(siblings, IsToOpen)) return null;
+        // Recovered files count as replaced until the first survey.
+        if (!copies.TryFollow(siblings, isFirst ? files.Newest : files.Current, IsToOpen)) return null;
         foreach (var file in files)
             if (!file.IsBegun) file.NoteSurvey();
         var named = siblings.Find(file => file.Path == path.Name).Facts.Identity;
