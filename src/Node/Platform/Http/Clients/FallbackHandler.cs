@@ -60,7 +60,7 @@ internal sealed class FallbackHandler(HttpClientOptions options, TimeProvider ti
             {
                 // An outage also fails the handshake. The name is the cause only if it fails again after the URL's
                 // name has worked.
-                await ConnectionTest.RunAsync(url, options, cancel);
+                await ConnectionTest.RunAsync(url, options, time, cancel);
                 new ConnectionAttempt().AttachTo(request);
                 first = await TryFirstAsync(request, isSecure, choice, cancel);
             }
