@@ -61,9 +61,10 @@ internal sealed class FleetReceivers
         {
             using var client = OpenClient();
             var error = await client.ConnectAsync(receiver, IReceiverClient.ConnectWithin, cancel);
+            var limit = error is null && ReceiverClient.IsProxied(receiver) ? "only its proxy was tested" : "";
             return new PathResult
             {
-                Kind = PathKind.Receiver, Endpoint = receiver.Name, Address = receiver.Name, Cause = error ?? "",
+                Kind = PathKind.Receiver, Endpoint = receiver.Name, Address = receiver.Name, Cause = error ?? limit,
                 State = error is null ? PathState.Working : PathState.Failing,
             };
         }));

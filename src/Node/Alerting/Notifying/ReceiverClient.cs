@@ -12,8 +12,9 @@ namespace Weir.Node.Alerting.Notifying;
 /// <param name="Failure">Null if the receiver has accepted the message.</param>
 internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter = default)
 {
-    /// <summary>There was no response, so another writer may have more success.</summary>
-    public bool IsUnreachable => Failure?.Kind == AlertFaults.ReceiverFailing && Failure["status"].Length == 0;
+    /// <summary>There was no response, or perhaps only a proxy's, so another writer may have more success.</summary>
+    public bool IsUnreachable => Failure?.Kind == AlertFaults.ReceiverFailing && RetryAfter == TimeSpan.Zero
+        && (Failure["status"].Length == 0 || Failure["proxied"].Length > 0);
 }
 
 /// <summary>Posts messages to a receiver. A failure contains neither its URL nor its response, which may echo it.
@@ -21,6 +22,12 @@ internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter 
 internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClient
 {
     private readonly KeptHttpClient _http = new(time);
+
+    /// <summary>Plain HTTP has no tunnel, so a connection ends at the proxy, whose errors look like the receiver's.
+    /// </summary>
+    public static bool IsProxied(AlertReceiver receiver) => receiver.Url.Scheme == Uri.UriSchemeHttp
+        && ConfiguredProxy.From(receiver.Options.Http.Proxy) is { } proxy && !proxy.IsBypassed(receiver.Url)
+        && proxy.GetProxy(receiver.Url)?.Scheme is "http" or "https";
 
     public async Task<SendOutcome> SendAsync(AlertReceiver receiver, Notification message, CancellationToken cancel)
     {
@@ -34,8 +41,10 @@ internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClien
             using var request = new HttpRequestMessage(HttpMethod.Post, url);
             (request.Content, request.Version) = (content, http.DefaultRequestVersion);
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
-            return response.IsSuccessStatusCode ? default
-                : new(fault.With("status", (int)response.StatusCode), ReadRetryAfter(receiver, response.Headers));
+            if (response.IsSuccessStatusCode) return default;
+            var status = (int)response.StatusCode;
+            fault = fault.With("status", status).With("proxied", status is 403 or 407 or >= 500 && IsProxied(receiver));
+            return new(fault, ReadRetryAfter(receiver, response.Headers));
         }
         catch (TemplateException failed)
         {

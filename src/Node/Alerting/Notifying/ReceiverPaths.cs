@@ -91,7 +91,8 @@ internal sealed class ReceiverPaths(
     private static Fault? Describe(Detour? detour)
     {
         if (detour?.IsWorking != true) return null;
-        var error = detour.OwnFailure["error"];
+        var status = detour.OwnFailure["status"];
+        var error = status.Length > 0 ? $"status {status}" : detour.OwnFailure["error"];
         return NotificationFaults.Rerouted.Create(detour.OwnFailure.Subject)
             .With("error", error.Length > 0 ? error : "timeout").With("writer", detour.Writer.Name);
     }

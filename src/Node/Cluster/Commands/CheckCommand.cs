@@ -109,6 +109,7 @@ internal static class CheckCommand
 
     private static Cell Describe(PathView path) => path.State switch
     {
+        PathState.Working when path.Cause.Length > 0 => new Cell($"ok: {path.Cause}"),
         PathState.Working => new Cell("ok", Tone.Good),
         PathState.Unused => new Cell($"unused: {path.Cause}"),
         PathState.Failing => new Cell($"failing: {path.Cause}", Tone.Bad),

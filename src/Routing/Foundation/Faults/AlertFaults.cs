@@ -60,8 +60,8 @@ internal static class AlertFaults
     public static readonly FaultKind ReceiverFailing = new("alert.receiver_failing", FaultLevel.Warning)
     {
         Meaning = "A receiver is unreachable or rejects messages. Weir retries with backoff.",
-        Cause = "the receiver {subject} [[returned status {status}]][[is unreachable: {error}]]"
-            + "[[did not respond in {timeout:time}]]",
+        Cause = "the receiver {subject} [[returned status {status}]][[{proxied:if}, or its proxy did]]"
+            + "[[is unreachable: {error}]][[did not respond in {timeout:time}]]",
         Remedy = "check its URL and credentials, then run `weir alerts test`",
     };
 
