@@ -34,7 +34,7 @@ const AlertRows = ({ title, alerts, link }) => alerts.length > 0 && html`
   <section class="symptoms" aria-label=${title}>
     <h2>${title}${alerts.length > alertsShown && html`<a href=${link}>All ${count(alerts.length)}</a>`}</h2>
     <ol>${alerts.slice(0, alertsShown).map(alert => html`
-      <li key=${alert.id} class=${isCritical(alert) ? 'alert' : 'alert warning'}>
+      <li key=${alert.id} class=${`alert${isCritical(alert) ? '' : ' warning'}${alert.check ? ' of-host' : ''}`}>
         <a class="name" href=${(!alert.check && alert.search) || link}>${showControls(alert.name)}</a>
         <span class="what" title=${describeAlert(alert)}>${describeAlert(alert)}</span>
         <small><a href=${linkToLines(alert)} title=${`The lines around ${moment(alert.since)}`}>

@@ -80,8 +80,8 @@ const isSampled = kind => kind.count > kind.trend.reduce((sum, entries) => sum +
 /** @param {import('../api.js').Refusal} failure */
 const explain = failure => (failure.status === 404 ? 'the writer runs an older version.' : failure.message);
 
-/** @type {(alerts: Answer, errors: Answer) => string[]} */
-function listDoubts(alerts, errors) {
+/** @type {(alerts: Answer, errors: Answer, listing: Answer) => string[]} */
+function listDoubts(alerts, errors, listing) {
   const missing = errors.data?.basis.searched.missing ?? [];
   const uncounted = alerts.data?.missing_nodes ?? [];
   const lacksEvaluator = alerts.data?.role === 'writer' && alerts.data.is_configured && !alerts.data.evaluator;
@@ -89,6 +89,7 @@ function listDoubts(alerts, errors) {
     alerts.failure && `Alerts and host findings are unknown: ${explain(alerts.failure)}`,
     lacksEvaluator && 'No writer evaluates the alerts at the moment.',
     uncounted.length > 0 && `Alert rules have no counts from ${many(uncounted.length, 'node')}.`,
+    listing.failure && `Services are unknown: ${explain(listing.failure)}`,
     errors.failure && `Errors are unknown: ${explain(errors.failure)}`,
     missing.length > 0 && `Errors are incomplete: ${missing[0]}${missing.length > 1 ? ', and more' : ''}.`,
   ].filter(Boolean);
@@ -167,7 +168,7 @@ export function useSymptoms(problems, listing) {
     absent: listAbsent(listing.data?.services ?? []),
     failing,
     others: services.filter(service => !failing.includes(service)),
-    doubts: listDoubts(alerts, errors),
+    doubts: listDoubts(alerts, errors, listing),
     checked: describeChecked(alerts.data, errors.data),
     isLoading: [alerts, errors, listing].some(({ data, failure }) => !data && !failure),
   };
