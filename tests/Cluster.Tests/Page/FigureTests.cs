@@ -51,6 +51,7 @@ public sealed class FigureTests : SinkTrial
         await shown.Locator("summary").First.ClickAsync();
         await Expect(page.Locator(".fields").First).ToContainTextAsync("1234567890123456789");
 
+        await Menu.UnfoldAsync(page);
         await page.GetByRole(AriaRole.Link, new() { Name = "Labels", Exact = true }).ClickAsync();
         var job = page.Locator("tbody").Filter(new() { HasText = "job" });
         await WriteUntilAsync(job);

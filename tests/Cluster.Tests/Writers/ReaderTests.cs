@@ -103,14 +103,16 @@ public sealed class ReaderTests(ITestOutputHelper output)
         await page.GetByLabel("Token").PressAsync("Enter");
 
         await Expect(rows).ToContainTextAsync("quokka");
-        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Services", "Alerts", "Tail", "Labels"]);
+        await Page.Menu.UnfoldAsync(page);
+        await Expect(page.Locator("aside nav a"))
+            .ToHaveTextAsync(["Logs", "Errors", "Services", "Alerts", "Tail", "Labels"]);
         await page.Locator("aside select").SelectOptionAsync("t2");
         await Expect(rows).ToContainTextAsync("zebra");
         await rows.PressAsync("Enter");
         await Expect(page.Locator(".around .active")).ToContainTextAsync("zebra");
         await page.GetByLabel("Filter").FillAsync("ho");
         await Expect(page.GetByLabel("Suggestions")).ToContainTextAsync("host=");
-        await page.GetByRole(AriaRole.Link, new() { Name = "Errors" }).ClickAsync();
+        await page.Locator("main").GetByRole(AriaRole.Link, new() { Name = "Errors" }).ClickAsync();
         await Expect(page.Locator(".kinds a")).ToContainTextAsync("zebra");
         await Expect(page.GetByRole(AriaRole.Alert)).ToHaveCountAsync(0);
 

@@ -31,7 +31,9 @@ public sealed class SingleSignOnTests(ITestOutputHelper output)
         Assert.Equal([403, 403], await ReadAsync("logs", "components"));
 
         await OpenAsync("shop");
-        await Expect(page.Locator("aside nav a")).ToHaveTextAsync(["Logs", "Services", "Alerts", "Tail", "Labels"]);
+        await Page.Menu.UnfoldAsync(page);
+        await Expect(page.Locator("aside nav a"))
+            .ToHaveTextAsync(["Logs", "Errors", "Services", "Alerts", "Tail", "Labels"]);
         Assert.Equal([200, 403, 403], await ReadAsync("logs", "logs?tenant=other", "components"));
 
         await OpenAsync("ops");
