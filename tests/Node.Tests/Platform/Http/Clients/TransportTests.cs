@@ -124,7 +124,7 @@ public sealed class TransportTests : IDisposable
         await using var server = await StartAsync(_ => "named");
         var tls = new TlsOptions { CaFile = $"{_folder}/root.crt", ServerName = "logs.test" };
 
-        await ConnectionTest.RunAsync(server.Url, new() { Tls = tls }, default);
+        await ConnectionTest.RunAsync(server.Url, new() { Tls = tls }, TimeProvider.System, default);
 
         Assert.Empty(server.Seen);
     }
