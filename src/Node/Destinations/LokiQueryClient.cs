@@ -54,14 +54,15 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
 
     public void Dispose() => _server.Dispose();
 
-    private static async ValueTask<QueryAnswer> ReadAsync(
+    private async ValueTask<QueryAnswer> ReadAsync(
         HttpResponseMessage response, int bytesMax, CancellationToken cancel)
     {
         var status = (int)response.StatusCode;
         if (response.StatusCode != HttpStatusCode.OK)
         {
             var text = await LokiServer.ReadTextAsync(response, cancel);
-            return new QueryAnswer(QueryOutcome.Answered, status, text, default);
+            var shown = EchoedSecrets.Hide(text, response, _server.Url.Query);
+            return new QueryAnswer(QueryOutcome.Answered, status, shown, default);
         }
 
         using var body = new MemoryStream();

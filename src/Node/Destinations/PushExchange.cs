@@ -49,7 +49,13 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         {
             using var response = await _server.SendAsync(request, either.Token);
             var answer = await read(response, either.Token);
-            answer = answer with { CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader) };
+            answer = answer with
+            {
+                CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader),
+                Detail = EchoedSecrets.Hide(answer.Detail, response, _server.Url.Query),
+                LongDetail = answer.LongDetail is null
+                    ? null : EchoedSecrets.Hide(answer.LongDetail, response, _server.Url.Query),
+            };
             if (request.Options.TryGetValue(Transport.ClientCertificate, out var certificate))
                 answer = answer with { ClientCertificate = certificate };
             return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)

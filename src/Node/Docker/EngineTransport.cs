@@ -37,8 +37,8 @@ internal sealed class EngineTransport(HttpClient http)
     {
         var said = answer.Content.Headers.ContentType?.MediaType == "application/json"
             ? await ReadMessageAsync(answer.Content, cancel) : null;
-        return new DockerException(
-            $"{asked}: {(int)answer.StatusCode} {said ?? answer.ReasonPhrase}", answer.StatusCode)
+        var reason = EchoedSecrets.Hide(said ?? answer.ReasonPhrase ?? "", answer);
+        return new DockerException($"{asked}: {(int)answer.StatusCode} {reason}", answer.StatusCode)
         {
             IsOfEngine = said is not null,
         };

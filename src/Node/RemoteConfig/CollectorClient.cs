@@ -71,7 +71,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
                 return bytes;
             var (reason, hasNoFile) = ReadError(answer, bytes);
             throw new CollectorException(hasNoFile ? RolloutFaults.NoRemoteFile : RolloutFaults.ServerFails, shown,
-                $"returned {(int)answer.StatusCode} {reason}");
+                $"returned {(int)answer.StatusCode} {EchoedSecrets.Hide(reason, answer)}");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
         {

@@ -255,7 +255,7 @@ internal sealed class KubernetesApi(
             if (answer.IsSuccessStatusCode) return answer;
             using (answer)
             {
-                var reason = ReasonOf(await answer.Content.ReadAsStringAsync(cancel));
+                var reason = ReasonOf(EchoedSecrets.Hide(await answer.Content.ReadAsStringAsync(cancel), answer));
                 throw new KubernetesException(
                     $"{Asked(path, method)}: {(int)answer.StatusCode} {reason}", answer.StatusCode);
             }
