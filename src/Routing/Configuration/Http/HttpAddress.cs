@@ -25,6 +25,8 @@ public static class HttpAddress
         var at = authority.LastIndexOf('@');
         var (host, port) = Split(authority[(at + 1)..]);
         problem = ProblemOf(host, port);
+        if (problem.Length > 0 && rest[authority.Length..].Contains('@'))
+            problem += "; in a password, write / as %2F, ? as %3F and # as %23";
         if (problem.Length > 0) return false;
         var user = at < 0 ? "" : authority[..(at + 1)].ToString();
         var behind = end < 0 ? "" : rest[end..].ToString();

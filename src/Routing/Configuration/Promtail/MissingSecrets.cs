@@ -25,6 +25,10 @@ internal static class MissingSecrets
             {
                 diagnostics.Warning(scalar.Place, message, hint);
             }
+            else if (scalar.IsPlain && scalar.Text is ['“' or '‘', .., '”' or '’'])
+            {
+                diagnostics.Warning(scalar.Place, "the typographic quotes are part of this value", "use \" or '");
+            }
         }
 
         bool IsSet(string name) => map.Entries.Any(

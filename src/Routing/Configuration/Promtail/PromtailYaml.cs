@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Syntax;
@@ -13,7 +14,7 @@ namespace Weir.Routing.Configuration.Promtail;
 /// </summary>
 /// <remarks>The strict YAML of Promtail's configuration, also used for rule files and pipeline tests: scalars stay text
 /// with their place in the file, and a duplicate key is an error. Compare <see cref="AlloyYaml"/>.</remarks>
-internal sealed class PromtailYaml
+internal sealed partial class PromtailYaml
 {
     /// <summary>Longest text, in UTF-16 units: a hundred times the largest configuration seen.</summary>
     public const int LengthMax = 4 * 1024 * 1024;
@@ -208,10 +209,27 @@ internal sealed class PromtailYaml
             _diagnostics.Error(_text.PlaceOf(stray.Offset, stray.Offset + 1), Invalid + stray.Message, stray.Hint);
             return;
         }
-        _diagnostics.Error(_text.PlaceOf((int)wrong.Start.Index, (int)wrong.End.Index),
-            Invalid + wrong.Message.TrimEnd('.'),
-            "quote strings that contain any of : # { } [ ] & * % @ `, or begin with one of them");
+        var place = _text.PlaceOf((int)wrong.Start.Index, (int)wrong.End.Index);
+        _diagnostics.Error(place, Invalid + wrong.Message.TrimEnd('.'), FindUnseenMistake(place)
+            ?? "quote strings that contain any of : # { } [ ] & * % @ `, or begin with one of them");
     }
+
+    /// <summary>Names a mistake that is masked or hard to see. The parser often fails one line after it.</summary>
+    private static string? FindUnseenMistake(SourcePlace place)
+    {
+        for (var line = Math.Max(1, place.Line - 1); line <= place.Line; line++)
+        {
+            var text = place.Source.LineText(line).ToString();
+            if (text.TrimStart() is ['–' or '—', ' ', ..]) return $"line {line} begins with a typographic dash: use -";
+            if (UnseparatedKey().IsMatch(text) && place.Source.Redacted.ShowLine(line) != text)
+                return $"in line {line}, put a colon and a space before the value";
+        }
+
+        return null;
+    }
+
+    [GeneratedRegex(@"^[ -]*\w[\w-]*(?::(?!//)\S| *= *[^\s=]| +[^\s:])")]
+    private static partial Regex UnseparatedKey();
 
     private SourcePlace PlaceOf(ParsingEvent node)
     {

@@ -101,9 +101,10 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
         _events.Dequeue();
         var (start, end) = Visit(key);
         var isNested = MayBeMap();
-        var scope = key.Value == "<<" ? map : schema.Enter(map, key.Value, isNested);
+        var name = PastedCharacters().Replace(key.Value, "");
+        var scope = name == "<<" ? map : schema.Enter(map, name, isNested);
         var hasColon = _yaml.AsSpan(end).TrimStart(' ').StartsWith(':');
-        if (key.Value != "<<" && !(hasColon && schema.IsSafeKey(map, key.Value))) _inScalars.Mark(start, end, map);
+        if (name != "<<" && !(hasColon && schema.IsSafeKey(map, name))) _inScalars.Mark(start, end, map);
 
         var column = (int)key.Start.Column - 1;
         while (_keys.Count > 0 && _keys[^1].Column >= column) _keys.RemoveAt(_keys.Count - 1);
@@ -195,6 +196,10 @@ internal sealed partial class YamlRedactor(MarkedText text, DisplaySchema schema
 
     [GeneratedRegex(@"\$\{[^{}\s]*\}")]
     private static partial Regex Variable();
+
+    /// <summary>An invisible character or a typographic dash does not turn a key into a secret.</summary>
+    [GeneratedRegex(@"\p{Cf}|^[–—] ")]
+    private static partial Regex PastedCharacters();
 
     /// <summary>The name of a variable is no secret, but its default can be one.</summary>
     [GeneratedRegex(@"^(?:\$\{\w+\}|null|~)\z")]

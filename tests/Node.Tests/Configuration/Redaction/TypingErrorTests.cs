@@ -144,6 +144,19 @@ public sealed class TypingErrorTests
         Assert.EndsWith("\"password\"?", error);
     }
 
+    [Theory]
+    [InlineData("X-Id: §", "X-Id:§\n      X-Other: a", "in line 7")]
+    [InlineData("- url: http://ann", "– url: http://ann", "typographic dash")]
+    [InlineData("\"§\"", "“§”", "typographic quotes")]
+    [InlineData("basic_auth", "\u200Bbasic_auth", "\"basic_auth\"?")]
+    [InlineData("ann:§", "ann:§/§", "%2F")]
+    public void A_mistake_that_the_mask_could_cover_is_named(string old, string typed, string named)
+    {
+        var read = _reader.ReadFiles([new SourceFile("a.yaml", Yaml.Replace(old, typed).Replace("§", "canary"))]);
+
+        Assert.Contains(named, string.Concat(read.Findings));
+    }
+
     private static string[] GetLines(string name) =>
         [.. (name == "a.yaml" ? Yaml : Alloy).Split('\n').Select(line => line + "\n")];
 
