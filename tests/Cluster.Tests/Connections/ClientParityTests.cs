@@ -29,7 +29,7 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
 
         await ExpectAsync(weir, All, row => row.Delivers);
         // nginx rejects an expired client certificate with a 400 that does not name it.
-        await weir.SaidAsync("our client certificate is \\\"CN=expired");
+        await weir.ShowsProblemAsync("our client certificate is \\\"CN=expired");
     }
 
     [Fact, Needs(Need.Prometheus)]

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
 
@@ -16,7 +17,7 @@ internal sealed class ConnectionTest : IConnector
         Uri server, HttpClientOptions options, TimeProvider time, CancellationToken cancel)
     {
         var test = new ConnectionTest();
-        var transport = new Transport(options.Proxy, new TlsMaterial(options.Tls ?? new TlsOptions()), test);
+        var transport = new Transport(options.Proxy, LoadTls(options), test);
         using var client = new HttpMessageInvoker(new FallbackHandler(options, time, transport));
         using var request = new HttpRequestMessage(HttpMethod.Head, server);
         try
@@ -38,5 +39,18 @@ internal sealed class ConnectionTest : IConnector
     {
         _isConnected = true;
         throw new IOException("the test ends before the request");
+    }
+
+    /// <summary>A test within a push can meet files that are being renewed, which must fail like a request.</summary>
+    private static TlsMaterial LoadTls(HttpClientOptions options)
+    {
+        try
+        {
+            return new TlsMaterial(options.Tls ?? new TlsOptions());
+        }
+        catch (ComponentException unusable)
+        {
+            throw new CredentialException(unusable.Message);
+        }
     }
 }
