@@ -81,6 +81,19 @@ internal ref struct ErrorFields
         return message.IsEmpty ? FindString(error, "\"code\":"u8) : message;
     }
 
+    /// <summary>The message of a line that is a Python dictionary, whose quoted text would count as data.</summary>
+    public static ReadOnlySpan<byte> FindDictionaryMessage(ReadOnlySpan<byte> text)
+    {
+        if (!text.StartsWith("{'"u8)) return default;
+        var key = text.IndexOf("'message': "u8) >= 0 ? "'message': "u8
+            : text.IndexOf("'msg': "u8) >= 0 ? "'msg': "u8 : "'event': "u8;
+        var at = text.IndexOf(key);
+        if (at < 0 || text[(at + key.Length)..] is not [((byte)'\'' or (byte)'"') and var quote, .. var value])
+            return default;
+        var length = value.IndexOf(quote);
+        return length < 0 ? value : value[..length];
+    }
+
     private void ReadPairs(ReadOnlySpan<byte> text)
     {
         var pairs = new RecordReader(text);

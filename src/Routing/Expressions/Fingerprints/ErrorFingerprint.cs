@@ -116,7 +116,7 @@ internal static class ErrorFingerprint
         }
 
         using var error = PlainText.Unescape(ErrorFields.FindNestedError(entry));
-        var cause = TakeLine(error.Bytes);
+        var cause = TakeLine(error.Bytes.IsEmpty ? ErrorFields.FindDictionaryMessage(entry) : error.Bytes);
         if (cause.IsEmpty || LevelWords.IsNothing(cause)) return;
         if (title?.Contains(cause) == false) title.Add(": ", cause);
         MessageWords.List(cause, ref identity.Wording);

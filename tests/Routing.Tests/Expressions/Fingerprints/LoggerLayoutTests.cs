@@ -61,6 +61,17 @@ public sealed class LoggerLayoutTests
         ErrorFingerprint.GetFormerKind("db.LinkError: lost"u8, []));
 
     [Fact]
+    public void The_message_of_a_Python_dictionary_makes_the_kind_and_the_former_kind_stays()
+    {
+        var refund = "{'event': 'refund 1 failed', 'level': 'error', 'id': 1}"u8.ToArray();
+        var invoice = "{'event': 'invoice missing', 'level': 'error', 'id': 1}"u8.ToArray();
+
+        Assert.NotEqual(GetKind(refund), GetKind(invoice));
+        Assert.Equal(GetKind(refund), GetKind("{'event': 'refund 2 failed', 'level': 'error', 'id': 2}"u8.ToArray()));
+        Assert.Equal(ErrorFingerprint.GetFormerKind(refund, []), ErrorFingerprint.GetFormerKind(invoice, []));
+    }
+
+    [Fact]
     public void A_stack_without_a_message_gets_that_of_its_record() => Assert.StartsWith(
         "no column",
         ErrorFingerprint.GetTitle("""{"err":{"message":"no column","stack":"Error\n    at f (/a.js:1:2)"}}"""u8, []),
