@@ -46,7 +46,8 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
 
         if (context.Request.Query["built_in"] == "true")
         {
-            await AdminServer.JsonAsync(context, new BuiltInAnswer(ExportBuiltIn(inForce.Files)));
+            var text = Shown(Find(inForce.Files, BuiltInConfiguration.Name));
+            await AdminServer.JsonAsync(context, new BuiltInAnswer(text is null ? null : BuiltInExport.ToFile(text)));
             return;
         }
 
@@ -55,14 +56,6 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
         await AdminServer.JsonAsync(context, new ConfigurationAnswer(
             path ?? Name, state.InForceSince, onDisk.Plans is not null,
             Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)]));
-    }
-
-    /// <summary>The token for the node's own store changes at each start, and a file needs none.</summary>
-    private static string? ExportBuiltIn(IReadOnlyList<SourceFile> files)
-    {
-        var lines = Shown(Find(files, BuiltInConfiguration.Name))?.Split('\n');
-        return lines is null ? null
-            : string.Join('\n', lines.Where(line => !line.Contains("bearer_token", StringComparison.Ordinal)));
     }
 
     private static List<ConfigurationFile> Compare(
