@@ -11,6 +11,9 @@ internal sealed class ContainerLives(EngineRecord record)
 {
     public const int ContainersMax = 4096;
 
+    /// <summary>A container that finishes by itself within this time is a job, even just before a shutdown.</summary>
+    private const long JobMsMax = 10 * TimeSpan.MillisecondsPerMinute;
+
     private readonly ServiceHistory _services = new(record);
 
     /// <summary>The containers with an event since the look began, which is therefore outdated for them.</summary>
@@ -196,7 +199,9 @@ internal sealed class ContainerLives(EngineRecord record)
     {
         if (exit.IsCertainCrash) container.LacksRestartPolicy = !exit.HasRestartPolicy;
         var phase = exit.IsCertainCrash ? ContainerPhase.Crashed : ContainerPhase.Stopping;
-        SetPhase(container, container.MayBeService() ? phase : ContainerPhase.Ended, at);
+        // A server also exits with 0 and without a signal from the engine if systemd stops it in a shutdown.
+        var isJob = exit.Verdict == ExitVerdict.Finished && at - container.PhaseSince < JobMsMax;
+        SetPhase(container, container.MayBeService() && !isJob ? phase : ContainerPhase.Ended, at);
         container.IsInCrashLoop =
             exit.HasRestartPolicy && at - container.ExitAt < HostCheckLimits.CrashWindow.TotalMilliseconds;
         container.ExitAt = at;

@@ -28,6 +28,7 @@ public sealed class ContainerLivesTests
     [InlineData("start web:start cut 30 web:die=1 web:start 31", "Lost")]
     [InlineData("start web:start reboot 61", "ShutDown")]
     [InlineData("start web:start engine 61", "ShutDown", "on-failure")]
+    [InlineData("start web:start 900 die=0 reboot 61", "ShutDown")]
     [InlineData("start web:start stop 5 reboot 61", "ShutDown")]
     [InlineData("start x:start reboot 900 x:start 61", "ShutDown")]
     public void A_service_that_should_be_running_is_a_finding(
@@ -36,6 +37,7 @@ public sealed class ContainerLivesTests
 
     [Theory]
     [InlineData("start die=0 30 web:start cut 400", "")]
+    [InlineData("web:start start die=0 2 cut 400", "")]
     [InlineData("start stop=1 400", "")]
     [InlineData("start kill=15 600 die=1 30", "")]
     [InlineData("start stop destroy 400 reboot 400", "")]
