@@ -43,7 +43,8 @@ internal sealed class FleetServices(
         var missing = _missing.Union(absent).Concat(_roster.Gaps).Order(StringComparer.Ordinal).ToList();
         if (missing.Count > ServiceLimits.NamesMax)
             missing = [.. missing.Take(ServiceLimits.NamesMax), $"and {missing.Count - ServiceLimits.NamesMax} more"];
-        var rows = ServiceRows.Merge(_answers, findings, showsDetails: IsCheck || wanted.Name.Length > 0, wanted.Name);
+        var showsDetails = IsCheck || wanted.Name.Length > 0;
+        var rows = ServiceRows.Merge(_answers, findings, showsDetails, wanted.Name, IsCheck);
         return new ServiceList(
             [.. rows.Take(ServiceLimits.RowsMax)], Math.Max(0, rows.Count - ServiceLimits.RowsMax), missing,
             [.. ListNotes(rows)]);

@@ -28,7 +28,8 @@ internal static class ServiceRows
     /// <param name="wanted">See <see cref="NameMatch"/>; "" for all.</param>
     /// <returns>Those in trouble first, then those with errors, then those with a backlog.</returns>
     public static List<ServiceRow> Merge(
-        IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails, string wanted = "")
+        IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails, string wanted = "",
+        bool isCheck = false)
     {
         var byHost = findings.ToLookup(finding => finding.Host);
         var shares = nodes.OrderBy(node => node.Host, StringComparer.Ordinal).SelectMany(
@@ -39,7 +40,11 @@ internal static class ServiceRows
         shares.AddRange([.. findings.Except(shares.SelectMany(share => share.Findings)).Select(finding => new Share(
             new NodeServices(finding.Host, new()),
             new ServicePart { Name = finding.Service, Project = finding.Project }, [finding]))]);
-        var best = shares.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
+        // After a change of labels, the old lines of a service must not hide its containers from a check.
+        var withContainers = shares.FindAll(share =>
+            isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
+        var candidates = withContainers.Count > 0 ? withContainers : shares;
+        var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
         var rows = new List<ServiceRow>();
         foreach (var namesakes in shares.GroupBy(share => share.Part.Name))
         {

@@ -46,6 +46,19 @@ public sealed class ProjectTests
         Assert.Equal(projects, $"{index.GetProject(origin)} {index.GetProject(all[0])} {index.GetProject(all[1])}");
     }
 
+    [Theory]
+    [InlineData(false, "api")]
+    [InlineData(true, "shop-api-1")]
+    public void A_check_prefers_a_container_to_lines_of_the_same_name(bool isCheck, string name)
+    {
+        var renamed = new ServicePart(Create("shop", "api")) { Name = "shop-api-1" };
+        var report = new ServiceReport { HasProjects = true, Services = { renamed, new ServicePart { Name = "api" } } };
+
+        var rows = ServiceRows.Merge([new("web-1", report)], [], showsDetails: true, "api", isCheck);
+
+        Assert.Equal(name, Assert.Single(rows).Name);
+    }
+
     [Fact]
     public void An_older_node_and_a_central_store_join_the_row_of_a_project()
     {

@@ -109,6 +109,8 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             screen.Output.WriteLine(screen.Paint(Readable.Line(kind.Title), Tone.Heading));
             screen.WriteLine();
             Field("Service", kind.Service);
+            var project = kind.Entry?.Labels.GetValueOrDefault("project");
+            if (project is not null) Field("Project", $"{project}, in the latest entry");
             if (kind.Tenant.Length > 0) Field("Tenant", kind.Tenant);
             var earlier = kind.PreviousCount > 0 ? $", and {Readable.Count(kind.PreviousCount)} earlier" : "";
             Field("Count", $"{Readable.Count(kind.Count)} {DescribePeriod(answer)}{earlier}");
