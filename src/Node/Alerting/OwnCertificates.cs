@@ -89,7 +89,9 @@ internal sealed class OwnCertificates(TimeProvider time)
             chain.ImportFromPem(source.Path.Length > 0 ? File.ReadAllText(source.Path) : source.Pem);
             if (chain.MinBy(certificate => certificate.NotAfter) is not { } first) return null;
             var left = first.NotAfter.ToUniversalTime() - time.GetUtcNow().UtcDateTime;
-            if (!CertificateExpiry.IsDue(left, left / (first.NotAfter - first.NotBefore), days)) return null;
+            var lifetime = first.NotAfter - first.NotBefore;
+            var shareLeft = lifetime > TimeSpan.Zero ? left / lifetime : 0;
+            if (!CertificateExpiry.IsDue(left, shareLeft, days)) return null;
             return ComponentFaults.CertificateExpiring.Create(source.Path.Length > 0 ? source.Path : "cert_pem")
                 .With("name", CertificateText.Quote(first.Subject)).With("date", CertificateText.Format(first.NotAfter))
                 .With("has_expired", left <= TimeSpan.Zero).With("is_inline", source.Path.Length == 0);
