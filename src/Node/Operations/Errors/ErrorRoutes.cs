@@ -20,9 +20,10 @@ internal sealed class ErrorRoutes(
 
     private const long Day = 24 * 3600 * UnixNanoseconds.PerSecond;
 
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(
-            context, time, (asked, cancel) => ListAsync(asked, context.Features.Get<TenantScope>(), cancel)));
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
+
+    private Task AnswerAsync(HttpContext context) => GroupingRequest.AnswerAsync(
+        context, time, (asked, cancel) => ListAsync(asked, context.Features.Get<TenantScope>(), cancel));
 
     private async Task<ErrorsAnswer> ListAsync(SearchParameters asked, TenantScope? scope, CancellationToken cancel)
     {

@@ -9,7 +9,8 @@ import { useEffect, useRef, useState } from '../preact.js';
  *   node: string, node_name?: string, tenant: string, state?: string, level: string, service: string,
  *   cut_bytes?: number, source?: string, entry?: string, is_context?: boolean, exception?: string,
  *   rest?: Line[] }} Line
- * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[], history?: string[] }} Reach
+ * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[], history?: string[],
+ *   nodes_without_sources?: number }} Reach
  * @typedef {{ lines: Line[], has_more: boolean, searched: Reach, last_match?: string }} Lines
  * @typedef {{ from_ms: number, step_ms: number, buckets: number, lines: number, levels: Record<string, number[]>,
  *   labels: { name: string, value: string, lines: number, errors: number }[], trace_lines?: number[],
