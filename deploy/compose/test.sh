@@ -77,7 +77,7 @@ say 1 100
 await has_rows 100
 if [ "$example" = standalone ]; then # continues with a configuration file, as in docs/compose.md
   weir config export > "$work/config.alloy"
-  sed "s|  run |&/etc/weir/config.alloy |; s|^    volumes:|&\n      - $work/config.alloy:/etc/weir/config.alloy:ro|" compose.yaml > "$work/own.yaml"
+  sed "s|- run$|&\n      - /etc/weir/config.alloy|; s|^    volumes:|&\n      - $work/config.alloy:/etc/weir/config.alloy:ro|" compose.yaml > "$work/own.yaml"
   export COMPOSE_FILE=$PWD/compose.yaml:$work/own.yaml
   sed -i '/group_add:/d' "$work/own.yaml" # Compose appends to this list
 fi

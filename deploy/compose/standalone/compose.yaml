@@ -7,9 +7,13 @@ services:
     image: weir
     hostname: ${HOST_NAME:?run ./init.sh first}
     env_file: .env # the token, and settings such as WEIR_NOTIFY_URL
-    command: >-
-      run --storage.path=/var/lib/weir --server.http.listen-addr=0.0.0.0:12345
-      --store.enabled --store.copy=${HISTORY:-7d} --store.max-bytes=${HISTORY_SIZE:-1GiB}
+    command:
+      - run
+      - --storage.path=/var/lib/weir
+      - --server.http.listen-addr=0.0.0.0:12345
+      - --store.enabled
+      - --store.copy=${HISTORY:-7d}
+      - --store.max-bytes=${HISTORY_SIZE:-1GiB}
     group_add: ["${DOCKER_GROUP:?run ./init.sh first}", "4"] # 4 is adm, which may read /var/log
     ports: ["127.0.0.1:12345:12345"]
     volumes:
