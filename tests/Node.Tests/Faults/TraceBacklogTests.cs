@@ -16,7 +16,7 @@ public sealed class TraceBacklogTests : ReceiverTrial
     [Theory]
     [InlineData("", false)]
     [InlineData("backlog_traces_per_second = 500", true)]
-    [Provokes(Code)]
+    [Provokes("delivery.traces_unverified")]
     public async Task A_large_backlog_is_unverified_for_an_hour_also_after_a_restart(string setting, bool isFullPace)
     {
         var configuration = $$"""

@@ -87,7 +87,8 @@ public sealed class PlainTextSearchTests : SearchTrial
     [InlineData(4, false)]
     [InlineData(5, false)]
     [InlineData(6, false)]
-    [InlineData(7, true)]
+    [InlineData(7, false)]
+    [InlineData(8, true)]
     public void A_summary_of_an_older_version_is_not_used(byte version, bool isUsed)
     {
         byte[] content = [version, .. new byte[13]];

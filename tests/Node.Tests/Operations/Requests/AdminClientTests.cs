@@ -16,7 +16,7 @@ public sealed class AdminClientTests : OperatorTrial
         var code = await InvokeAsync(Root(), "status", "--addr", $"https://localhost:{server.Port}");
 
         Assert.Equal(1, code);
-        Assert.Contains("certificate is invalid", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains(certificate.Subject, Errors.ToString(), StringComparison.Ordinal);
         Assert.Contains("set SSL_CERT_FILE", Errors.ToString(), StringComparison.Ordinal);
     }
 
