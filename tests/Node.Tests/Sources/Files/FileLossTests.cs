@@ -1,3 +1,4 @@
+using Weir.Node.Sources.Files.Identity;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
 using Weir.Support;
@@ -154,6 +155,24 @@ public sealed class FileLossTests
         await files.Receiver.UntilLineAsync("3");
 
         Assert.Equal(["read", "1", "2", "3"], files.Receiver.Texts);
+    }
+
+    [Fact]
+    public async Task A_file_whose_target_goes_before_its_deletion_is_noticed_is_finished()
+    {
+        await using var files = new FileSourceFixture(inotify: false);
+        var never = TimeSpan.FromHours(1);
+        files.Options = files.Options with { FileWatch = new() { MinPollFrequency = never, MaxPollFrequency = never } };
+        files.Timings = files.Timings with { UnlinkedQuiet = TimeSpan.Zero };
+        files.Write("a.log", "one\n");
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 4);
+
+        File.Delete(files.PathOf("a.log"));
+        await files.ApplyAsync([]);
+
+        await Signals.PollAsync("the finished position", () =>
+            files.Positions.Durable.Any(position => ReadPart.Of(position) is { Place.IsDone: true }));
     }
 
     [Fact]

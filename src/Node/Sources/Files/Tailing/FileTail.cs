@@ -186,6 +186,7 @@ internal sealed class FileTail : IAsyncDisposable
         _recorder.Update();
         _watch.MayHaveChanged = true; // a fault may have interrupted a survey
         foreach (var file in _files) file.BeginRun(_setting.OpenInlet());
+        var isLastPass = false;
         for (;;)
         {
             cancel.ThrowIfCancellationRequested();
@@ -220,13 +221,17 @@ internal sealed class FileTail : IAsyncDisposable
             _hints.Update();
             await _files.CloseFinishedAsync(cancel);
             _recorder.NoteCaughtUp();
-            if (_path.IsRetiring && !_files.HasReplaced)
+            var mayEnd = _path.IsRetiring && !_files.HasReplaced;
+            if (mayEnd && isLastPass)
             {
                 await EndAsync(cancel);
                 return;
             }
 
-            await _watch.WaitAsync(GetWait());
+            // A glob can notice a deletion first. The tail must see it too, or its position would count as a lost file.
+            isLastPass = mayEnd;
+            if (isLastPass) _watch.MayHaveChanged = true;
+            else await _watch.WaitAsync(GetWait());
         }
     }
 
