@@ -59,7 +59,7 @@ public sealed class MonitorResourceTests
     [InlineData("", "'tlsConfig':{'minVersion':'SSL3'}", "minVersion: it must be TLS10")]
     [InlineData("", "'basicAuth':{'username':" + Word + "}", "Basic d29yZDo=")]
     [InlineData("", "'interval':'1d','relabelings':[{'sourceLabels':['__scrape_interval__'],"
-        + "'targetLabel':'__param_every'}]", "?every=24h")]
+        + "'targetLabel':'__param_module'}]", "?module=24h")]
     [InlineData("", "'interval':'1y2w','path':'/rare'", "PORT/rare")]
     [InlineData("", "'bearerTokenSecret':" + Word, "Authorization: Bearer word")]
     [InlineData("", "'bearerTokenSecret':{'key':''},'tlsConfig':{'ca':{},'cert':{}}", OfService)]

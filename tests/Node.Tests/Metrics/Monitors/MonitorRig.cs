@@ -183,6 +183,7 @@ internal sealed class MonitorRig : IAsyncDisposable
     {
         context.Response.StatusCode = 200;
         _seen.Lines.Enqueue($"{context.Request.Protocol} {context.Connection.ClientCertificate?.Subject}");
+        _seen.Lines.Enqueue($"{context.Request.Path}{context.Request.QueryString}");
         if (context.Request.Path == "/moved") context.Response.Redirect("/metrics");
         if (context.Request.Path != "/json")
         {
