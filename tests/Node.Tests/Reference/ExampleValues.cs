@@ -52,7 +52,7 @@ internal static class ExampleValues
     private static bool IsValid(string name, string value) => name switch
     {
         "--since" or "--until" => SearchTime.Parse(value, TimeProvider.System.GetUtcNow(), TimeZoneInfo.Utc) != null,
-        "--for" or "--trial" => DurationFlag.TryParse(value, out _, out _),
+        "--for" or "--trial" or "--wait" => DurationFlag.TryParse(value, out _, out _),
         "--expires" => ClusterTokenCommands.LifeOf(value) > TimeSpan.Zero,
         "RATE" or "--burst" => ByteSize.TryParse(value, out _, out _),
         "--canary" => new ConfigChange(Canary: [value]).ParseControls() is not null,
