@@ -8,7 +8,15 @@ namespace Weir.Cluster.Tests.Releases.Behaviour;
 /// endpoint fails, and after the loss of a writer and a host.</summary>
 internal static class PipedOutputScenario
 {
-    private static readonly string[] Commands = ["nodes", "lanes", "tenants", "services", "deadletters list", "ledger"];
+    private static readonly string[] Commands = ["nodes", "lanes", "tenants", "services", "deadletters", "ledger"];
+
+    /// <summary>Their cells depend on the moment of the command, so only their headers are compared.</summary>
+    private static readonly string[] TimedColumns =
+    [
+        "nodes/last seen", "nodes/read lag", "nodes/health", "lanes/lag", "lanes/rate", "lanes/next attempt",
+        "tenants/rate", "services/state", "services/lines/min", "services/bytes/day", "services/backlog",
+        "services/last line",
+    ];
 
     public static async Task PlayAsync(ComparedNode first)
     {
@@ -50,19 +58,31 @@ internal static class PipedOutputScenario
     {
         foreach (var command in commands)
         {
-            var (exitCode, output, _) = await node.AskAsync(command.Split(' '));
-            var key = $"{state}/{command.Split(' ')[0]}";
-            node.Observe($"{key}/exit", exitCode);
-            var rows = output.Split('\n').Select(line => Regex.Split(line.Trim(), " {2,}"))
-                .SkipWhile(cells => cells.Length < 3).TakeWhile(cells => cells.Length >= 3).ToList();
-            foreach (var (number, row) in rows.Index().Skip(1))
+            var (exitCode, output, _) = await node.AskAsync(command);
+            node.Observe($"{state}/{command}/exit", exitCode);
+            var lines = output.Split('\n').SkipWhile(line => FindCells(line).Count < 3)
+                .TakeWhile(line => FindCells(line).Count >= 3).ToList();
+            var headers = FindCells(lines.FirstOrDefault(""));
+            // Lanes come in the order of random node ids.
+            var rows = lines.Skip(1).Select(line => headers.Select(header => ReadCell(command, line, header)).ToList())
+                .OrderBy(row => string.Join('\t', row), StringComparer.Ordinal);
+            foreach (var (index, row) in rows.Index())
             {
-                foreach (var (column, (header, cell)) in rows[0].Zip(row).Index())
+                foreach (var (column, header) in headers.Index())
                 {
-                    var value = Regex.Replace(cell, @"\S*\d\S*( [KM]?i?B\S*)?", "N");
-                    node.Observe($"{key}/{number}/{column}-{header.Replace(' ', '-')}", value);
+                    var key = $"{state}/{command}/{index + 1}/{column}-{header.Value.Replace(' ', '-')}";
+                    node.Observe(key, row[column]);
                 }
             }
         }
+    }
+
+    private static List<Match> FindCells(string line) => Regex.Matches(line, @"\S+( \S+)*").ToList();
+
+    private static string ReadCell(string command, string line, Match header)
+    {
+        if (TimedColumns.Contains($"{command}/{header.Value}")) return "any";
+        var cell = FindCells(line).Find(one => one.Index == header.Index)?.Value ?? "";
+        return Regex.Replace(cell, @"\S*\d\S*( [KM]?i?B\S*)?|^[a-f]{4,}$|^now$", "N");
     }
 }
