@@ -11,7 +11,7 @@ public sealed class LogsShellTests : SinkTrial
     public async Task Only_a_terminal_gets_hints_and_follow_ends_with_its_pipe()
     {
         await File.WriteAllLinesAsync(Path.Combine(Folder, "app.log"), ["may fail", "  indented", "has failed"]);
-        await using var weir = Start(ConfigureFiles("", Sink), "--store.copy", "1d");
+        await using var weir = Start(ConfigureFiles("", Sink), "--store.copy", "36500d");
         var address = (await weir.AddressAsync()).Authority;
         var logs = $"'{WeirProcess.Binary}' logs fail --since 2024-01-01 --addr {address}";
 

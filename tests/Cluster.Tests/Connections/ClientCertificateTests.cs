@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers;
 using Weir.Node.Destinations;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
@@ -56,7 +57,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     [Fact]
     public async Task The_port_between_writers_asks_no_issuer_URL()
     {
-        var writer = _network.Run(WeirProcess.Binary, "cluster", "create", _network.Write("weir.alloy", ""),
+        var writer = _network.Run(FleetNode.OrdinaryBuild, "cluster", "create", _network.Write("weir.alloy", ""),
             "--storage.path=storage", "--server.http.listen-addr=127.0.0.1:0",
             $"--cluster.listen-addr={_network.GetAddress("hosts")}",
             $"--cluster.advertise-addr={_network.GetAddress("hosts")}",
