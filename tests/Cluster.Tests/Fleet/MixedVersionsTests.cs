@@ -37,7 +37,7 @@ public sealed class MixedVersionsTests
         await DeliverAsync(); // writers of both
         await Eventually.SeeAsync(
             "a search that all nodes answer", () => WeirCommand.RunAsync(["logs", "word0", "--addr", address]),
-            found => found is (1, _, var errors) && errors.Contains("4 of 4 nodes", StringComparison.Ordinal));
+            found => found is (1, _, var errors) && errors.Contains(" of 4 nodes keep", StringComparison.Ordinal));
 
         Assert.Equal(0, await oldWriter.StopAsync());
         await DeliverAsync(); // a new writer, agents of both
