@@ -29,9 +29,10 @@ internal static class CommandPage
             if (extendsRun) options.RemoveAll(runOptions.Contains);
             var names = options.Intersect(shared).Select(row => $"`{row.Name.Split('`')[0]}`").ToList();
             text.Append($"## `weir {path.Text}{arguments}`\n\n{path.Description}")
-                .Append(extendsRun ? " It accepts all options of [`weir run`](#weir-run-path)." : "")
+                .Append(extendsRun ? " It accepts all arguments and options of [`weir run`](#weir-run-path)." : "")
                 .Append(names.Count == 0 ? "\n\n" : $" Shared options: {string.Join(", ", names)}.\n\n");
-            var rows = path.Command.Arguments.Select(argument => (argument.Name, argument.Description));
+            var rows = ArgumentsOf(path.Command);
+            if (extendsRun) rows = rows.Except(ArgumentsOf(run.Command));
             WriteList(text, [.. rows, .. options.Except(shared)]);
         }
 
@@ -44,6 +45,9 @@ internal static class CommandPage
         foreach (var (name, description) in rows) text.Append($"- `{name}`: {description}\n");
         text.Append('\n');
     }
+
+    private static IEnumerable<(string Name, string? Description)> ArgumentsOf(Command command) =>
+        command.Arguments.Select(argument => (argument.Name, argument.Description));
 
     private static (string Name, string? Description) RowOf(Option option) =>
         (string.Join("`, `", [option.Name, .. option.Aliases.Order()]), option.Description);

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Weir.Node.Wiring;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
@@ -10,7 +11,7 @@ using Weir.Routing.Pipeline.Stages;
 namespace Weir.Node.Tests.Reference;
 
 /// <summary>Writes the reference of components, blocks and stages from their option records and doc comments.</summary>
-internal sealed class ComponentPages
+internal sealed partial class ComponentPages
 {
     public static readonly ComponentCatalog Catalog =
         ComponentCatalog.Scan(typeof(Parser).Assembly, typeof(ComponentFactory).Assembly);
@@ -93,10 +94,15 @@ internal sealed class ComponentPages
         foreach (var section in _sections.On(page))
         {
             text.Append($"## {section.Title}\n\n");
-            if (_comments.Of(section.Type) is { Length: > 0 } comment) text.Append($"{comment}\n\n");
-            DescribeBody(text, page, new OptionBody(section.Type));
+            var comment = _comments.Of(section.Type);
+            if (comment.Length > 0 && !OnlyNames().IsMatch(comment)) text.Append($"{comment}\n\n");
+            if (!HasNoEffect(section.Type)) DescribeBody(text, page, new OptionBody(section.Type));
         }
     }
+
+    /// <summary>The comment of such a block gives the reason, so its arguments are not listed.</summary>
+    private bool HasNoEffect(Type block) => KnownArgument.NoEffect().IsMatch(_comments.Of(block))
+        && new OptionBody(block).Rows.All(slot => KnownArgument.NoEffect().IsMatch(MeaningOf(slot)));
 
     private void DescribeBody(StringBuilder text, string page, OptionBody body)
     {
@@ -171,7 +177,8 @@ internal sealed class ComponentPages
         var comment = ofSlot.Length == 0 || (!hasSection && ofRecord.Length > ofSlot.Length) ? ofRecord : ofSlot;
         text.Append($"| {Linked(page, prefix + slot.Name, record)} | {(record == slot.Type ? "block" : "blocks")} | ")
             .Append($"{(slot.Required ? "required" : changed)} | {comment} |\n");
-        if (!hasSection) DescribeRows(text, page, $"{prefix}{slot.Name} > ", new OptionBody(record), initial);
+        if (hasSection || HasNoEffect(record)) return;
+        DescribeRows(text, page, $"{prefix}{slot.Name} > ", new OptionBody(record), initial);
     }
 
     /// <summary>The first sentence, for a row that links to the whole comment.</summary>
@@ -235,4 +242,8 @@ internal sealed class ComponentPages
     };
 
     private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
+
+    /// <summary>A comment that only repeats its heading, such as "Block `grpc`."</summary>
+    [GeneratedRegex(@"^Blocks? `[\w.]+`((,| and| of) `[\w.]+`)*\.$")]
+    private static partial Regex OnlyNames();
 }

@@ -6,7 +6,10 @@ namespace Weir.Node.Tests.Reference;
 /// <summary>Generates <c>docs/reference/problems.md</c> from the catalogue.</summary>
 internal static class ProblemPage
 {
-    private const string Introduction = """
+    /// <summary>Most codes have this section of the runbook, so only the introduction links to it.</summary>
+    private const string GeneralSection = "weircomponentunhealthy";
+
+    private const string Introduction = $"""
         # Problem codes
 
         <!-- Generated from src/Routing/Foundation/Faults by docs/reference/generate.sh. -->
@@ -15,6 +18,7 @@ internal static class ProblemPage
         [Health](../health.md) explains the levels. In the remedies below, words in upper case stand for values, and
         parts in square brackets are printed only where they apply.
         In `weir status`, they name the settings of the affected component, or of a Promtail file.
+        For a code without a link, see the runbook's [general section](../runbook.md#{GeneralSection}).
 
         """;
 
@@ -29,8 +33,9 @@ internal static class ProblemPage
             {
                 var remedy = FaultText.Render(kind.Remedy.Replace("[[", @"\[").Replace("]]", @"\]"), Describe);
                 var section = kind.Runbook.ToLowerInvariant().Replace(' ', '-');
+                var link = section == GeneralSection ? "" : $" ([runbook](../runbook.md#{section}))";
                 page.Append($"| `{kind.Code}` | {kind.Level.ToString().ToLowerInvariant()} | {kind.Meaning} | ")
-                    .Append($"{remedy.Replace("|", @"\|")} ([runbook](../runbook.md#{section})) |\n");
+                    .Append($"{remedy.Replace("|", @"\|")}{link} |\n");
             }
         }
 

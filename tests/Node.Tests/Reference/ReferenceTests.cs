@@ -86,6 +86,7 @@ public sealed partial class ReferenceTests
         var text = new StringBuilder("# Components, blocks and stages\n\n"
             + "Each page has an example, the differences from Alloy where any are known, and the arguments. "
             + "`a > b` is `b` within the block `a`.\nThe type `blocks` means a repeatable block. "
+            + "The arguments of a block that has no effect are not listed.\n"
             + $"TLS, authentication, proxies and other [shared blocks]({Sections.SharedPage}.md) have one page.\n");
         foreach (var kind in ComponentPages.Names.GroupBy(KindOf).OrderBy(kind => kind.Key, StringComparer.Ordinal))
         {
