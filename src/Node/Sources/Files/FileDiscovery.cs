@@ -54,12 +54,12 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     }
 
     /// <summary>Until the next look is due, or the caller's signal.</summary>
-    public async ValueTask WaitAsync(TimeSpan period)
+    public async ValueTask WaitAsync(TimeSpan period, CancellationToken cancel)
     {
         var retry = _scanner.NextRetry;
         await wake.WaitAsync(retry < period ? retry.Value : period);
         var rest = _gap - time.GetElapsedTime(_scannedAt);
-        if (rest > TimeSpan.Zero) await Task.Delay(rest, time);
+        if (rest > TimeSpan.Zero) await Task.Delay(rest, time, cancel);
     }
 
     public void Dispose()

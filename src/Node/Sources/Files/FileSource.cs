@@ -123,7 +123,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 if (hasTargets) deleted.Sweep(_tails.Keys, globs, cancel);
                 var period = options.FileMatch.Enabled ? options.FileMatch.SyncPeriod : SweepPeriod;
                 if (_closed.IsSearching && period > ClosedFiles.SearchPeriod) period = ClosedFiles.SearchPeriod;
-                await _discovery.WaitAsync(CommonPeriod.Rest(period, Time));
+                await _discovery.WaitAsync(CommonPeriod.Rest(period, Time), cancel);
             }
         }
         finally

@@ -76,7 +76,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
             var matches = await _discovery.ScanAsync(
                 options.PathTargets, options.IgnoreOlderThan, LogFileSystem.Default, cancel);
             Publish(matches, options);
-            await _discovery.WaitAsync(options.SyncPeriod);
+            await _discovery.WaitAsync(options.SyncPeriod, cancel);
         }
     }
 

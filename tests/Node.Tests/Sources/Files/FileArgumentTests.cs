@@ -68,6 +68,17 @@ public sealed class FileArgumentTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_stop_does_not_wait_for_the_gap_between_two_scans()
+    {
+        var graph = new ConfiguredGraph(new ManualTime());
+        graph.Write("a.log", "line\n");
+        await graph.LoadAsync(Source(""));
+        Assert.Equal(["line"], await graph.Receiver.LinesAsync(1));
+
+        await graph.DisposeAsync().AsTask().WaitAsync(Signals.Patience);
+    }
+
+    [Fact]
     public async Task A_file_goes_on_at_the_position_of_another_agent()
     {
         _graph.Write("a.log", "old\nnew\n");
