@@ -46,6 +46,32 @@ public sealed class ShredTests
         Assert.Equal(1, files.CountLost());
     }
 
+    /// <summary>shred runs all its passes over a small file before it pads the file to a block.</summary>
+    [Fact]
+    public async Task The_passes_over_a_small_waiting_file_are_no_further_losses()
+    {
+        await using var files = new FileSourceFixture(inotify: false);
+        files.Receiver.Close();
+        files.Write("a.log", "one\n");
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilAsync(() => files.Receiver.WaitingCount == 1, "a send that waits");
+        files.Move("a.log", "a.log.2");
+        files.Rewrite("a.log", "this line is unread\n");
+        await files.UntilShownAsync("the new file", state => state.Pending == 1);
+        files.Move("a.log", "a.log.1");
+
+        foreach (var (pass, pattern) in new byte[] { 0xff, 0x55, 0xaa }.Index())
+        {
+            using var file =
+                File.OpenHandle(files.PathOf("a.log.1"), access: FileAccess.Write, share: FileShare.ReadWrite);
+            RandomAccess.Write(file, Enumerable.Repeat(pattern, 20).ToArray(), 0);
+            files.Write("a.log", "new\n");
+            await files.UntilShownAsync("a look after the pass", state => state.Size == 4 * (pass + 1));
+        }
+
+        Assert.Equal(1, files.CountLost());
+    }
+
     [Fact]
     public void Random_blocks_are_shredded() => Fuzz.Run(200, random =>
     {

@@ -7,6 +7,7 @@ namespace Weir.Node.Sources.Files.Reading;
 internal static class Shredding
 {
     private const int SectorBytes = 512;
+    private const int PatternBytesMin = 8;
 
     public static bool IsShredded(IFileContent content, long size, TextFormat configured)
     {
@@ -35,6 +36,7 @@ internal static class Shredding
     }
 
     /// <summary>With more than three passes, some repeat three or four bits. The first bit may be flipped.</summary>
-    private static bool IsPattern(ReadOnlySpan<byte> sector) => sector[4..].SequenceEqual(sector[1..^3])
-        && sector[1] != 0 && (sector[1] % 0x11 == 0 || sector.ContainsAny((byte)0x92, (byte)0xb6));
+    public static bool IsPattern(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= PatternBytesMin && bytes[4..].SequenceEqual(bytes[1..^3])
+        && bytes[1] != 0 && (bytes[1] % 0x11 == 0 || bytes.ContainsAny((byte)0x92, (byte)0xb6));
 }

@@ -8,13 +8,15 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="Modified">The file's modification time then, or earlier.</param>
 internal sealed record Sighting(long Offset, Fingerprint Tail, long Modified = 0)
 {
-    /// <returns>Null if the file is empty, or ends with reserved space that lines will overwrite.</returns>
+    /// <returns>Null if the file is empty, or ends with reserved space that lines will overwrite, or with a
+    /// pattern of shred, which its next pass overwrites.</returns>
     public static Sighting? TryTake(OpenedFile file)
     {
         var facts = file.Peek();
         Span<byte> tail = stackalloc byte[(int)Math.Min(facts.Size, FilePlace.TailBytesMax)];
         var isText = file.Content.Read(tail, facts.Size - tail.Length) == tail.Length && !tail.EndsWith("\0\0\0\0"u8);
-        return isText && !tail.IsEmpty ? new Sighting(facts.Size, Fingerprint.Of(tail), facts.Modified) : null;
+        if (!isText || tail.IsEmpty || Shredding.IsPattern(tail)) return null;
+        return new Sighting(facts.Size, Fingerprint.Of(tail), facts.Modified);
     }
 
     public bool IsIn(OpenedFile file)
