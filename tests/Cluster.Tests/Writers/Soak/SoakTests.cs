@@ -29,6 +29,9 @@ public sealed class SoakTests(ITestOutputHelper output)
     /// pressure, the pool releases them after every full collection.</summary>
     private const string MemoryPressure = "DOTNET_GCHighMemPercent=1";
 
+    /// <summary>The buffers of ten threads, and young garbage.</summary>
+    private const int ResidentNoise = 8 << 20;
+
     // What a round of new names leaves behind by design. docs/contributing/testing.md lists the limits.
     private const int PositionsHeap = 1500, ServicesAndRoutesHeap = 3000;
     private const int OutcomesHeap = 1000, ErrorKindsHeap = 1000;
@@ -43,32 +46,48 @@ public sealed class SoakTests(ITestOutputHelper output)
     /// <summary>Each cycle has a reload of both nodes, an outage of one endpoint and four samples.</summary>
     private static readonly int CycleRounds = Rounds < 60 ? 12 : 52;
 
-    [Fact]
-    public Task Resources_level_off_and_every_line_arrives_while_names_come_and_go() => Task.WhenAll(
-        TrialFleet.TryAsync(output, fleet => SoakAsync(fleet, namesReturn: false)),
-        Rounds > NamePeriod
-            ? TrialFleet.TryAsync(output, fleet => SoakAsync(fleet, namesReturn: true)) : Task.CompletedTask);
-
-    /// <param name="namesReturn">Then retention explains no growth at all.</param>
-    private static async Task SoakAsync(TrialFleet fleet, bool namesReturn)
+    private enum Run
     {
+        NewNames,
+
+        /// <summary>Retention explains no growth at all.</summary>
+        ReturningNames,
+
+        /// <summary>Returning names, with the collector as users have it. No probe forces a collection, so this run
+        /// follows resident memory instead of the heap.</summary>
+        ShippedSettings,
+    }
+
+    [Fact]
+    public Task Resources_level_off_and_every_line_arrives_while_names_come_and_go()
+    {
+        var runs = Rounds > NamePeriod ? Enum.GetValues<Run>() : [Run.NewNames];
+        return Task.WhenAll(runs.Select(run => TrialFleet.TryAsync(output, fleet => SoakAsync(fleet, run), $"{run}")));
+    }
+
+    private static async Task SoakAsync(TrialFleet fleet, Run run)
+    {
+        var namesReturn = run != Run.NewNames;
         await using var engine = await FakeEngine.StartAsync();
         using var receiver = new WebhookSink();
         using var metrics = new WebhookSink();
-        fleet.Variables.Add(MemoryPressure);
+        if (run != Run.ShippedSettings) fleet.Variables.Add(MemoryPressure);
         await fleet.StartAsync(writers: 1, hosts: 1);
-        var (host, writer, names) = (fleet.Hosts[0], fleet.Writers[0], namesReturn ? "returning" : "new");
+        var host = fleet.Hosts[0];
+        var writer = fleet.Writers[0];
         var load = new ChurnLoad(fleet, engine) { NamePeriod = namesReturn ? NamePeriod : int.MaxValue };
         writer.Machine.LetOut(receiver.Port);
         writer.Machine.LetOut(metrics.Port);
         Probe[] probes =
         [
-            .. CreateProbes("host", host, PositionsHeap + ServicesAndRoutesHeap, PositionRows + StreamAndLedgerRows),
-            .. CreateProbes("writer", writer, OutcomesHeap + ErrorKindsHeap, retainedInSpool: 0),
+            CreateMemoryProbe("host", host, run, PositionsHeap + ServicesAndRoutesHeap),
+            .. CreateProbes("host", host, PositionRows + StreamAndLedgerRows),
+            CreateMemoryProbe("writer", writer, run, OutcomesHeap + ErrorKindsHeap),
+            .. CreateProbes("writer", writer, retainedInSpool: 0),
         ];
         if (namesReturn) probes = [.. probes.Select(probe => probe with { Limit = new(probe.Limit.Noise) })];
         var results = Directory.CreateDirectory(Path.Combine(Repository.Root, "TestResults"));
-        await using var file = new StreamWriter($"{results.FullName}/soak-{names}-names.csv") { AutoFlush = true };
+        await using var file = new StreamWriter($"{results.FullName}/soak-{run}.csv") { AutoFlush = true };
         await file.WriteLineAsync($"round,{string.Join(',', probes.Select(probe => probe.Name))}");
 
         var start = TimeProvider.System.GetTimestamp();
@@ -162,12 +181,16 @@ public sealed class SoakTests(ITestOutputHelper output)
         foreach (var sink in fleet.Sinks) sink.MoodOf = null;
     }
 
-    private static Probe[] CreateProbes(string role, FleetNode node, int retainedInHeap, int retainedInSpool)
+    private static Probe CreateMemoryProbe(string role, FleetNode node, Run run, int retainedInHeap) =>
+        run == Run.ShippedSettings
+            ? new($"{role}_resident_bytes", new(ResidentNoise), () => MeasureResidentAsync(node))
+            : new($"{role}_heap_bytes", new(512 << 10, retainedInHeap), () => MeasureHeapAsync(node));
+
+    private static Probe[] CreateProbes(string role, FleetNode node, int retainedInSpool)
     {
         var spool = Directory.GetFiles(node.Storage, "spool.db", SearchOption.AllDirectories).Single();
         return
         [
-            new($"{role}_heap_bytes", new(512 << 10, retainedInHeap), () => MeasureHeapAsync(node)),
             new($"{role}_descriptors", new(20), () => CountAsync("fd")),
             new($"{role}_threads", new(12), () => CountAsync("task")),
             new($"{role}_series", new(200), async () =>
@@ -182,6 +205,13 @@ public sealed class SoakTests(ITestOutputHelper output)
     /// <summary>The first collection makes the pool release its buffers, and the second frees them.</summary>
     private static async Task<long> MeasureHeapAsync(FleetNode node) =>
         Math.Min(await node.Process.MeasureHeapAsync(), await node.Process.MeasureHeapAsync());
+
+    /// <summary>Without mapped files, which the kernel loads and reclaims as it likes.</summary>
+    private static async Task<long> MeasureResidentAsync(FleetNode node)
+    {
+        var status = await File.ReadAllTextAsync($"/proc/{node.Process.Id}/status");
+        return 1024 * long.Parse(status.Split("RssAnon:")[1].Split("kB")[0], CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Page size times page count, from SQLite's header. The file's length would hide growth, because it
     /// includes a reserve of up to 5 MiB.</summary>
