@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Weir.Cluster.Tests.Fleet;
 using Weir.Cluster.Tests.Support;
 
@@ -52,6 +53,23 @@ internal sealed class FleetLines(string folder, IReadOnlyList<LokiSink> sinks)
         while (await Task.WhenAny(work, Task.Delay(LoadPause)) != work)
             foreach (var host in hosts) Write(host.Name, Random.Shared.Next(1, 6));
         await work;
+    }
+
+    /// <summary>Waits until a node has read its files and passed their lines on. Its metrics rise earlier,
+    /// while a stop would still leave the last batch to the next start.</summary>
+    public Task PassedOnAsync(FleetNode node)
+    {
+        var written = Tenants.Sum(tenant => new FileInfo(PathOf(node.Name, tenant)).Length);
+        return Eventually.SeeAsync($"{node.Name} is at {written} bytes", SumPositionsAsync, sum => sum == written);
+
+        async Task<long> SumPositionsAsync()
+        {
+            var answer = await node.GetAsync($"/api/v1/nodes/{node.Name}");
+            if (!answer.IsOk) return 0;
+            var source = JsonNode.Parse(answer.Text)!["components"]!.AsArray()
+                .Single(component => $"{component!["id"]}" == "loki.source.file.logs");
+            return source!["status"]!.AsArray().Sum(file => (long)file!["position"]!);
+        }
     }
 
     /// <summary>Waits until each endpoint has what is written by now.</summary>
@@ -109,7 +127,9 @@ internal sealed class FleetLines(string folder, IReadOnlyList<LokiSink> sinks)
     public int Audit(LokiSink sink)
     {
         var audit = new FleetAudit(sink.Arrivals);
-        lock (_gate) Assert.Equal("", audit.Missing(_written) + audit.Faults);
+        string wrong;
+        lock (_gate) wrong = audit.Missing(_written) + audit.Faults;
+        Assert.True(wrong.Length == 0, wrong);
         return audit.Replays;
     }
 
@@ -117,6 +137,6 @@ internal sealed class FleetLines(string folder, IReadOnlyList<LokiSink> sinks)
     public async Task ArrivedOnceAsync()
     {
         await ArrivedAsync();
-        Assert.All(sinks, sink => Assert.Equal(0, Audit(sink)));
+        foreach (var replays in sinks.Select(Audit)) Assert.True(replays == 0, $"{replays} lines arrived twice");
     }
 }

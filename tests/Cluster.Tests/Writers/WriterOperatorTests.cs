@@ -9,8 +9,6 @@ namespace Weir.Cluster.Tests.Writers;
 [Needs(Need.Namespaces)]
 public sealed class WriterOperatorTests(ITestOutputHelper output)
 {
-    private const string ReadLines = "loki_source_file_read_lines_total";
-
     /// <summary>WEIR_OLD names the program of the version before; without it this one stands for it.</summary>
     private static readonly string Former =
         Environment.GetEnvironmentVariable("WEIR_OLD") is { Length: > 0 } old ? old : WeirProcess.Binary;
@@ -45,9 +43,8 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
         await ResendAsync(fleet, ask);
         await AssertNoSecretsAsync(fleet, host);
 
-        var readBefore = await host.Process.MetricAsync(ReadLines);
         fleet.Lines.Write(host.Name, 100);
-        await host.MetricAsync(ReadLines, read => read == readBefore + 100 * FleetLines.Tenants.Length);
+        await fleet.Lines.PassedOnAsync(host);
         (await ask("drain", "h1")).Expect(0);
         await host.Process.ExitedAsync();
         (await host.ClusterAsync("leave")).Expect(0, "has left");
@@ -237,7 +234,7 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
     {
         const int Backlog = 2000;
         fleet.Lines.Write(node.Name, Backlog);
-        await node.MetricAsync(ReadLines, read => read == (linesBefore + Backlog) * FleetLines.Tenants.Length);
+        await fleet.Lines.PassedOnAsync(node);
         await node.StopAsync();
         foreach (var tenant in FleetLines.Tenants) File.Delete(fleet.Lines.PathOf(node.Name, tenant));
         fleet.Lines.Write(node.Name, 10);

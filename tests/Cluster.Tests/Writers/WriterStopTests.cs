@@ -17,7 +17,7 @@ public sealed class WriterStopTests(ITestOutputHelper output)
         fleet.Lines.Write(writer.Name, 0);
         await writer.StartAsync("cluster", "create");
         fleet.Lines.Write(writer.Name, 2);
-        await writer.MetricAsync("loki_source_file_read_lines_total", lines => lines == fleet.Lines.Count);
+        await fleet.Lines.PassedOnAsync(writer);
 
         await writer.StopAsync();
 

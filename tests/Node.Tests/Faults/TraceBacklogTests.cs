@@ -11,7 +11,8 @@ public sealed class TraceBacklogTests : ReceiverTrial
 {
     private const string Code = "delivery.traces_unverified";
 
-    private int _status = 503;
+    private volatile int _status = 503;
+    private volatile bool _hasFailed;
 
     [Theory]
     [InlineData("", false)]
@@ -31,6 +32,7 @@ public sealed class TraceBacklogTests : ReceiverTrial
             """;
         await ListenAsync(configuration);
         await SendTracesAsync(2500);
+        await UntilAsync("the outage", () => _hasFailed);
         Time.Skip(TimeSpan.FromMinutes(20));
         _status = 200;
 
@@ -47,7 +49,14 @@ public sealed class TraceBacklogTests : ReceiverTrial
     }
 
     protected override IPushClient OpenEndpoint(string destination) =>
-        new OtlpEndpoint(OtlpSignal.Traces) { Gateway = (_, _) => ScriptedPushClient.Status(_status) };
+        new OtlpEndpoint(OtlpSignal.Traces) { Gateway = (_, _) => ScriptedPushClient.Status(TakeStatus()) };
+
+    private int TakeStatus()
+    {
+        var status = _status;
+        if (status != 200) _hasFailed = true;
+        return status;
+    }
 
     private Task SendTracesAsync(int count)
     {

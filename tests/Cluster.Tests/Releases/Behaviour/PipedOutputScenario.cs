@@ -30,6 +30,7 @@ internal static class PipedOutputScenario
             "host", ["join", await first.RunClusterAsync("token")], file.Describe("") + "loki.write \"out\" { }");
         await file.WriteAsync(["INFO served"]);
         await SeeAsync(first, "ledger", "\"delivered\":{\"lines\":1");
+        await SeeLanesAsync(first, "idle");
         await ObserveAsync(first, "healthy", Commands);
 
         sink.MoodOf = _ => SinkMood.Refuse;
@@ -37,7 +38,7 @@ internal static class PipedOutputScenario
         await SeeAsync(first, "ledger", "\"deadLetters\":{\"lines\":1");
         sink.MoodOf = _ => SinkMood.Throttle;
         await file.WriteAsync(["INFO waiting"]);
-        await SeeAsync(first, "cluster", "\"throttled\"");
+        await SeeLanesAsync(first, "throttled");
         await ObserveAsync(first, "failing", Commands);
 
         var token = await first.RunClusterAsync("token", "--writer");
@@ -52,6 +53,13 @@ internal static class PipedOutputScenario
     private static Task<string> SeeAsync(ComparedNode node, string route, string text) => Eventually.SeeAsync(
         $"{text} in {route}", async () => (await node.GetAsync($"api/v1/{route}")).ToJsonString(),
         json => json.Contains(text, StringComparison.Ordinal));
+
+    /// <summary>The host reports its lane later than the writer, so this waits for both.</summary>
+    private static Task<string> SeeLanesAsync(ComparedNode node, string state) => Eventually.SeeAsync(
+        $"two {state} lanes",
+        async () => string.Join(
+            ' ', (await node.GetAsync("api/v1/cluster"))["lanes"]!.AsArray().Select(lane => $"{lane!["state"]}")),
+        states => states == $"{state} {state}");
 
     /// <summary>Reads the first table of each command. Amounts and times vary, so only their place counts.</summary>
     private static async Task ObserveAsync(ComparedNode node, string state, string[] commands)
