@@ -10,6 +10,9 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>Exchanges a token for a certificate.</summary>
 internal static class Enroller
 {
+    /// <summary>For an address that times out. The first handshakes of a busy writer take seconds.</summary>
+    private const int AttemptsMax = 4;
+
     /// <summary>Enrols a node, and stores its membership. An enrolled host keeps its key, so its id and any
     /// revocation still apply.</summary>
     /// <param name="name">What people call the node. An enrolled node keeps the name that it has.</param>
@@ -55,8 +58,10 @@ internal static class Enroller
         };
         var failures = new List<(string Address, string Why, bool IsForeign)>();
         var isProxy = false;
-        foreach (var address in token.Addresses)
+        var turns = new Queue<(string Address, int Attempt)>(token.Addresses.Select(address => (address, 1)));
+        while (turns.TryDequeue(out var turn))
         {
+            var address = turn.Address;
             using var channel = new WriterChannel(address, Trust.Of(token), own: null, proxy);
             try
             {
@@ -68,6 +73,12 @@ internal static class Enroller
             catch (RpcException failure)
             {
                 cancel.ThrowIfCancellationRequested();
+                if (WriterChannel.IsTimeout(failure) && turn.Attempt < AttemptsMax)
+                {
+                    turns.Enqueue((address, turn.Attempt + 1));
+                    continue;
+                }
+
                 failures.Add((address, WriterChannel.Describe(failure), WriterChannel.IsForeign(failure)));
                 isProxy |= WriterChannel.FindProxyStatus(failure) is not null;
                 if (failures[^1].IsForeign) await KnockAsync(address, proxy, time, cancel);

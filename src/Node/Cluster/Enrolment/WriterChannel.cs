@@ -136,7 +136,7 @@ internal sealed class WriterChannel : IDisposable
 
     public void Dispose() => Grpc.Dispose();
 
-    private static bool IsTimeout(RpcException failure) => ListCauses(failure).Any(cause => cause is TimeoutException);
+    public static bool IsTimeout(RpcException failure) => ListCauses(failure).Any(cause => cause is TimeoutException);
 
     private static IEnumerable<Exception> ListCauses(RpcException failure)
     {
