@@ -1,15 +1,14 @@
+using System.IO.Hashing;
 using System.Numerics;
 using Weir.Protocol.Batches;
-using Weir.Protocol.Checksums;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
 /// <summary>What is known of a series that a target has exposed.</summary>
 internal struct KnownSeries
 {
-    public ulong Hash;
-    public int Start;
-    public int Length;
+    /// <summary>Of the bytes with which a page begins the line of the series.</summary>
+    public UInt128 Hash;
 
     /// <summary>The next series with the same bucket; -1 at the end.</summary>
     public int Next;
@@ -31,32 +30,29 @@ internal struct KnownSeries
     public bool IsLive;
 }
 
-/// <summary>The series of one target by the bytes with which its pages begin their lines: a known one costs a hash and
-/// a comparison.</summary>
+/// <summary>The series of one target. A 128-bit hash stands for the text of a series, which would take a quarter of its
+/// memory.</summary>
+/// <seealso href="docs/decisions/0024-samples.md"/>
 internal sealed class SeriesTable
 {
     private const int SeriesAtFirst = 64;
 
-    // A page must not be able to choose series that share a bucket.
-    private readonly ulong _seed = (ulong)Random.Shared.NextInt64();
+    // A page must not be able to choose series that share a bucket or a hash.
+    private readonly long _seed = Random.Shared.NextInt64();
     private KnownSeries[] _series = new KnownSeries[SeriesAtFirst];
     private int[] _buckets = NewBuckets(SeriesAtFirst);
-    private byte[] _bytes = [];
-    private int _used;
     private int _expected; // a page has its series in the same order each time
 
     public int Count { get; private set; }
 
     public Span<KnownSeries> All => _series.AsSpan(0, Count);
 
-    /// <summary>The series that followed the last one when they were new; empty where there is none.</summary>
-    public ReadOnlySpan<byte> Expected => _expected < Count ? TextOf(_series[_expected]) : default;
-
     /// <summary>Finds a series, or adds it without labels.</summary>
     /// <returns>Its place in <see cref="All"/>, which holds until <see cref="Compact"/>.</returns>
     public int Find(ReadOnlySpan<byte> text)
     {
-        var at = _expected < Count && text.SequenceEqual(TextOf(_series[_expected])) ? _expected : FindByHash(text);
+        var hash = XxHash128.HashToUInt128(text, _seed);
+        var at = _expected < Count && _series[_expected].Hash == hash ? _expected : FindOrAdd(hash);
         _expected = at + 1;
         return at;
     }
@@ -64,49 +60,35 @@ internal sealed class SeriesTable
     /// <summary>Forgets what no scrape since <paramref name="oldest"/> has had.</summary>
     public void Compact(int oldest)
     {
-        var (before, bytes) = (All.ToArray(), _bytes);
-        (Count, _used, _bytes) = (0, 0, []);
+        var before = All;
+        Count = 0;
         _series = new KnownSeries[SeriesAtFirst];
         _buckets = NewBuckets(SeriesAtFirst);
-        foreach (ref readonly var known in before.AsSpan())
+        foreach (ref readonly var known in before)
         {
             if (known.Scrape < oldest) continue; // nor has a series any that is there in another order
-            var at = Add(bytes.AsSpan(known.Start, known.Length), known.Hash); // before the array is taken: it may grow
+            var at = Add(known.Hash); // before the array is taken: it may grow
             ref var kept = ref _series[at];
             (kept.Labels, kept.Scrape, kept.Exemplars, kept.IsLive) =
                 (known.Labels, known.Scrape, known.Exemplars, known.IsLive);
         }
     }
 
-    private int FindByHash(ReadOnlySpan<byte> text)
+    private int FindOrAdd(UInt128 hash)
     {
-        var hash = TableHash.Of(text, _seed);
-        ref var bucket = ref _buckets[(int)(hash & (ulong)(_buckets.Length - 1))];
-        for (var i = bucket; i >= 0; i = _series[i].Next)
-        {
-            ref var known = ref _series[i];
-            if (known.Hash == hash && TextOf(known).SequenceEqual(text)) return i;
-        }
-
-        return Add(text, hash);
+        for (var i = GetBucket(hash); i >= 0; i = _series[i].Next)
+            if (_series[i].Hash == hash) return i;
+        return Add(hash);
     }
 
-    private ReadOnlySpan<byte> TextOf(in KnownSeries known) => _bytes.AsSpan(known.Start, known.Length);
+    private ref int GetBucket(UInt128 hash) => ref _buckets[(int)hash & (_buckets.Length - 1)];
 
-    private int Add(ReadOnlySpan<byte> text, ulong hash)
+    private int Add(UInt128 hash)
     {
         if (Count == _series.Length) Grow();
-        // Doubling would waste up to half of a target's largest array.
-        if (_bytes.Length - _used < text.Length)
-            Array.Resize(ref _bytes, Math.Max(_used + _used / 4, _used + Math.Max(text.Length, 4096)));
-        text.CopyTo(_bytes.AsSpan(_used));
-        ref var bucket = ref _buckets[(int)(hash & (ulong)(_buckets.Length - 1))];
-        _series[Count] = new KnownSeries
-        {
-            Hash = hash, Start = _used, Length = text.Length, Next = bucket, First = Count,
-        };
+        ref var bucket = ref GetBucket(hash);
+        _series[Count] = new KnownSeries { Hash = hash, Next = bucket, First = Count };
         bucket = Count;
-        _used += text.Length;
         return Count++;
     }
 
@@ -116,7 +98,7 @@ internal sealed class SeriesTable
         _buckets = NewBuckets((int)BitOperations.RoundUpToPowerOf2((uint)_series.Length));
         for (var i = 0; i < Count; i++)
         {
-            ref var bucket = ref _buckets[(int)(_series[i].Hash & (ulong)(_buckets.Length - 1))];
+            ref var bucket = ref GetBucket(_series[i].Hash);
             _series[i].Next = bucket;
             bucket = i;
         }

@@ -72,8 +72,8 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <summary>Why the page as a whole is refused; "" while it is not.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <inheritdoc/>
-    public ReadOnlySpan<byte> Expected => _table.Expected;
+    /// <summary>Always empty, because the text of a series is not kept.</summary>
+    public ReadOnlySpan<byte> Expected => default;
 
     /// <param name="now">Milliseconds since the Unix epoch.</param>
     public void Begin(long now)
