@@ -82,9 +82,7 @@ internal sealed class AlertLoop(
             var problems = await PollProblemsAsync(settings);
             // Reading the members describes this node, which must not happen during the evaluation.
             var members = node.Cluster.Members;
-            IReadOnlyList<Member> ListMembers() => node.IsWriter ? members.All
-                : !node.IsHost && members.Find(node.Cluster.Self.Id) is { } self ? [self] : [];
-            output = state.Evaluate(node.ListDestinations(), new(reports, problems, ListMembers, members.Inventory));
+            output = state.Evaluate(node.ListDestinations(), new(reports, problems, () => ReadRoster(members)));
         }
 
         hosts.Judge();
@@ -94,6 +92,14 @@ internal sealed class AlertLoop(
                 id, new() { AlertControl = new AlertControl { Order = order }.ToByteString() });
         if (_notifier is not null) await _notifier.DispatchAsync();
         return [.. output.Faults, .. _notifier?.Faults ?? [], .. CompareWriters(settings)];
+    }
+
+    /// <summary>A standalone node counts only its own lines, and a host that is cut off counts none.</summary>
+    private Roster ReadRoster(Members members)
+    {
+        if (node.IsWriter) return Roster.Read(members);
+        var self = node.IsHost ? null : members.Find(node.Cluster.Self.Id);
+        return new Roster(self is null ? [] : [self], inventory: null, members.Now);
     }
 
     /// <returns>How long the loop may sleep if nothing wakes it.</returns>

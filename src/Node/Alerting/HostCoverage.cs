@@ -62,15 +62,19 @@ internal sealed class HostCoverage
     /// <returns>What the checks cannot see, by node.</returns>
     public List<UncheckedPart> ListUnchecked()
     {
-        var silent = _node.IsWriter ? _node.Cluster.Members.All.Select(DescribeSilence).OfType<UncheckedPart>() : [];
+        var silent = _node.IsWriter ? ListSilent(Roster.Read(_node.Cluster.Members)) : [];
         var gaps = ListNodes().SelectMany(one =>
             one.Report.Gaps.Select(gap => new UncheckedPart(one.Name, gap.Subject, gap.Reason)));
         return [.. silent, .. gaps.OrderBy(gap => gap.Node, StringComparer.Ordinal)];
     }
 
+    /// <returns>The nodes that should report their checks, and do not.</returns>
+    public static IEnumerable<UncheckedPart> ListSilent(Roster roster) =>
+        roster.Nodes.Select(DescribeSilence).OfType<UncheckedPart>();
+
     private static UncheckedPart? DescribeSilence(Member member)
     {
-        if (member.Condition == MemberCondition.Left) return null;
+        if (member.Absence?.IsUnexpected == false) return null;
         if (!member.IsLive) return new UncheckedPart(member.State.Name, "", "the node is unreachable");
         return member.State.Alerting?.HostReport.IsEmpty == false ? null
             : new UncheckedPart(member.State.Name, "", "the node is starting, or runs a release before 0.5.0");

@@ -35,6 +35,12 @@ internal sealed class ServicePrinter(Screen screen)
 
     public void PrintList(ServiceList list)
     {
+        if (list.Services.Count == 0 && list.Missing.Count > 0)
+        {
+            screen.WriteWrapped("No services were found on the nodes that responded.");
+            return;
+        }
+
         if (list.Services.Count == 0)
         {
             screen.WriteWrapped(Tenant.Length > 0

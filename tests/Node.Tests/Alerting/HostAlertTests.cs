@@ -315,7 +315,8 @@ public sealed class HostAlertTests
     /// <summary>Runs one round, and lets time pass. Reminders are not recorded.</summary>
     private void Run(int minutes = 1)
     {
-        _state.Evaluate(new LogDestinations(new Dictionary<string, string>()), new([], [], () => [], null));
+        var input = new RoundInput([], [], () => new(heard: [], inventory: null, now: default));
+        _state.Evaluate(new LogDestinations(new Dictionary<string, string>()), input);
         _state.JudgeHosts(_nodes, _ => _isExpected);
         var receiver = _state.Settings.Receivers[0];
         while (_state.FindDue(receiver) is { } due)

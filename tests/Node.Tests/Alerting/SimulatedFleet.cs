@@ -178,10 +178,6 @@ internal sealed class SimulatedFleet : IHostInventory
 
     public bool IsRetired(string id) => Retired.Contains(id);
 
-    public IReadOnlyList<InventoryHost> FindProblems() => [];
-
-    public IEnumerable<InventoryHost> FindAbsent() => [];
-
     public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since) => [];
 
     public void Record(Member member, Goodbye? last = null) => throw new NotSupportedException();
@@ -193,7 +189,7 @@ internal sealed class SimulatedFleet : IHostInventory
         reports.ForEach(one => ChangeReport(one.Report));
         var output = State.Evaluate(Destinations, new(
             [.. reports.SelectMany(one => Enumerable.Repeat(one, 2))], Problems,
-            () => Hosts.ConvertAll(host => host.Member), this));
+            () => new Roster(Hosts.ConvertAll(host => host.Member), this, default)));
         Faults = output.Faults;
         Save(isLast: false);
         foreach (var (id, order) in output.Orders) Hosts.Find(host => host.State.Name == id)!.Follow(Self, order);

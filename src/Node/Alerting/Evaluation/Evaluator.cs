@@ -7,10 +7,10 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>What has happened since the last round.</summary>
 /// <param name="Problems">Null if they were not read for this round.</param>
-/// <param name="ListMembers">Is called only in some rounds.</param>
+/// <param name="ReadRoster">Is called only in some rounds.</param>
 internal sealed record RoundInput(
     IReadOnlyList<(Member Sender, CountReport Report)> Reports, IEnumerable<Problem>? Problems,
-    Func<IReadOnlyList<Member>> ListMembers, IHostInventory? Inventory);
+    Func<Roster> ReadRoster);
 
 /// <param name="Orders">To be sent after the state has been saved.</param>
 internal sealed record RoundOutput(List<Fault> Faults, List<(string Node, CountOrder Order)> Orders);
@@ -54,7 +54,7 @@ internal sealed class Evaluator
         if (round.Now - _reviewedAt >= _nodes.GapMs / 2)
         {
             _reviewedAt = round.Now;
-            _nodes.Review(round, input.ListMembers(), input.Inventory);
+            _nodes.Review(round, input.ReadRoster());
         }
 
         var tracker = new AlertTracker(_memory, round.Settings.Receivers, round.Now);

@@ -104,13 +104,13 @@ internal sealed class NodeRoster
     }
 
     /// <summary>Asks the nodes that are not in step for a report, and updates the status of all.</summary>
-    public void Review(EvaluationRound round, IReadOnlyList<Member> members, IHostInventory? inventory)
+    public void Review(EvaluationRound round, Roster roster)
     {
         var counters = round.Rules.Counters;
         GapMs = counters.Values.Select(counter => counter.RangeMs / 10).Append(GapMsMax)
-            .Append(members.Count * 1000L / ReportsPerSecond).Min();
+            .Append(roster.Heard.Count * 1000L / ReportsPerSecond).Min();
         var statuses = new Dictionary<string, CountStatus>();
-        foreach (var member in members)
+        foreach (var member in roster.Heard)
         {
             if (counters.Count == 0)
             {
@@ -119,11 +119,10 @@ internal sealed class NodeRoster
             }
             else if (member.IsLive) statuses[member.Id] = Review(round, member);
             else if (member.Condition == MemberCondition.Left) statuses[member.Id] = CountStatus.Stopped;
-            else if (member.IsWriter || inventory?.IsRetired(member.Id) == false)
-                statuses[member.Id] = CountStatus.Unreachable;
+            else if (member.IsWriter || roster.IsExpected(member.Id)) statuses[member.Id] = CountStatus.Unreachable;
         }
 
-        foreach (var host in counters.Count > 0 ? inventory?.FindAbsent() ?? [] : [])
+        foreach (var host in counters.Count > 0 ? roster.Awaited : [])
         {
             var status = host.Status == HostStatus.Stopped ? CountStatus.Stopped : CountStatus.Unreachable;
             if (statuses.TryAdd(host.Id, status)) Register(host.Id, host.Name, host.IsWriter, round.Now);
@@ -132,7 +131,7 @@ internal sealed class NodeRoster
         foreach (var (id, node) in _memory.Snapshot.Nodes.ToList())
         {
             var isListed = statuses.TryGetValue(id, out var status);
-            var isExpected = !node.IsWriter && inventory?.IsRetired(id) == false;
+            var isExpected = !node.IsWriter && roster.IsExpected(id);
             var isForgotten = !isListed && !isExpected && node is { IsWriter: false, Status: CountStatus.Unreachable };
             SetStatus(id, node, isListed ? status : CountStatus.Stopped, round.Now);
             if (counters.Count == 0 || isForgotten || (!isListed && !isExpected && !IsMissing(node, round.Now)))

@@ -17,7 +17,7 @@ namespace Weir.Node.Cluster.Writers;
 /// </summary>
 internal sealed class ConfigRoutes(
     RolloutLog log, RevisionStore store, RevisionSync sync, WriterCluster cluster, Directories directories,
-    Func<IEnumerable<Member>> listHosts, TimeProvider time) : IAdminRoutes
+    Func<Members?> findMembers, TimeProvider time) : IAdminRoutes
 {
     private const int UserLengthMax = 64;
 
@@ -40,13 +40,15 @@ internal sealed class ConfigRoutes(
         routes.MapPost($"{Path}/resume", context => ChangeAsync(context, (_, _) => new() { Pause = false }));
     }
 
+    private IEnumerable<Member> ListHosts() => findMembers() is { } members ? Roster.Read(members).Hosts : [];
+
     private Task ShowStatusAsync(HttpContext context)
     {
         var (query, limit) = (context.Request.Query, int.MaxValue);
         return query["limit"] is [{ } text]
             && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit)
             ? AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "limit must be a whole number")
-            : AdminServer.JsonAsync(context, ConfigStatus.Create(log, listHosts(), $"{query["host"]}", limit));
+            : AdminServer.JsonAsync(context, ConfigStatus.Create(log, ListHosts(), $"{query["host"]}", limit));
     }
 
     private Task ShowDiffAsync(HttpContext context)
@@ -96,7 +98,7 @@ internal sealed class ConfigRoutes(
     private ChangeRequest ValidateApply(ConfigChange change, List<string> warnings)
     {
         var revision = new Revision(change.Files ?? []);
-        var hosts = listHosts().ToList();
+        var hosts = ListHosts().ToList();
         List<string> errors =
         [
             .. RevisionCheck.FindErrors(revision, directories.Defines),

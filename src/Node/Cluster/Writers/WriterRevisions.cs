@@ -50,7 +50,7 @@ internal sealed class WriterRevisions
     public RevisionService CreateService(WriterDoor door) => new(door, _store, _sync, _coordinator);
 
     public ConfigRoutes CreateRoutes(Directories directories) =>
-        new(_log, _store, _sync, _cluster, directories, () => _members?.ExpectedHosts ?? [], _time);
+        new(_log, _store, _sync, _cluster, directories, () => _members, _time);
 
     /// <param name="start">Starts a supervised loop with a name.</param>
     public void Start(Participation cluster, Action<string, Func<CancellationToken, Task>> start)

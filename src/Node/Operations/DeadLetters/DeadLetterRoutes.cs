@@ -96,14 +96,9 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
             missing.Add($"{Broker}: {failure.Message}");
         }
 
-        if (missing.Count > 0)
-            context.Response.Headers[NodeAnswers.MissingHeader] = HeaderText(string.Join("; ", missing));
+        NodeAnswers.NameMissing(context, missing);
         await AdminServer.JsonAsync(context, Page(found, limit));
     }
-
-    /// <summary>What a header may hold: an error may be in the language of its host.</summary>
-    private static string HeaderText(string text) =>
-        string.Concat(text.Select(letter => letter is >= ' ' and <= '~' ? letter : '?'));
 
     /// <summary>In the order of ids, whatever the node, so that the last one begins the next page; a page is not cut
     /// between letters of one id.</summary>

@@ -59,7 +59,9 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     private Task HandleAsync(HttpContext context, Func<HttpContext, ClusterView, List<LaneView>, Task> handle)
     {
         var id = (string)context.Request.RouteValues["id"]!;
-        var view = new ClusterView(cluster.Members.All, cluster.Pauses);
+        var roster = Roster.Read(cluster.Members);
+        var view = new ClusterView(roster.Listed, cluster.Pauses);
+        NodeAnswers.NameMissing(context, roster.DescribeGaps(absence => absence.HidesBacklog));
         return view.Lanes.Where(lane => lane.Id == id).ToList() is [_, ..] parts
             ? handle(context, view, parts) : ClusterRoutes.UnknownAsync(context, id);
     }

@@ -41,28 +41,28 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
     private static string Id(HttpContext context) => (string)context.Request.RouteValues["id"]!;
 
     private Task AnswerAsync<T>(HttpContext context, Func<ClusterView, T> answer) =>
-        AdminServer.JsonAsync(context, answer(new ClusterView(cluster.Members.All, cluster.Pauses)));
+        AdminServer.JsonAsync(context, answer(new ClusterView(Roster.Read(cluster.Members).Listed, cluster.Pauses)));
 
     private Task AnswerClusterAsync(HttpContext context)
     {
         if (!ClusterQuery.TryParse(context.Request.Query, out var query, out var error))
             return AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, error);
-        return AnswerAsync(context, view =>
+        var roster = Roster.Read(cluster.Members);
+        var view = new ClusterView(roster.Listed, cluster.Pauses);
+        var answer = new ClusterAnswer(
+            cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters)
         {
-            var all = new ClusterAnswer(
-                cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters)
-            {
-                WriterCluster = ReadNamedMembership(),
-            };
-            if (query is not null) return PagedCluster.Of(all, query);
-            return context.Request.Query["brief"] == "true" ? BriefCluster.Of(all) : all;
-        });
+            WriterCluster = ReadNamedMembership(roster.Names),
+            Missing = roster.DescribeGaps(absence => absence.HidesBacklog),
+        };
+        if (query is not null) answer = PagedCluster.Of(answer, query);
+        else if (context.Request.Query["brief"] == "true") answer = BriefCluster.Of(answer);
+        return AdminServer.JsonAsync(context, answer);
     }
 
-    private WriterMembership? ReadNamedMembership()
+    private WriterMembership? ReadNamedMembership(NodeNames names)
     {
         if (readMembership?.Invoke() is not { } writers) return null;
-        var names = cluster.Members.Names;
         return writers with { Members = [.. writers.Members.Select(one => one with { Name = names.Of(one.Id) })] };
     }
 
@@ -78,8 +78,8 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             one.Answer.Error)).ToList());
     }
 
-    private List<LaneView> LanesOf(string id) =>
-        [.. new ClusterView(cluster.Members.All, cluster.Pauses).Lanes.Where(lane => lane.Id == id)];
+    private List<LaneView> LanesOf(string id, Roster roster) =>
+        [.. new ClusterView(roster.Listed, cluster.Pauses).Lanes.Where(lane => lane.Id == id)];
 
     public static Task UnknownAsync(HttpContext context, string lane) => AdminServer.TextAsync(
         context, StatusCodes.Status404NotFound, $"lane {lane} not found: see /api/v1/cluster");
@@ -87,7 +87,8 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
     private async Task RetryAsync(HttpContext context)
     {
         var id = Id(context);
-        var nodes = LanesOf(id).Select(lane => lane.Node).Distinct().ToList();
+        var roster = Roster.Read(cluster.Members);
+        var nodes = LanesOf(id, roster).Select(lane => lane.Node).Distinct().ToList();
         if (nodes.Count == 0)
         {
             await UnknownAsync(context, id);
@@ -98,12 +99,12 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             Node: node,
             Answer: await cluster.Requests.AskAsync(
                 node, new Request { RetryLane = new RetryLane { Lane = id } }, context.RequestAborted))));
-        var names = cluster.Members.Names;
+        NodeAnswers.NameMissing(context, roster.DescribeGaps(absence => absence.HidesBacklog));
         await AdminServer.JsonAsync(context, new LaneRetried(
             id,
             [
                 .. answers.Where(one => !one.Answer.IsError && NodeAnswers.Read<LaneRetryAnswer>(one.Answer).HasWaited)
-                    .Select(one => names.Of(one.Node)),
+                    .Select(one => roster.Names.Of(one.Node)),
             ],
             [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]));
     }
@@ -111,7 +112,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
     private async Task PauseAsync(HttpContext context, bool isPaused)
     {
         var id = Id(context);
-        if (LanesOf(id).Count == 0 && !cluster.Pauses.All.Any(pause => pause.Lane == id))
+        if (LanesOf(id, Roster.Read(cluster.Members)).Count == 0 && !cluster.Pauses.All.Any(pause => pause.Lane == id))
             await UnknownAsync(context, id);
         else if (!cluster.TryPause(id, isPaused))
             await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,

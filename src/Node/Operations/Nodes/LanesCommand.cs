@@ -23,6 +23,7 @@ internal static class LanesCommand
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
+            client.PrintMissing(cluster.Missing);
             if (parsed.GetValue(json))
                 client.Output.WriteLine(JsonText.Write(cluster.Lanes));
             else

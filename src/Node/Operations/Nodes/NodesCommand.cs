@@ -57,7 +57,8 @@ internal static class NodesCommand
         foreach (var member in members.OrderBy(member => names.Of(member.Id), StringComparer.Ordinal))
         {
             table.Add(
-                names.Of(member.Id), StateOf(member, isPiped), string.Join(',', member.Roles), member.Version,
+                names.Of(member.Id), StateOf(member, isPiped), string.Join(',', member.Roles),
+                member.Version.Length > 0 ? member.Version : "-",
                 LastSeen(member, now), Readable.Duration(member.UptimeSeconds), Readable.Count(member.Shards),
                 Readable.Bytes(member.Spool?.Bytes ?? 0), ShareOf(member.Spool),
                 Readable.Count(member.Spool?.DeadLetters ?? 0), Readable.Duration(member.ReadLagSeconds),
@@ -135,8 +136,11 @@ internal static class NodesCommand
     private static bool IsLostWriter(MemberView member) =>
         member is { Condition: MemberCondition.Gone, Broker: null } && member.Roles.Contains(NodeSelf.Writer);
 
-    private static string LastSeen(MemberView member, DateTimeOffset now) => member.Condition == MemberCondition.Alive
-        ? "now" : $"{Readable.Duration((now - member.LastSeen).TotalSeconds)} ago";
+    private static string LastSeen(MemberView member, DateTimeOffset now)
+    {
+        if (member.Condition == MemberCondition.Alive) return "now";
+        return member.LastSeen == default ? "-" : $"{Readable.Duration((now - member.LastSeen).TotalSeconds)} ago";
+    }
 
     public static string ShareOf(SpoolView? spool) =>
         spool is { BytesMax: > 0 } ? Readable.Share((double)spool.Bytes / spool.BytesMax) : "-";

@@ -27,6 +27,8 @@ internal sealed class AdminRefusalException(string message) : Exception(message)
 /// <summary>Asks a node's admin endpoint for a command.</summary>
 internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter errors)
 {
+    private string _lastWarning = "";
+
     public Screen Screen => screen;
 
     public TextWriter Output => screen.Output;
@@ -91,8 +93,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     public async Task<List<T>> GetPageAsync<T>(string path, CancellationToken cancel)
     {
         using var answer = await CheckedAsync(await http.GetAsync(Locate(path), cancel), cancel);
-        if (answer.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing))
-            await errors.WriteLineAsync(Readable.Line($"weir: the list is incomplete: {string.Join("; ", missing)}"));
+        if (answer.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing)) PrintMissing(missing);
         return await ReadAsync<List<T>>(answer, cancel);
     }
 
@@ -122,7 +123,22 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     {
         using var content = body is null ? null : JsonContent.Create(body, JsonText.TypeOf<object>());
         using var answer = await CheckedAsync(await http.PostAsync(Locate(path), content, cancel), cancel);
+        if (answer.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing))
+        {
+            // A large backlog takes several requests, which get the same warning.
+            var warning = Readable.Line($"weir: only running nodes were asked: {string.Join("; ", missing)}");
+            if (warning != _lastWarning) await errors.WriteLineAsync(warning);
+            _lastWarning = warning;
+        }
+
         return await ReadAsync<T>(answer, cancel);
+    }
+
+    /// <summary>Names the nodes whose part a list lacks, on stderr.</summary>
+    public void PrintMissing(IEnumerable<string>? missing)
+    {
+        foreach (var reason in missing ?? [])
+            errors.WriteLine(Readable.Line($"weir: the list is incomplete: {reason}"));
     }
 
     /// <summary>Opens an answer that comes bit by bit; without limit in time.</summary>

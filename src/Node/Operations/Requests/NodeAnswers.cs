@@ -83,6 +83,15 @@ internal static class NodeAnswers
             .Order(StringComparer.Ordinal));
     }
 
+    /// <summary>Sets <see cref="MissingHeader"/>. It holds only ASCII, and an error may be in its host's language.
+    /// </summary>
+    public static void NameMissing(HttpContext context, List<string> missing)
+    {
+        if (missing.Count == 0) return;
+        context.Response.Headers[MissingHeader] =
+            string.Concat(string.Join("; ", missing).Select(letter => letter is >= ' ' and <= '~' ? letter : '?'));
+    }
+
     public static T Read<T>(in NodeAnswer answer) =>
         JsonText.Read<T>(answer.Json.Span);
 

@@ -35,11 +35,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         var lines = await ReadLinesAsync(linesKeptFor);
         // A description from before the ledger was read could lack the problem of a loss that the ledger shows.
         cluster.Presence.RefreshNow();
-        var facts = new ClusterFacts(cluster.Members.All, cluster.Pauses, time.GetUtcNow())
-        {
-            Ledger = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],
-            FindWriterAddress = id => cluster.Members.Inventory?.FindWriterAddress(id),
-        };
+        var facts = new ClusterFacts(Roster.Read(cluster.Members), cluster.Pauses, time.GetUtcNow()) { Ledger = lines };
         return ClusterOverview.Of(cluster.Self.Id, facts);
     }
 

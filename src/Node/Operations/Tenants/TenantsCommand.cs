@@ -23,8 +23,7 @@ internal static class TenantsCommand
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
             else if (answer.Tenants.Count == 0) client.Screen.WriteLine("No tenant is configured or has sent data.");
             else Print(answer, client.Screen);
-            foreach (var missing in answer.Missing ?? [])
-                client.Errors.WriteLine(Readable.Line($"weir: the list is incomplete: {missing}"));
+            client.PrintMissing(answer.Missing);
             return ExitCodes.Done;
         }, cancel));
         return command;

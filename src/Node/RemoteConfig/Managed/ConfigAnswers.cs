@@ -67,6 +67,7 @@ internal sealed record HostRevision(
         var managed = host.State.Managed;
         var (state, detail) = managed switch
         {
+            null when host.IsRecalled => ("offline", "if it is managed, it catches up when it returns"),
             null when !host.State.SupportsRevisions => ("older", $"version {host.State.Version} cannot be managed"),
             null => ("unmanaged", "started without --cluster.managed"),
             _ when !host.IsLive => ("offline", "catches up when it returns"),

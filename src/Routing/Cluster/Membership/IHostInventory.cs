@@ -45,12 +45,6 @@ internal interface IHostInventory
     /// <summary>The hosts and writers that have reported at some time, and are not retired.</summary>
     IEnumerable<InventoryHost> ListNodes();
 
-    /// <summary>The hosts that are missing or stopped with undelivered data, and the missing writers.</summary>
-    IReadOnlyList<InventoryHost> FindProblems();
-
-    /// <summary>Those, and the hosts that are rejected or have yet to reconnect since this writer started.</summary>
-    IEnumerable<InventoryHost> FindAbsent();
-
     bool IsRetired(string id);
 
     /// <summary>Whether a writer that should be running is not heard, or has only just returned.</summary>

@@ -33,13 +33,17 @@ public sealed record Member(
     public bool IsLive => Condition is MemberCondition.Alive or MemberCondition.Late;
 
     /// <summary>Whether what it said last is shown as the state of the cluster.</summary>
-    public bool IsShown => IsLive || (Condition == MemberCondition.Unknown && LostWriter.Length == 0);
+    public bool IsShown => IsLive || (Condition == MemberCondition.Unknown && LostWriter.Length == 0 && !IsRecalled);
 
     /// <summary>The id of the unreachable writer because of which its condition is unknown; otherwise "".</summary>
     internal string LostWriter { get; init; } = "";
 
     /// <summary>Set by the <see cref="Roster"/> for each node that is not live.</summary>
     internal Absence? Absence { get; init; }
+
+    /// <summary>Only the inventory knows of it, so its state has no more than its name, role, tenants and backlog.
+    /// </summary>
+    internal bool IsRecalled { get; init; }
 
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
 

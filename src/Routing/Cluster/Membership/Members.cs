@@ -49,10 +49,6 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         }
     }
 
-    /// <summary>The hosts that are running, or that went lately and are expected back.</summary>
-    internal IEnumerable<Member> ExpectedHosts =>
-        All.Where(member => !member.IsWriter && (member.IsLive || Inventory?.IsRetired(member.Id) != true));
-
     public NodeNames Names => new(All.Select(member => (member.Id, member.State.Name, member.IsLive)));
 
     /// <summary>There is another node, or there may be one: this one hears nobody.</summary>

@@ -10,52 +10,85 @@ internal sealed class Roster
     private const string WithheldName = "(name withheld)";
     private const int NamedMax = 20;
 
-    private Roster(List<Member> nodes, NodeNames names, bool isLoading)
+    private readonly IHostInventory? _inventory;
+    private readonly Dictionary<string, InventoryHost> _recorded;
+    private readonly DateTimeOffset _now;
+
+    /// <param name="inventory">Null unless this node is a writer of a fleet without a broker.</param>
+    public Roster(IReadOnlyList<Member> heard, IHostInventory? inventory, DateTimeOffset now)
     {
-        Nodes = nodes;
-        Names = names;
-        Gaps = isLoading ? ["this writer is starting, and does not know its hosts yet"] : [];
+        Heard = heard;
+        _inventory = inventory;
+        _recorded = (inventory?.ListNodes() ?? []).DistinctBy(node => node.Id).ToDictionary(node => node.Id);
+        _now = now;
+        Gaps = inventory?.IsLoaded == false ? ["this writer is starting, and does not know its hosts yet"] : [];
     }
 
-    public IReadOnlyList<Member> Nodes { get; }
-
-    public NodeNames Names { get; }
+    /// <summary>The nodes whose last state this process has: those that run, and those that went within the hour.
+    /// </summary>
+    public IReadOnlyList<Member> Heard { get; }
 
     /// <summary>Why the roster itself is incomplete.</summary>
     public IReadOnlyList<string> Gaps { get; }
 
-    public IEnumerable<Member> Running => Nodes.Where(node => node.IsLive);
+    public IReadOnlyList<Member> Nodes => field ??= ListNodes();
+
+    public NodeNames Names => field ??= new(Known.Select(member => (member.Id, member.State.Name, member.IsLive)));
+
+    public IEnumerable<Member> Running => Heard.Where(node => node.IsLive && CanAsk(node.Id));
 
     public IEnumerable<Absence> Absences => Nodes.Select(node => node.Absence).OfType<Absence>();
 
-    /// <param name="tenants">Absent hosts that may not send for any of them are left out. Null or empty: all.</param>
+    /// <summary>The hosts that are running or are expected back.</summary>
+    public IEnumerable<Member> Hosts =>
+        Nodes.Where(node => !node.IsWriter && node.Absence?.Status != HostStatus.Retired);
+
+    /// <summary>The rows of a table of nodes. A node stays in it for as long as the status reports it.</summary>
+    public IReadOnlyList<Member> Listed => field ??=
+    [
+        .. Heard.UnionBy(
+                _recorded.Values.Where(node => node.IsProblem || node.Status == HostStatus.Rejected).Select(Recall),
+                member => member.Id)
+            .OrderBy(member => member.Id, StringComparer.Ordinal),
+    ];
+
+    /// <summary>The nodes that are missing or stopped with undelivered data. A writer that is among
+    /// <see cref="Heard"/> is left out, because its last state says more.</summary>
+    public IReadOnlyList<InventoryHost> Problems => field ??=
+    [
+        .. _recorded.Values.Where(node => node.IsProblem)
+            .Where(node => !node.IsWriter || !Heard.Any(member => member.Id == node.Id))
+            .OrderBy(node => (node.Name, node.Id)),
+    ];
+
+    /// <summary>Those, and the hosts that are rejected or have yet to reconnect since this writer started.</summary>
+    public IEnumerable<InventoryHost> Awaited => _recorded.Values
+        .Where(node => !node.IsWriter && node.Status is HostStatus.Unknown or HostStatus.Rejected)
+        .UnionBy(Problems, node => node.Id).OrderBy(node => node.Name);
+
+    private Func<string, bool> CanAsk { get; init; } = _ => true;
+
+    private IReadOnlyCollection<string> Tenants { get; init; } = [];
+
+    private bool IsLimited { get; init; }
+
+    private List<Member> Known => field ??=
+        [.. Heard.Where(member => CanAsk(member.Id)).UnionBy(_recorded.Values.Select(Recall), member => member.Id)];
+
+    /// <param name="tenants">Absent hosts that may not send for any of them are left out of <see cref="Nodes"/>. Null
+    /// or empty: all.</param>
     /// <param name="isLimited">The caller may see only those tenants.</param>
-    public static Roster Read(Members members, IReadOnlyCollection<string>? tenants = null, bool isLimited = false)
-    {
-        var recorded = (members.Inventory?.ListNodes() ?? []).DistinctBy(node => node.Id).ToDictionary(node => node.Id);
-        var known = members.All.Where(member => members.CanAsk(member.Id))
-            .UnionBy(recorded.Values.Select(Recall), member => member.Id).ToList();
-        var names = new NodeNames(known.Select(member => (member.Id, member.State.Name, member.IsLive)));
-        var living = known.Where(member => member.IsLive).Select(member => member.State.Name).ToHashSet();
-
-        var nodes = known.FindAll(member => member.IsLive);
-        foreach (var member in known.Where(member => !member.IsLive))
+    public static Roster Read(Members members, IReadOnlyCollection<string>? tenants = null, bool isLimited = false) =>
+        new(members.All, members.Inventory, members.Now)
         {
-            var granted = member.State.GrantedTenants;
-            if (tenants?.Count > 0 && granted.Count > 0 && !granted.Any(tenants.Contains)) continue;
+            CanAsk = members.CanAsk, Tenants = tenants ?? [], IsLimited = isLimited,
+        };
 
-            // A host that may send for any tenant could be another tenant's.
-            var name = isLimited && granted.Count == 0 && !member.IsWriter ? WithheldName : names.Of(member.Id);
-            var record = recorded.GetValueOrDefault(member.Id);
-            var absence = Explain(record ?? Describe(member, members.Inventory), name, members.Now);
+    /// <summary>Whether the fleet has an inventory that has not retired the node.</summary>
+    public bool IsExpected(string id) => _inventory?.IsRetired(id) == false;
 
-            // A reinstalled node has a new id. The old one counts only while the inventory reports it as a problem.
-            if (living.Contains(member.State.Name) && (record is null || !absence.HidesBacklog)) continue;
-            nodes.Add(member with { Absence = absence });
-        }
-
-        return new Roster(nodes, names, isLoading: members.Inventory?.IsLoaded == false);
-    }
+    /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
+    public string? FindWriterAddress(string id) => _inventory?.FindWriterAddress(id);
 
     /// <summary>Says why an answer is partial, with the first names.</summary>
     public List<string> DescribeGaps(Func<Absence, bool> isMissed)
@@ -66,6 +99,28 @@ internal sealed class Roster
         return [.. Gaps, .. gaps];
     }
 
+    private List<Member> ListNodes()
+    {
+        var nodes = Known.FindAll(member => member.IsLive);
+        var living = nodes.Select(member => member.State.Name).ToHashSet();
+        foreach (var member in Known.Where(member => !member.IsLive))
+        {
+            var granted = member.State.GrantedTenants;
+            if (Tenants.Count > 0 && granted.Count > 0 && !granted.Any(Tenants.Contains)) continue;
+
+            // A host that may send for any tenant could be another tenant's.
+            var name = IsLimited && granted.Count == 0 && !member.IsWriter ? WithheldName : Names.Of(member.Id);
+            var record = _recorded.GetValueOrDefault(member.Id);
+            var absence = Explain(record ?? Describe(member, _inventory), name, _now);
+
+            // A reinstalled node has a new id. The old one counts only while the inventory reports it as a problem.
+            if (living.Contains(member.State.Name) && (record is null || !absence.HidesBacklog)) continue;
+            nodes.Add(member with { Absence = absence });
+        }
+
+        return nodes;
+    }
+
     /// <summary>Stands in for a node that this process has not heard, or not for an hour.</summary>
     private static Member Recall(InventoryHost node)
     {
@@ -73,9 +128,14 @@ internal sealed class Roster
         {
             Name = node.Name, Roles = { node.IsWriter ? NodeSelf.Writer : NodeSelf.Agent },
             GrantedTenants = { node.Tenants },
+            Spool = new()
+            {
+                Bytes = node.BacklogBytes, DeadLetters = node.Remainder?.DeadLetters ?? 0, IsHealthy = true,
+            },
         };
         var condition = node.Status == HostStatus.Stopped ? MemberCondition.Left : MemberCondition.Gone;
-        return new Member(node.Id, default, condition, node.LastSeen ?? default, state);
+        if (node.LostWriter is not null) condition = MemberCondition.Unknown;
+        return new Member(node.Id, default, condition, node.LastSeen ?? default, state) { IsRecalled = true };
     }
 
     /// <summary>For a node that is retired, or whose fleet has no inventory.</summary>

@@ -36,6 +36,13 @@ internal sealed class ClusterFacts
         _withBrokerTrouble = [.. Faults.Where(one => one.Component == "cluster.broker").Select(one => one.Node)];
     }
 
+    public ClusterFacts(Roster roster, LanePauses pauses, DateTimeOffset now)
+        : this(roster.Heard, pauses, now)
+    {
+        AbsentHosts = roster.Problems;
+        FindWriterAddress = roster.FindWriterAddress;
+    }
+
     public DateTimeOffset Now { get; }
 
     /// <summary>With those that went lately.</summary>
@@ -63,10 +70,10 @@ internal sealed class ClusterFacts
     public RecentLines? Ledger { get; init; }
 
     /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
-    public IReadOnlyList<InventoryHost> AbsentHosts { get; init; } = [];
+    public IReadOnlyList<InventoryHost> AbsentHosts { get; } = [];
 
     /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
-    public Func<string, string?> FindWriterAddress { get; init; } = _ => null;
+    public Func<string, string?> FindWriterAddress { get; } = _ => null;
 
     /// <summary>Includes notes, but not the consequences of other problems.</summary>
     public IReadOnlyList<ComponentFault> Faults { get; }

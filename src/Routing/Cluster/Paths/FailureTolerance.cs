@@ -119,10 +119,12 @@ internal sealed class FailureTolerance
         foreach (var writer in survivors)
         {
             var peers = ListWorking(writer, PathKind.Writer).Select(path => path.Writer).Except([lost.Id]).ToList();
-            var stuck = List(writer, PathKind.Endpoint).FirstOrDefault(path => path.State == PathState.Failing
-                && !(path.IsReroutable && _deliverers[NameLane(path)].Any(peers.Contains)));
-            if (stuck is not null)
-                return $"delivery to {NameLane(stuck)} stops: {writer.Name} cannot deliver there ({stuck.Cause})";
+            var stuck = List(writer, PathKind.Endpoint).Where(path => path.State == PathState.Failing
+                && !(path.IsReroutable && _deliverers[NameLane(path)].Any(peers.Contains))).ToList();
+            if (stuck.Count == 0) continue;
+            var more = stuck.Count > 1 ? $", nor on {Amount.Of(stuck.Count - 1, "other path")}" : "";
+            return $"delivery to {NameLane(stuck[0])} stops: {writer.Name} cannot deliver there ({stuck[0].Cause})"
+                + more;
         }
 
         if (survivors.Exists(writer => writer.Paths is null)) return null;

@@ -67,11 +67,6 @@ internal sealed class HostInventory : IHostInventory
     private bool HasHeardAll => Volatile.Read(ref _readyAt) is var at and not 0
         && _time.GetElapsedTime(at) >= MembershipLimits.HeardAgainWithin;
 
-    /// <summary>A writer that went silent since this one started is still among the members, which report it.</summary>
-    private IEnumerable<InventoryHost> MissingWriters => _expectedWriters
-        .Where(writer => HasHeardAll && _members?.Find(writer.Key) is null)
-        .Select(writer => new InventoryHost(writer.Key, writer.Value, HostStatus.Missing, null, 0) { IsWriter = true });
-
     public static string GetName(HostStatus status) => status.ToString().ToLowerInvariant();
 
     /// <summary>Whether a search would miss lines of a node that stops now.</summary>
@@ -94,13 +89,6 @@ internal sealed class HostInventory : IHostInventory
     }
 
     public IEnumerable<InventoryHost> ListNodes() => Current.Concat(_writers.Keys.Select(DescribeWriter));
-
-    public IReadOnlyList<InventoryHost> FindProblems() =>
-        [.. Current.Where(host => host.IsProblem).Concat(MissingWriters).OrderBy(host => (host.Name, host.Id))];
-
-    public IEnumerable<InventoryHost> FindAbsent() => Current
-        .Where(host => host.IsProblem || host.Status is HostStatus.Unknown or HostStatus.Rejected)
-        .Concat(MissingWriters).OrderBy(host => host.Name);
 
     public bool IsUnreachable(string writer)
     {
@@ -286,7 +274,8 @@ internal sealed class HostInventory : IHostInventory
         if (member is not null) return _expectedWriters.GetValueOrDefault(member.LostWriter);
 
         // This writer has started during the partition.
-        return record.Status == HostStatus.Alive ? MissingWriters.FirstOrDefault()?.Name : null;
+        if (record.Status != HostStatus.Alive || !HasHeardAll) return null;
+        return _expectedWriters.FirstOrDefault(writer => _members?.Find(writer.Key) is null).Value;
     }
 
     private InventoryHost DescribeWriter(string id)
@@ -297,6 +286,7 @@ internal sealed class HostInventory : IHostInventory
         {
             MemberCondition.Alive or MemberCondition.Late => HostStatus.Alive,
             MemberCondition.Left => HostStatus.Stopped,
+            null when writer.IsExpected && !HasHeardAll => HostStatus.Unknown,
             _ => writer.IsExpected ? HostStatus.Missing : HostStatus.Stopped,
         };
         DateTimeOffset? stoppedAt = writer.IsExpected ? null : DateTimeOffset.FromUnixTimeMilliseconds(decision.AtMs);

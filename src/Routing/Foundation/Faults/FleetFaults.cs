@@ -31,8 +31,8 @@ internal static class FleetFaults
         Meaning = "Two running writers have the same id, because a machine or a storage folder was copied. Both keep "
             + "delivering, but neither is a spare for the other.",
         Cause = "another writer, at {subject}, has the id of this one, so one is a copy of the other",
-        Remedy = "on the copy, stop Weir, run `weir cluster leave --force`, then `weir cluster join TOKEN` with a "
-            + "writer token of the original",
+        Remedy = "get a token with `weir cluster token --writer` on the original; on the copy, stop Weir, then run "
+            + "`weir cluster leave --force` and `weir cluster join TOKEN`, both with its --storage.path if it has one",
         Runbook = "WeirWritersSplit",
     };
 

@@ -12,6 +12,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -25,6 +26,9 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         "alive", "older", "stopped", "stored", "backlogged", "olderstopped", "missing", "foreign", "shared", "unknown",
         "rejected", "retired", "revoked", "unreported", "lostwriter", "stoppedwriter", "storedwriter", "retiredwriter",
     ];
+
+    /// <summary>The id of a lane that every host has.</summary>
+    public static readonly string Lane = LanePauses.IdOf(ClusterRig.Destination, "loki", "shop");
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Decisions _decisions;
@@ -48,6 +52,8 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
 
     public ConcurrentBag<string> Asked { get; } = [];
 
+    public Roster Roster => Roster.Read(Members);
+
     private Members Members => _writer.Part.Participation.Members;
 
     public static async Task<RosterFleet> StartAsync()
@@ -61,12 +67,13 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
     }
 
     /// <returns>Another writer that has only the stored decisions.</returns>
-    public async Task<RosterFleet> RestartAsync()
+    public async Task<RosterFleet> RestartAsync(bool isSettled = true)
     {
         var next = new RosterFleet(Time);
         foreach (var decision in _decisions.All)
             next._decisions.Merge(ClusterDecision.Parser.ParseFrom(decision.ToByteString()));
         await next.OpenAsync();
+        if (!isSettled) return next;
         next.Hear("alive");
         next.Hear("older");
         next.Settle();
@@ -140,7 +147,9 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
 
         var check = new CheckRoutes(_known, (_, _) => Task.FromResult(new PathResult()), Time);
         _ = check.RunAsync(_writer.Part.Participation, Task.CompletedTask, _stop.Token);
-        Api = await AdminRig.StartAsync([.. _writer.Part.Routes, check, this]);
+        var hosts = new DecisionRoutes(_decisions, _known, _inventory, null!, null!);
+        var config = new ConfigRoutes(new(_decisions, Time), null!, null!, null!, null!, () => Members, Time);
+        Api = await AdminRig.StartAsync([.. _writer.Part.Routes, check, hosts, config, this]);
     }
 
     private void Settle()
@@ -167,6 +176,8 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         if (name is not ("older" or "olderstopped"))
             state.HasStore = name is not ("stopped" or "backlogged" or "stoppedwriter");
         if (name != "shared" && !IsWriter(name)) state.GrantedTenants.Add(name == "foreign" ? "ads" : "shop");
+        if (!IsWriter(name))
+            state.Lanes.Add([new() { Destination = ClusterRig.Destination, Endpoint = "loki", Tenant = "shop" }]);
         Members.Take(new NodeMessage { From = name, StartedAtMs = 1, State = state }, bytes: 100);
     }
 

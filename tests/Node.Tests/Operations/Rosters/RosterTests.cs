@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Weir.Node.Alerting;
 using Weir.Node.Operations.Requests;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Routing.Cluster.Paths;
@@ -14,6 +15,7 @@ public sealed class RosterTests
 {
     private const string AwayHosts = "missing foreign shared unknown rejected";
     private const string Away = $"{AwayHosts} lostwriter";
+    private const string Hosts = $"alive older {AwayHosts} stopped stored backlogged olderstopped";
     private const string WithLines = $"{Away} stored backlogged olderstopped storedwriter";
 
     private static readonly Row[] Table =
@@ -33,7 +35,13 @@ public sealed class RosterTests
         new("deadletters", "", $"{Away} backlogged"),
         new("tenants/endpoints", "missing", $"{Away} backlogged"),
         new("overview", "problems", $"{Away} backlogged"),
-        new("config/plan", "", $"alive older {AwayHosts} stopped stored backlogged olderstopped"),
+        new("cluster", "missing", $"{Away} backlogged"),
+        new("lanes/LANE/retry", "", $"{Away} backlogged"),
+        new("lanes/LANE/discard?force=true", "", $"{Away} backlogged"),
+        new("lanes/LANE/tenant?to=b", "", $"{Away} backlogged"),
+        new("hosts?limit=100", "hosts", Hosts),
+        new("config", "hosts", Hosts),
+        new("config/plan", "", Hosts),
     ];
 
     [Theory]
@@ -60,11 +68,32 @@ public sealed class RosterTests
             Assert.DoesNotMatch(@"foreign|n-shared|\bads\b", seen);
         });
 
+        // A table of nodes also has those that this process saw stop within the hour.
+        var recent = isRestarted || hours > 0
+            ? "" : " stopped stored olderstopped retired revoked stoppedwriter storedwriter retiredwriter";
+        var listed = $"alive older {Away} backlogged{recent}".Split(' ');
+        AssertNames(listed, await AskAsync(fleet, "/api/v1/nodes"));
+        AssertNames(listed, Select(await AskAsync(fleet, "/api/v1/cluster?limit=100"), "members"));
+
+        // The running nodes of this fleet send no report of host checks either.
+        AssertNames($"alive older {Away}".Split(' '), string.Join(' ', HostCoverage.ListSilent(fleet.Roster)));
+
         // These two name only the first three nodes.
         var services = await AskAsync(fleet, "/api/v1/services/status");
         Assert.Contains("n-backlogged, n-olderstopped, n-stopped and 3 more", services, StringComparison.Ordinal);
         Assert.Matches(@"n-lostwriter, \S+ \S+ and 3 more", Select(await CheckAsync(fleet), "notes"));
         Assert.Equal(["alive", "older"], fleet.Asked.Distinct().Order());
+    }
+
+    [Fact]
+    public async Task Nodes_that_have_had_no_time_to_reconnect_are_not_listed_as_gone()
+    {
+        await using var before = await RosterFleet.StartAsync();
+        await using var fleet = await before.RestartAsync(isSettled: false);
+
+        AssertNames(["missing", "foreign", "shared", "rejected", "backlogged"], await AskAsync(fleet, "/api/v1/nodes"));
+        AssertNames(
+            $"alive older {Away} backlogged".Split(' '), Select(await AskAsync(fleet, "/api/v1/cluster"), "missing"));
     }
 
     private static void AssertNames(IEnumerable<string> wanted, string text) => Assert.Equal(
@@ -78,8 +107,9 @@ public sealed class RosterTests
     {
         using var plan = new StringContent(
             """{"files": {"default.alloy": "loki.echo \"a\" {}"}}""", Encoding.UTF8, "application/json");
-        using var response = path == FleetPlanRoutes.Route
-            ? await fleet.Api.Client.PostAsync(path, plan)
+        var isPost = path == FleetPlanRoutes.Route || path.Contains("LANE", StringComparison.Ordinal);
+        using var response = isPost
+            ? await fleet.Api.Client.PostAsync(path.Replace("LANE", RosterFleet.Lane), plan)
             : await fleet.Api.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
         if (response.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing)) return string.Concat(missing);
         if (path.EndsWith("tail", StringComparison.Ordinal))

@@ -42,12 +42,12 @@ public sealed class CopiedWriterTests
             _ = watch.RunAsync(known, IntroduceAsync, default);
             await Task.Delay(TimeSpan.FromHours(2), time);
             Assert.Equal(isCopy ? "fleet.writer_copied" : null, watch.Fault?.Code);
-            Assert.Equal(isCopy ? HostStatus.Unknown : HostStatus.Missing, Assert.Single(hosts.FindProblems()).Status);
+            Assert.Equal(isCopy ? HostStatus.Unknown : HostStatus.Missing, Assert.Single(hosts.Current).Status);
 
             other = null;
             await Task.Delay(TimeSpan.FromSeconds(30), time);
             Assert.Null(watch.Fault);
-            Assert.Equal(HostStatus.Missing, Assert.Single(hosts.FindProblems()).Status);
+            Assert.Equal(HostStatus.Missing, Assert.Single(hosts.Current).Status);
         }));
 
         Task IntroduceAsync(string address, CancellationToken cancel)

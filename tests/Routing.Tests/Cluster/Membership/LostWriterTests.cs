@@ -81,8 +81,6 @@ public sealed class LostWriterTests
     }
 
     private Problem? FindProblem(string node) => ClusterOverview.Of(
-        "w", new ClusterFacts(_members.All, new LanePauses(_time), _time.GetUtcNow())
-        {
-            AbsentHosts = _inventory.FindProblems(), FindWriterAddress = _inventory.FindWriterAddress,
-        }).AllProblems.SingleOrDefault(problem => problem.Node == node);
+        "w", new ClusterFacts(Roster.Read(_members), new LanePauses(_time), _time.GetUtcNow()))
+        .AllProblems.SingleOrDefault(problem => problem.Node == node);
 }

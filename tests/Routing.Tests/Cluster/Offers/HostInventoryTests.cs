@@ -49,14 +49,14 @@ public sealed class HostInventoryTests
     {
         var restarted = new Writer(_time, StartWithHost());
         Assert.Empty(restarted.Problems);
-        Assert.Single(restarted.Inventory.FindAbsent());
+        Assert.Single(restarted.Roster.Awaited);
 
         _time.Advance(MembershipLimits.HeardAgainWithin);
         Assert.Equal("web-1", Assert.Single(restarted.Problems).Node);
 
         restarted.Hear();
         Assert.Empty(restarted.Problems);
-        Assert.Empty(restarted.Inventory.FindAbsent());
+        Assert.Empty(restarted.Roster.Awaited);
     }
 
     [Fact]
@@ -72,11 +72,11 @@ public sealed class HostInventoryTests
     {
         var writer = StartWithHost();
         writer.HearGoodbye(0);
-        Assert.Single(writer.ExpectedHosts);
+        Assert.Single(writer.Roster.Hosts);
 
         writer.Inventory.Revoke("h", "web-1");
 
-        Assert.Empty(writer.ExpectedHosts);
+        Assert.Empty(writer.Roster.Hosts);
     }
 
     [Fact]
@@ -253,7 +253,7 @@ public sealed class HostInventoryTests
         writer.HearGoodbye(0);
 
         writer.Inventory.Rejected.Add("h");
-        Assert.Equal(HostStatus.Rejected, Assert.Single(writer.Inventory.FindAbsent()).Status);
+        Assert.Equal(HostStatus.Rejected, Assert.Single(writer.Roster.Awaited).Status);
         Assert.Equal("fleet.host_rejected", writer.Inventory.Rejected.Review(_ => false)?.Code);
 
         _time.Advance(TimeSpan.FromMinutes(3));
@@ -331,15 +331,13 @@ public sealed class HostInventoryTests
 
         public HostInventory Inventory { get; }
 
-        public IEnumerable<Member> ExpectedHosts => _members.ExpectedHosts;
+        public Roster Roster => Roster.Read(_members);
 
         public InventoryHost Host => Inventory.Describe(Decisions.Find("host/h")!);
 
         public IReadOnlyList<Problem> Problems => ClusterOverview.Of(
-            "w", new ClusterFacts(_members.All, new LanePauses(_time), _time.GetUtcNow())
-            {
-                AbsentHosts = Inventory.FindProblems(),
-            }).Problems.Where(problem => problem.Subject == "node").ToList();
+            "w", new ClusterFacts(Roster, new LanePauses(_time), _time.GetUtcNow()))
+            .Problems.Where(problem => problem.Subject == "node").ToList();
 
         public void Hear(
             long backlog = 0, string role = NodeSelf.Agent, long deadLetters = 0, long readLagMs = 0,

@@ -65,6 +65,14 @@ public sealed class FleetCheckTests
     }
 
     [Fact]
+    public void The_verdict_counts_all_paths_that_would_stop()
+    {
+        var report = Judge([Writer("a", "b !loki !loki2 !loki3"), Writer("b", "a loki loki2 loki3")]);
+
+        Assert.Matches(@"\bloki\b.* 2 ", Assert.Single(report.Summary));
+    }
+
+    [Fact]
     public void A_writer_that_is_down_is_no_spare() => Assert.Equal(
         ["a"], Judge([Writer("a", "!b loki"), Writer("b", "?") with { IsLinked = false }]).CriticalWriters);
 

@@ -16,6 +16,13 @@ export const Title = ({ children, note }) => html`
 export const Failure = ({ failure }) => failure && html`
   <p class="failure" role="alert">${failure.message}</p>`;
 
+/**
+ * Names the nodes whose part a list lacks.
+ * @param {{ missing?: string[] | null }} props
+ */
+export const Incomplete = ({ missing }) => html`
+  <${Failure} failure=${Boolean(missing?.length) && { message: `The list is incomplete: ${missing?.join('; ')}.` }} />`;
+
 export const capital = text => text.replace(/^[a-z](?=[a-z]* )/, letter => letter.toUpperCase());
 
 /** A text with commands between backticks, as a sentence begins. */

@@ -155,8 +155,8 @@ export function Cluster({ path: [wanted] }) {
   };
   const columns = [
     ['Node', member => html`<b>${member.name}</b>
-      <small>${member.roles.join(' and ')}${member.id === writers?.leader && ', leader'} · ${member.version}</small>`,
-    'wide'],
+      <small>${member.roles.join(' and ')}${member.id === writers?.leader && ', leader'}${
+        member.version && ` · ${member.version}`}</small>`, 'wide'],
     ['State', member => {
       const [mood, text] = stateOf(member, hostOf(member));
       return html`<${State} mood=${mood}>${text}<//>`;
@@ -167,9 +167,9 @@ export function Cluster({ path: [wanted] }) {
     ['Components', member => html`
       <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`, 'number'],
     ['Backlog', ({ spool }) => (spool.fragments > 0 ? many(spool.fragments, 'fragment') : '–'), 'number'],
-    ['Spool on disk', member => html`${bytes(member.spool.bytes)}
-      <small><${Bar} part=${member.spool.bytes / member.spool.bytes_max} />
-        ${share(member.spool.bytes / member.spool.bytes_max)} of ${bytes(member.spool.bytes_max)}</small>`, 'number'],
+    ['Spool on disk', ({ spool }) => html`${bytes(spool.bytes)}
+      ${spool.bytes_max > 0 && html`<small><${Bar} part=${spool.bytes / spool.bytes_max} />
+        ${share(spool.bytes / spool.bytes_max)} of ${bytes(spool.bytes_max)}</small>`}`, 'number'],
     ['Actions', member => member.condition === 'alive' && !member.is_draining && html`
       <${Act} run=${drain(member, refresh)} ask=${{
         title: `Drain ${member.name}?`, verb: 'Drain and stop',

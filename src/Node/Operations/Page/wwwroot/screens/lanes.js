@@ -2,7 +2,8 @@
 import { post, useAnswer } from '../api.js';
 import { bytes, count, duration, many, rate, share } from '../format.js';
 import {
-  Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, endpointOf, href, isOfBroker, isStarved, moodOf,
+  Act, Bar, Empty, Failure, Incomplete, Search, State, Table, Title, Waiting, endpointOf, href, isOfBroker, isStarved,
+  moodOf,
 } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 
@@ -120,6 +121,7 @@ export function Lanes({ path: [wanted] }) {
   return html`
     <${Title} note="A lane is the queue for one endpoint and tenant. Each lane retries independently.">Lanes<//>
     <${Failure} failure=${failure} />
+    <${Incomplete} missing=${cluster.missing} />
     ${wanted ? html`<p class="tools"><a href=${href('lanes')}>Show all ${count(cluster.lanes.length)} lanes</a></p>`
       : cluster.lanes.length > 5 && html`
         <div class="tools"><${Search} value=${search} set=${setSearch} label="Endpoint, tenant or state" /></div>`}

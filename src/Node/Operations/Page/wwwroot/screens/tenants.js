@@ -1,7 +1,7 @@
 // Each tenant at each endpoint: its rate, backlog, limit and source of credentials.
 import { useAnswer } from '../api.js';
 import { bytes, count, many, rate } from '../format.js';
-import { Empty, Failure, Search, State, Table, Title, Waiting, endpointOf } from '../parts.js';
+import { Empty, Failure, Incomplete, Search, State, Table, Title, Waiting, endpointOf } from '../parts.js';
 import { html, useState } from '../preact.js';
 
 const rowsMax = 200;
@@ -38,6 +38,7 @@ export function Tenants() {
   return html`
     <${Title} note="One row per tenant and endpoint, summed over all nodes. Errors come first.">Tenants<//>
     <${Failure} failure=${failure} />
+    <${Incomplete} missing=${data.missing} />
     ${(data.tenants.length > 5 || search) && html`
       <div class="tools"><${Search} value=${search} set=${setSearch} label="Tenant, endpoint or state" /></div>`}
     ${found.length > 0 ? html`
