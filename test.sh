@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The one command, CI's too: installs what the tests need, builds with analyzers, lints, and runs every test, fast ones first.
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
-#   ./test.sh PART   one part of tests/parts.txt: fast, simulations, lint, servers, writers or deploy
+#   ./test.sh PART   one part of tests/parts.txt: fast, slow, simulations, lint, servers, writers or deploy
 #   ./test.sh long   everything with more seeds and faults
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
 #   ./test.sh coverage [NAME…]   reports the coverage of each folder instead: see tests/coverage.sh
@@ -165,7 +165,7 @@ if [ -n "${WEIR_BUILT_AT:-}" ]; then
   unset WEIR_BUILT_AT
 else
   say "install and build"
-  if [ -n "$name" ] || wants node servers writers packages; then begin build build_solution; fi
+  if [ -n "$name" ] || wants node slow-node servers writers packages; then begin build build_solution; fi
   tests/install.sh "$which"
   installed=$?
   [[ $installed = [03] ]] || { note failed tests/install.sh; finish; }
@@ -203,9 +203,9 @@ if wants servers writers packages; then build_last_release; fi
 if wants writers; then build_release_0_3; fi
 
 run_steps protocol
-run_steps routing
+run_steps routing+slow-routing
 # They wait more than half of the time. If no build uses the idle cores, more tests do.
-if wants servers; then run_steps node; else run_steps node "xUnit.MaxParallelThreads=$((2 * cores))"; fi
+if wants servers; then run_steps node+slow-node; else run_steps node+slow-node "xUnit.MaxParallelThreads=$((2 * cores))"; fi
 
 if wants lint simulations; then begin lint-and-simulations lint_and_simulate; fi
 # These test the client of the broker, so they need not wait for the native build.

@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fast, simulations, lint, servers, writers, deploy] # those of tests/parts.txt
+        part: [fast, slow, simulations, lint, servers, writers, deploy] # those of tests/parts.txt
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.mode == 'long' && 360 || 60 }}
     container:

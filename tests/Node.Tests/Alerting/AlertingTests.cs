@@ -11,6 +11,7 @@ namespace Weir.Node.Tests.Alerting;
 
 /// <summary>From configuration text to the requests that a receiver gets, in a whole node.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA2213", Justification = "DisposeAsync does.")]
+[Trait("Kind", "Slow")]
 public sealed class AlertingTests : FaultTrial
 {
     private const string Rule = "rule {\n name = \"Failed\"\n filter = \"payment\"\n }\n";

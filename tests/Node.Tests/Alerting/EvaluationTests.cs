@@ -115,6 +115,7 @@ public sealed class EvaluationTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void An_outage_on_5000_hosts_is_one_message_and_so_is_its_end()
     {
         var fleet = new SimulatedFleet($"{Errors} > 0");
@@ -177,6 +178,7 @@ public sealed class EvaluationTests
 
     [Fact]
     [Provokes("alert.too_many_groups")]
+    [Trait("Kind", "Slow")]
     public void Grouping_by_request_id_is_bounded_and_does_not_hide_another_tenant()
     {
         var fleet = new SimulatedFleet(ByRequest);
@@ -195,6 +197,7 @@ public sealed class EvaluationTests
 
     [Fact]
     [Provokes("alert.queue_full")]
+    [Trait("Kind", "Slow")]
     public void Alerts_that_resolve_while_the_receiver_is_down_are_sent_later_up_to_a_limit()
     {
         var fleet = new SimulatedFleet(ByRequest) { IsReceiverDown = true };

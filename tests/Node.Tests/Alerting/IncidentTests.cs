@@ -147,6 +147,7 @@ public sealed class IncidentTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_tenant_cannot_use_up_the_groups_or_the_alerts_of_another()
     {
         var rules = Enumerable.Range(0, 21).Select(i => $$"""

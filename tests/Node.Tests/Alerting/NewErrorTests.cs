@@ -254,6 +254,7 @@ public sealed class NewErrorTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_service_at_its_limit_forgets_its_oldest_kinds_and_the_snapshot_stays_small()
     {
         for (var from = 0; from < 6000; from += 1500)

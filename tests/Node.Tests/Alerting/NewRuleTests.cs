@@ -8,6 +8,7 @@ namespace Weir.Node.Tests.Alerting;
 public sealed class NewRuleTests : AlertTrial
 {
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task A_rule_learns_for_an_hour_across_a_restart_and_then_sends_what_it_has_not_seen()
     {
         using var sink = new WebhookSink();
@@ -48,6 +49,7 @@ public sealed class NewRuleTests : AlertTrial
     [InlineData("window = \"1h\"", 1)]
     [InlineData("by = [\"host\"]", 1)]
     [InlineData("by = [\"service\"]", 0)]
+    [Trait("Kind", "Slow")]
     public Task Validation_rejects_the_arguments_of_counting(string argument, int exitCode) => ValidateAsync(
         exitCode, $"alerting {{\n rule {{\n name = \"A\"\n filter = \"a\"\n new = true\n {argument}\n }}\n }}");
 

@@ -43,6 +43,7 @@ public sealed class RuleParityTests
         """;
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task Rules_agree_with_the_embedded_store()
     {
         await using var store = await StoreServer.StartAsync();

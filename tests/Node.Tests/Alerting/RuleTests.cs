@@ -89,6 +89,7 @@ public sealed class RuleTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_damaged_rule_file_gives_errors_and_no_exception() => Fuzz.Run(300, random =>
     {
         string[] pieces = ["(", ")", "{{", "[", "- ", ": ", "\n", "*a", " offset -1m", "rate(", "| unwrap a", "for: x"];
@@ -98,6 +99,7 @@ public sealed class RuleTests
     });
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void The_keyword_index_never_changes_which_lines_match()
     {
         string[] filters =

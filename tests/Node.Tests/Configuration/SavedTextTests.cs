@@ -36,6 +36,7 @@ public sealed class SavedTextTests : IDisposable
     [InlineData($"a = 1\n\n/* {City} */ b = 2 // {City}\n", DiagnosticSeverity.Warning, 3)]
     [InlineData($"# {City}\nclients:\n- url: http://l/{City}\n", DiagnosticSeverity.Error, 3)]
     [InlineData($"clients:\n- url: http://l/push # {City}\n", DiagnosticSeverity.Warning, 2)]
+    [Trait("Kind", "Slow")]
     public void Latin_1_is_an_error_in_a_value_and_a_warning_in_a_comment(
         string text, DiagnosticSeverity severity, int line)
     {

@@ -17,6 +17,7 @@ public sealed class ReaderSimulationTests
     [InlineData(ServerKind.Docker28, AllFiles)]
     [InlineData(ServerKind.Podman, AllFiles)]
     [InlineData(ServerKind.Kubelet, AllFiles)]
+    [Trait("Kind", "Slow")]
     public void Every_line_is_delivered_once_or_reported_and_no_loss_is_reported_falsely(ServerKind kind, int filesMax)
     {
         string[] faults = kind <= ServerKind.Docker28 ? [.. Faults, "truncation", "clock"] : Faults;
@@ -170,6 +171,7 @@ public sealed class ReaderSimulationTests
     [InlineData(ServerKind.Docker20)]
     [InlineData(ServerKind.Docker26)]
     [InlineData(ServerKind.Docker28)]
+    [Trait("Kind", "Slow")]
     public void A_log_that_grows_between_requests_is_not_taken_for_damaged(ServerKind kind)
     {
         for (var seed = 0; seed < Fuzz.Seeds(20, longRun: 300); seed++)

@@ -18,6 +18,7 @@ public sealed class RequestFailureTests
     [Provokes("endpoint.connection_refused", "endpoint.unresolved", "endpoint.tls")]
     [Provokes("endpoint.timeout", "endpoint.failed", "endpoint.no_credentials")]
     [Provokes("endpoint.lookup_failed")]
+    [Trait("Kind", "Slow")]
     public async Task The_lane_has_the_code_of_the_failure(string url, string options, string code)
     {
         await using var rig = await TenantRig.StartAsync(context =>

@@ -12,6 +12,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Destinations;
 
 /// <summary>From the text of <c>series_guard</c> to the series that endpoints get. Time is virtual.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SeriesGuardTests : IDisposable
 {
     private const string Id = "prometheus.remote_write.t";

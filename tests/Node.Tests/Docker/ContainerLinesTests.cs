@@ -167,6 +167,7 @@ public sealed class ContainerLinesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Kind", "Slow")]
     public void However_often_the_connection_breaks_every_line_comes_once(bool isTerminal)
     {
         for (var seed = 0; seed < 300; seed++)

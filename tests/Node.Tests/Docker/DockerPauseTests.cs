@@ -32,6 +32,7 @@ public sealed class DockerPauseTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task A_stop_does_not_wait_for_a_pause_and_the_next_start_reads_its_lines()
     {
         await using var trial = await StartPausedAsync();

@@ -6,6 +6,7 @@ using static Weir.Node.Tests.Docker.SourceTrial;
 
 namespace Weir.Node.Tests.Docker;
 
+[Trait("Kind", "Slow")]
 public sealed class DockerSourceTests
 {
     [Fact]

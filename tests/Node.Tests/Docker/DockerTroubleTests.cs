@@ -36,6 +36,7 @@ public sealed class DockerTroubleTests
 
     [Fact]
     [Provokes("docker.log_unreadable")]
+    [Trait("Kind", "Slow")]
     public async Task An_error_in_every_successful_response_backs_off_and_is_a_problem_until_a_quiet_log_stays_open()
     {
         var time = new FastTime();

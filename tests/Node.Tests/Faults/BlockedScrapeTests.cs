@@ -13,6 +13,7 @@ public sealed class BlockedScrapeTests : InputTrial
     [Theory]
     [InlineData("[{__address__ = \"127.0.0.1:PORT\"}]")]
     [InlineData("prometheus.exporter.unix.u.targets")]
+    [Trait("Kind", "Slow")]
     public async Task Skipped_scrapes_are_a_problem_until_the_endpoint_catches_up(string targets)
     {
         var random = new Random(1);

@@ -5,6 +5,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>Problems of lanes and destinations, from the configuration to <c>weir status --check</c>.</summary>
+[Trait("Kind", "Slow")]
 public sealed class DeliveryFaultTests : DeliveryTrial
 {
     private const string Shop = "tenant { id = \"shop\" }\n";

@@ -10,6 +10,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>A denied socket needs another user, and is in <c>OrdinaryUserTests</c>.</summary>
+[Trait("Kind", "Slow")]
 public sealed class DockerMatrixTests : TailMatrixTrial
 {
     private const int SkippedLines = 5;

@@ -5,6 +5,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>Denied files need another user, and are in <c>OrdinaryUserTests</c>.</summary>
+[Trait("Kind", "Slow")]
 public sealed class FileMatrixTests : TailMatrixTrial
 {
     private string _pattern = "a.log", _blocks = "";

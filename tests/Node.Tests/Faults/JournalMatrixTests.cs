@@ -6,6 +6,7 @@ namespace Weir.Node.Tests.Faults;
 
 /// <summary>With libsystemd. A denied journal needs another user, and is in <c>OrdinaryUserTests</c>.</summary>
 [Needs(Need.JournalRemote)]
+[Trait("Kind", "Slow")]
 public sealed class JournalMatrixTests : TailMatrixTrial
 {
     protected override string Source => $$"""

@@ -4,6 +4,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>The fault matrix of <c>loki.source.kafka</c>. The library's own timers run in real time.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KafkaMatrixTests : InputTrial
 {
     private readonly IProducer<Null, string> _producer;

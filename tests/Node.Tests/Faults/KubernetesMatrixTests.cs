@@ -4,6 +4,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
 
+[Trait("Kind", "Slow")]
 public sealed class KubernetesMatrixTests : TailMatrixTrial
 {
     private const string Pod = """

@@ -7,6 +7,7 @@ public sealed class LateClockTests : FaultTrial
     [Fact]
     [Provokes("source.timestamps_behind")]
     [Trait("Kind", "Wording")]
+    [Trait("Kind", "Slow")]
     public async Task A_wrong_time_zone_is_named_and_a_backfill_is_not()
     {
         var written = 0;

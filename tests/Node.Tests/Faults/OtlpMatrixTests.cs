@@ -4,6 +4,7 @@ using Weir.Protocol.Otlp;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>The fault matrix of <c>otelcol.receiver.otlp</c>.</summary>
+[Trait("Kind", "Slow")]
 public sealed class OtlpMatrixTests : ReceiverTrial
 {
     /// <summary>In protobuf: a request with one log record whose body is "x".</summary>

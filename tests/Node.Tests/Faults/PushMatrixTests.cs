@@ -4,6 +4,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>The fault matrix of the Loki API, Heroku, Firehose and Faro.</summary>
+[Trait("Kind", "Slow")]
 public sealed class PushMatrixTests : ReceiverTrial
 {
     private const string Push = "/loki/api/v1/push";

@@ -14,6 +14,7 @@ namespace Weir.Node.Tests.Faults;
 /// <summary>An operator follows the printed remedy of a rejection once, step by step. The lines are two hours old, and
 /// their stream has current ones.</summary>
 [Trait("Kind", "Wording")]
+[Trait("Kind", "Slow")]
 public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IClassFixture<RealLoki>
 {
     private const int LineCount = 150;

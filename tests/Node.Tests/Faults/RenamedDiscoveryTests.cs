@@ -20,6 +20,7 @@ public sealed class RenamedDiscoveryTests : InputTrial
     [InlineData(false, "empty")]
     [InlineData(true, "empty")]
     [InlineData(true, "never")]
+    [Trait("Kind", "Slow")]
     public async Task Targets_stay_until_the_new_discovery_has_listed(bool isRelabeled, string listing)
     {
         await using var server = await LoopbackServer.StartAsync(RespondAsync);

@@ -5,6 +5,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>The fault matrix of <c>prometheus.scrape</c>. BlockedScrapeTests has the slow pipeline.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ScrapeMatrixTests : InputTrial
 {
     private const string Page = "a 1\n";

@@ -6,6 +6,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>A flood of series in a whole node, from the reload that adds <c>series_guard</c> to the remedy.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SeriesLimitFaultTests : InputTrial
 {
     private const string Guard = "series_guard { max_series = 100 }";

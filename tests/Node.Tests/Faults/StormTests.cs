@@ -6,6 +6,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>One file of a job has a storm, and the endpoint throttles it.</summary>
+[Trait("Kind", "Slow")]
 public sealed partial class StormTests : FaultTrial
 {
     private const int StormLines = 20_000;

@@ -6,6 +6,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>The fault matrix of syslog and GELF.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SyslogMatrixTests : ReceiverTrial
 {
     [Theory]

@@ -3,6 +3,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Faults;
 
 /// <summary>The fault matrix of files that are gone or replaced while they have unread lines.</summary>
+[Trait("Kind", "Slow")]
 public sealed class VanishedFileTests : InputTrial
 {
     /// <summary>Longer than the review of a source's progress, and than a deleted file stays open.</summary>

@@ -18,6 +18,7 @@ namespace Weir.Node.Tests.HostChecks;
 
 /// <summary>From configuration text to findings and messages, in a whole node on a scripted host.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA2213", Justification = "DisposeAsync does.")]
+[Trait("Kind", "Slow")]
 public sealed class HostCheckTests : AlertTrial
 {
     private readonly WebhookSink _sink = new();

@@ -12,6 +12,7 @@ using Weir.Support.Otlp;
 namespace Weir.Node.Tests.Kubernetes;
 
 /// <summary>What is added to telemetry of pods.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KubernetesAttributesTests : IAsyncLifetime
 {
     private const string Pods = KubernetesTargetsTests.Pods;

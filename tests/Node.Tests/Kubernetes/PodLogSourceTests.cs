@@ -8,6 +8,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Kubernetes;
 
 /// <summary>Logs of containers, read through the API of a cluster.</summary>
+[Trait("Kind", "Slow")]
 public sealed class PodLogSourceTests : IAsyncLifetime
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);

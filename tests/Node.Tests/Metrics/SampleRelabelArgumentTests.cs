@@ -35,6 +35,7 @@ public sealed class SampleRelabelArgumentTests
     [InlineData("", 3)]
     [InlineData("max_cache_size = 1", 4)]
     [InlineData("cache_ttl = `90s`", 4)]
+    [Trait("Kind", "Slow")]
     public async Task Results_are_remembered_as_far_as_size_and_time_allow(string argument, int misses)
     {
         await SendAsync(argument, "", "a", "b", "c", "a");

@@ -150,6 +150,7 @@ public sealed class ConnectorArgumentTests
     [InlineData("virtual_node_extra_label = true", "virtual_node=client", "dropped")]
     [InlineData("store { max_items = 1 }", "traces_service_graph_dropped_spans_total} 1", "client=shop")]
     [InlineData("store { ttl = '1m'; max_items = 1 }", "dropped_spans_total} 1", "unpaired")]
+    [Trait("Kind", "Slow")]
     public void The_service_graph_has_the_series_that_are_asked_for(string arguments, string present, string absent)
     {
         var samples = SamplesOf(Load<ServiceGraphOptions>(arguments).Create(), now: 10 * Second);

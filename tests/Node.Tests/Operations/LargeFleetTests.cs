@@ -13,6 +13,7 @@ using LaneState = Weir.Protocol.Cluster.LaneState;
 namespace Weir.Node.Tests.Operations;
 
 /// <summary><c>weir status</c> on a writer with more hosts than anybody reads.</summary>
+[Trait("Kind", "Slow")]
 public sealed class LargeFleetTests : OperatorTrial
 {
     private const int Hosts = 2000;

@@ -17,6 +17,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Operations;
 
 /// <summary>The commands that ask a running node, against a real listener.</summary>
+[Trait("Kind", "Slow")]
 public sealed class OperatorCommandTests : OperatorTrial
 {
     [Fact]

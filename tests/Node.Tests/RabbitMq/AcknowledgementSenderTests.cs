@@ -8,6 +8,7 @@ public sealed class AcknowledgementSenderTests
     private const int AtOnce = 16;
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task Messages_acknowledged_at_once_by_many_are_named_once_to_the_broker()
     {
         var broker = new Deliveries();

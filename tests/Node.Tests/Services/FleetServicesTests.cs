@@ -13,6 +13,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Services;
 
+[Trait("Kind", "Slow")]
 public sealed class FleetServicesTests : OperatorTrial
 {
     [Fact]

@@ -52,6 +52,7 @@ public sealed class ServiceCheckTests
     [InlineData(0, "create", "", "start")]
     [InlineData(1, "start", "start die=1", "start")]
     [InlineData(2, "create")]
+    [Trait("Kind", "Slow")]
     public async Task A_wait_outlasts_a_start_and_ends_at_a_crash(int exitCode, params string[] answers)
     {
         var time = new ManualTime();

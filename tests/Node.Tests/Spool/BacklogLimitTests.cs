@@ -4,6 +4,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Spool;
 
+[Trait("Kind", "Slow")]
 public sealed class BacklogLimitTests : BacklogRig
 {
     private const int Noise = 100_000;

@@ -9,6 +9,7 @@ namespace Weir.Node.Tests.Spool;
 
 /// <summary>The spool on a disk that is full, for real: a tmpfs of some mebibytes.</summary>
 [Needs(Need.Root)]
+[Trait("Kind", "Slow")]
 public sealed class FullDiskTests : IDisposable
 {
     private const int FragmentBytes = 100_000;

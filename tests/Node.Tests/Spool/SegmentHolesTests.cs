@@ -7,6 +7,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Tests.Spool;
 
 /// <summary>A lane that stands still holds its own bytes of the spool, and not those of the lanes around it.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SegmentHolesTests
 {
     private const int BusyBytes = 300_000; // three and a little fill a segment of 1 MiB

@@ -5,6 +5,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Tests.Spool;
 
 /// <summary>What a start makes of what a crash or the disk left behind.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SpoolRecoveryTests
 {
     [Fact]

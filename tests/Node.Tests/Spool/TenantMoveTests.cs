@@ -92,6 +92,7 @@ public sealed class TenantMoveTests : BacklogRig
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task A_backlog_that_fills_the_spool_can_be_moved()
     {
         Down = ["a", "b"];

@@ -28,6 +28,7 @@ public sealed class LineSelectionTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Lines_past_the_limit_of_bytes_are_refused_unless_they_fall_out_again()
     {
         var line = new string('x', 1 << 20);

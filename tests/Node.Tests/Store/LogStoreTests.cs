@@ -32,6 +32,7 @@ public sealed class LogStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Space_is_used_again_so_the_file_stops_growing()
     {
         using var store = new LogStore(DatabasePath, _labels, bytesMax: 256 * 1024);
@@ -112,6 +113,7 @@ public sealed class LogStoreTests : IDisposable
 
     [Fact]
     [Needs(Need.Root)]
+    [Trait("Kind", "Slow")]
     public void On_a_full_disk_the_newest_pushes_are_kept_and_the_oldest_make_room()
     {
         using var disk = new TinyDisk(mebibytes: 24);

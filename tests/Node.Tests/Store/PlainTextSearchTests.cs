@@ -30,6 +30,7 @@ public sealed class PlainTextSearchTests : SearchTrial
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Kind", "Slow")]
     public void Contains_finds_what_a_case_insensitive_scan_finds(int seed)
     {
         var random = new Random(seed);
@@ -50,6 +51,7 @@ public sealed class PlainTextSearchTests : SearchTrial
     [Theory]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Kind", "Slow")]
     public void The_index_changes_no_result(int seed)
     {
         var random = new Random(seed);

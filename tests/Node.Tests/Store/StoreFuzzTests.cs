@@ -59,6 +59,7 @@ public sealed class StoreFuzzTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task Any_parameters_are_answered_or_refused()
     {
         await using var server = await StoreServer.StartAsync();

@@ -15,6 +15,7 @@ using Weir.Routing.Expressions.LogQl;
 namespace Weir.Node.Tests.Store;
 
 /// <summary>The index only saves work: every answer is that of reading all pushes line by line.</summary>
+[Trait("Kind", "Slow")]
 public sealed class StoreIndexTests : IDisposable
 {
     private const int Pushes = 12;

@@ -3,6 +3,7 @@ using static Weir.Node.Tests.Store.StoreServer;
 
 namespace Weir.Node.Tests.Store;
 
+[Trait("Kind", "Slow")]
 public sealed class StoreMetricQueryTests
 {
     [Theory]

@@ -14,6 +14,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Store;
 
 /// <summary>Each push is a second later, and each line is about 200 bytes that do not compress.</summary>
+[Trait("Kind", "Slow")]
 public sealed class StoreReserveTests : SearchTrial
 {
     private const int BytesMax = 1 << 20;

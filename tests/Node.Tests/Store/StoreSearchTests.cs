@@ -74,6 +74,7 @@ public sealed class StoreSearchTests : IDisposable
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Long_lines_are_cut_and_fill_an_answer_early()
     {
         var text = new string('x', 2 * NearestLines.LineBytesMax);

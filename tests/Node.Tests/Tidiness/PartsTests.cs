@@ -38,6 +38,8 @@ public sealed partial class PartsTests
     [InlineData("Cluster.Tests", "Weir.Cluster.Tests.Writers.NewTests", "", "writers")]
     [InlineData("Routing.Tests", "Weir.Routing.Tests.NewTests", "", "routing")]
     [InlineData("Routing.Tests", "Weir.Routing.Tests.NewTests", "Simulation", "simulations")]
+    [InlineData("Routing.Tests", "Weir.Routing.Tests.NewTests", "Slow", "slow-routing")]
+    [InlineData("Node.Tests", "Weir.Node.Tests.NewTests", "Slow", "slow-node")]
     [InlineData("New.Tests", "Weir.New.Tests.NewTests", "", "")]
     public void A_new_class_of_a_known_project_has_a_step(string project, string name, string kind, string step) =>
         Assert.Equal(step, string.Join(' ', FindSteps(project, name, kind)));
@@ -81,6 +83,6 @@ public sealed partial class PartsTests
     [GeneratedRegex(@"^namespace ([\w.]+)", RegexOptions.Multiline)]
     private static partial Regex Namespace();
 
-    [GeneratedRegex(@"Trait\(""Kind"", ""(\w+)""\)")]
+    [GeneratedRegex(@"Trait\(""Kind"", ""(Slow|Simulation)""\)")]
     private static partial Regex Kind();
 }

@@ -33,6 +33,7 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     };
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Five_thousand_hosts_are_updated_within_five_minutes()
     {
         AddHosts(5000);
@@ -91,6 +92,7 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     [InlineData(0, MemberCondition.Left, true)]
     [InlineData(20, MemberCondition.Gone, false)]
     [InlineData(130, MemberCondition.Gone, true)]
+    [Trait("Kind", "Slow")]
     public void A_host_that_vanishes_on_trial_causes_a_rollback_unless_it_stopped_or_is_one_of_very_many(
         int host, MemberCondition condition, bool completes)
     {
@@ -164,6 +166,7 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(199)]
     [InlineData(200)]
+    [Trait("Kind", "Slow")]
     public void Hosts_that_decline_roll_nobody_back(int declining)
     {
         AddHosts(200);

@@ -5,6 +5,7 @@ using static Weir.Node.Tests.Alerting.Simulation.FleetSimulation;
 namespace Weir.Node.Tests.Alerting.Simulation;
 
 /// <summary>Compares the messages of a disturbed fleet with rules that simply see all lines.</summary>
+[Trait("Kind", "Slow")]
 public sealed class AlertSimulationTests(ITestOutputHelper output)
 {
     /// <summary>From a line to its message: a report, its repeat and an evaluation.</summary>

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Weir.Node.Tests.Alerting.Simulation;
 
 /// <summary>Runs the evaluator, the notifier and the relays of a fleet whose paths to a receiver break.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ReceiverPathTests(ITestOutputHelper output)
 {
     private const int DelayMax = 60, CalmFrom = 900, End = 1100;

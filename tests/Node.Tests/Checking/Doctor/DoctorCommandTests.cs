@@ -14,6 +14,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Checking.Doctor;
 
 /// <summary><c>weir doctor</c> and <c>weir status --check</c>: what they find, and their exit codes.</summary>
+[Trait("Kind", "Slow")]
 public sealed class DoctorCommandTests : OperatorTrial
 {
     private const string Endpoint = """endpoint { url = "http://loki:3100/loki/api/v1/push" }""";

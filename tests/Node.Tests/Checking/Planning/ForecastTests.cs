@@ -11,6 +11,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Checking.Planning;
 
 /// <summary>The plan that a managed host makes before it loads a revision.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ForecastTests : IDisposable
 {
     private const string Current = """

@@ -7,6 +7,7 @@ using Weir.Routing.Foundation.Sampling;
 
 namespace Weir.Node.Tests.Checking.Planning;
 
+[Trait("Kind", "Slow")]
 public sealed class PlanPipelineTests
 {
     private const string Multiline = "stage.multiline { firstline = \"^start\" }\n";

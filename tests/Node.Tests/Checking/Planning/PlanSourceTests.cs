@@ -3,6 +3,7 @@ using System.Net.Sockets;
 
 namespace Weir.Node.Tests.Checking.Planning;
 
+[Trait("Kind", "Slow")]
 public sealed class PlanSourceTests
 {
     private const string Target = "targets = [{ __path__ = \"/a.log\", job = \"old\" }]";

@@ -22,6 +22,7 @@ namespace Weir.Node.Tests.Cluster.Writers;
 
 /// <summary>The graphs of hosts and of a writer with their real rules, connected in memory. A probe takes the place
 /// of one graph's sink. Each line fills a read of the spool, an offer and a batch.</summary>
+[Trait("Kind", "Slow")]
 public sealed class BackpressureTests : TestKit, IAsyncLifetime
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);

@@ -14,6 +14,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Cluster.Writers;
 
 /// <summary>Akka's own part of writers, with their real settings: TLS, sharding, distributed data, a journal.</summary>
+[Trait("Kind", "Slow")]
 public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-default = 60s"), IAsyncLifetime
 {
     private readonly Authority _authority = Authority.Create(slots: 16);

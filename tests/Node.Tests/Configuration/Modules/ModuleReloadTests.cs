@@ -6,6 +6,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Tests.Configuration.Modules;
 
 /// <summary>Modules in files, taken over while the configuration runs.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ModuleReloadTests
 {
     private const string Main = """

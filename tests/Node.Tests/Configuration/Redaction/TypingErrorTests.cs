@@ -96,6 +96,7 @@ public sealed class TypingErrorTests
     [Theory]
     [InlineData("a.alloy")]
     [InlineData("a.yaml")]
+    [Trait("Kind", "Slow")]
     public void No_typing_error_exposes_a_secret(string name)
     {
         var lines = GetLines(name);

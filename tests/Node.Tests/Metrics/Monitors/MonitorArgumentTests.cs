@@ -6,6 +6,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Metrics.Monitors;
 
 /// <summary>From the text of <c>prometheus.operator.servicemonitors</c> to what is scraped, and how.</summary>
+[Trait("Kind", "Slow")]
 public sealed class MonitorArgumentTests
 {
     private const string Web = "'endpoints':[{'port':'web'}]";

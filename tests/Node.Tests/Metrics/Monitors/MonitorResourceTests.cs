@@ -84,6 +84,7 @@ public sealed class MonitorResourceTests
     [InlineData("'labelNameLengthLimit':3,", "'port':'web'", "label_name_length_limit exceeded")]
     [InlineData("'labelValueLengthLimit':3,", "'port':'web'", "label_value_length_limit exceeded")]
     [InlineData("'bodySizeLimit':'2B',", "'port':'web'", "the response is larger than 2B")]
+    [Trait("Kind", "Slow")]
     public async Task A_field_of_a_ServiceMonitor_has_its_effect(
         string ofSpec, string ofEndpoint, string effect, string page = "a 1")
     {

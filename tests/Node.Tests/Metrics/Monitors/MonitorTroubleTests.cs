@@ -12,6 +12,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Metrics.Monitors;
 
 /// <summary>Resources that change or are wrong, and a cluster that refuses.</summary>
+[Trait("Kind", "Slow")]
 public sealed class MonitorTroubleTests
 {
     private const string Web = "'endpoints':[{'port':'web'}]";

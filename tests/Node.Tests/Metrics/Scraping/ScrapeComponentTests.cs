@@ -11,6 +11,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Scraping;
 
+[Trait("Kind", "Slow")]
 public sealed class ScrapeComponentTests
 {
     [Fact]

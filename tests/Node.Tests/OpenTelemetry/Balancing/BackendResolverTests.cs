@@ -113,6 +113,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
     [InlineData("resolver { kubernetes { service = 'tempo'; return_hostnames = true } }",
         "t-1.tempo.shop:4317", "t-2.tempo.shop:4317")]
     [Provokes("telemetry.no_backend")]
+    [Trait("Kind", "Slow")]
     public async Task The_ready_pods_of_a_service_are_followed(string resolver, string first, string second)
     {
         await using var cluster = await FakeCluster.StartAsync();

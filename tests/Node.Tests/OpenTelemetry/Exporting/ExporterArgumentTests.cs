@@ -21,6 +21,7 @@ namespace Weir.Node.Tests.OpenTelemetry.Exporting;
 
 /// <summary>What an endpoint sees of the arguments of <c>otelcol.exporter.otlphttp</c>, <c>otelcol.exporter.otlp</c>
 /// and their handler.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ExporterArgumentTests : IDisposable
 {
     private readonly OwnCertificate _own = new("localhost");

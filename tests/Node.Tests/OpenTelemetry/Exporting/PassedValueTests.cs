@@ -19,6 +19,7 @@ namespace Weir.Node.Tests.OpenTelemetry.Exporting;
 
 /// <summary>A header on its way from <c>otelcol.receiver.otlp</c> over <c>otelcol.processor.batch</c> and the spool to
 /// an exporter with <c>otelcol.auth.headers</c>.</summary>
+[Trait("Kind", "Slow")]
 public sealed class PassedValueTests : OtlpTrial
 {
     private const string Both = "grpc { endpoint = '127.0.0.1:0'; include_metadata = true }; "

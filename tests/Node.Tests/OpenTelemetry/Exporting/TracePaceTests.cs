@@ -6,6 +6,7 @@ using Weir.Support.Otlp;
 
 namespace Weir.Node.Tests.OpenTelemetry.Exporting;
 
+[Trait("Kind", "Slow")]
 public sealed class TracePaceTests
 {
     [Fact]

@@ -275,6 +275,7 @@ public sealed class ListenerArgumentTests : OtlpTrial
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task A_client_that_answers_no_ping_is_closed_in_the_given_time()
     {
         await ListenAsync(grpc: "keepalive { server_parameters { time = '1s'; timeout = '1s' } }");

@@ -12,6 +12,7 @@ using Weir.Support.Otlp;
 namespace Weir.Node.Tests.OpenTelemetry.Sampling;
 
 /// <summary>The custody of spans until their trace is decided.</summary>
+[Trait("Kind", "Slow")]
 public sealed class TailSamplerTests
 {
     private const string Id = "otelcol.processor.tail_sampling.t";

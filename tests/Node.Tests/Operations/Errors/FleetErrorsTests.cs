@@ -14,6 +14,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Errors;
 
+[Trait("Kind", "Slow")]
 public sealed class FleetErrorsTests : SearchTrial
 {
     private const int Hour = 3600;

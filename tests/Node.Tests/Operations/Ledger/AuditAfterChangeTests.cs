@@ -53,6 +53,7 @@ public sealed class AuditAfterChangeTests : OperatorTrial
     [Theory]
     [InlineData(true, 2)]
     [InlineData(false, 1)]
+    [Trait("Kind", "Slow")]
     public async Task Lines_from_before_a_change_of_topology_are_unknown(bool hasEarlierLines, int expected)
     {
         await using var store = await StoreServer.StartAsync();

@@ -35,6 +35,7 @@ public sealed class LateAuditTests : FaultTrial
     [InlineData(0, 30, 429)]
     [InlineData(72, 30, 429)]
     [InlineData(0, 30, 400)]
+    [Trait("Kind", "Slow")]
     public async Task Old_lines_are_undecided_until_Loki_can_show_them(int hoursOld, int hoursWaiting, int status)
     {
         _status = status;

@@ -9,6 +9,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.LiveTail;
 
+[Trait("Kind", "Slow")]
 public sealed class LiveTailRoutesTests
 {
     [Fact]

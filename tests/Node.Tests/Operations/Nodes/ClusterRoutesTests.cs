@@ -13,6 +13,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Nodes;
 
+[Trait("Kind", "Slow")]
 public sealed class ClusterRoutesTests
 {
     [Fact]

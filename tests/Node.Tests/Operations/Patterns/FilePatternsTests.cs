@@ -117,6 +117,7 @@ public sealed class FilePatternsTests : CommandTrial
     [InlineData("utf-32be", "zlib")]
     [InlineData("utf-16le", "gzip")]
     [InlineData("utf-8", "gzip")]
+    [Trait("Kind", "Slow")]
     public async Task Encoded_and_compressed_files_give_the_result_of_the_plain_file(string encoding, string packing)
     {
         var text = string.Concat(Enumerable.Range(0, 5000).Select(number => $"disk {number} \U0001F4A5 full\r\nok\n"));

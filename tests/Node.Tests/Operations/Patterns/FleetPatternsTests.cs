@@ -12,6 +12,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Patterns;
 
+[Trait("Kind", "Slow")]
 public sealed class FleetPatternsTests : SearchTrial
 {
     private const string Stream = """{"job":"test"}""";

@@ -48,6 +48,7 @@ public sealed class RosterTests
     [InlineData(false, 0)]
     [InlineData(true, 0)]
     [InlineData(false, 2)]
+    [Trait("Kind", "Slow")]
     public async Task Every_answer_names_the_nodes_that_it_lacks_and_asks_none_of_them(bool isRestarted, int hours)
     {
         await using var before = await RosterFleet.StartAsync();

@@ -11,6 +11,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Operations.Search;
 
 /// <summary>Searches show whole entries, although their lines were stored separately.</summary>
+[Trait("Kind", "Slow")]
 public sealed class EntrySearchTests : SearchTrial
 {
     private const string Failed = "12:00:01 ERROR charge failed";

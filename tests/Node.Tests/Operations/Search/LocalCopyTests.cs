@@ -43,6 +43,7 @@ public sealed class LocalCopyTests : SearchTrial
 
     [Fact]
     [Provokes("node.store_copy_incomplete")]
+    [Trait("Kind", "Slow")]
     public async Task A_store_that_stands_still_holds_up_no_delivery()
     {
         const int lines = 48;

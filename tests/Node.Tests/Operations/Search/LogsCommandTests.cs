@@ -5,6 +5,7 @@ using Weir.Node.Tests.Cluster;
 
 namespace Weir.Node.Tests.Operations.Search;
 
+[Trait("Kind", "Slow")]
 public sealed class LogsCommandTests : SearchTrial
 {
     [Theory]

@@ -14,6 +14,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Operations.Series;
 
 /// <summary><c>weir series</c> against a whole node that scrapes a real listener.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SeriesCommandTests : FaultTrial
 {
     private const string Endpoint = "endpoint {\n url = \"http://127.0.0.1:1/api/v1/write\"\n//RULE\n}";

@@ -27,6 +27,7 @@ public sealed class TimerSchedulerTests : TestKit
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task An_action_repeats_after_a_fault_and_leaves_no_timer_when_it_is_cancelled()
     {
         using var scheduler = Create();

@@ -148,6 +148,7 @@ public sealed class FaroServerTests : FaroTrial
     [Theory]
     [InlineData(FaroPayload.ValuesMax + 1, 0, "items, frames and attributes")]
     [InlineData(100, 1_000_000, "the lines of the request are larger")]
+    [Trait("Kind", "Slow")]
     public async Task A_small_request_cannot_make_lines_without_end(int logs, int metaLength, string why)
     {
         await ListenAsync();

@@ -9,6 +9,7 @@ using static Weir.Node.Tests.Sources.FileLog.FileLogRig;
 namespace Weir.Node.Tests.Sources.FileLog;
 
 /// <summary>The operator <c>container</c> of <c>otelcol.receiver.filelog</c>.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ContainerOperatorTests
 {
     private const string Container = Plain + "operators = [{ type = 'container' }]";

@@ -7,6 +7,7 @@ using static Weir.Node.Tests.Sources.FileLog.FileLogRig;
 namespace Weir.Node.Tests.Sources.FileLog;
 
 /// <summary>The arguments of <c>otelcol.receiver.filelog</c>, from their text to the records.</summary>
+[Trait("Kind", "Slow")]
 public sealed class FileLogArgumentTests
 {
     private const string Id = "otelcol.receiver.filelog.t";

@@ -28,6 +28,7 @@ public sealed class HeldBehindRecordsTests
     [InlineData(false, "noise\n")]
     [InlineData(false, "\n")]
     [InlineData(true, "")]
+    [Trait("Kind", "Slow")]
     public async Task A_kill_loses_none(bool isOfLoki, string later)
     {
         await using var rig = new FileLogRig();

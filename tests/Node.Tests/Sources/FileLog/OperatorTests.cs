@@ -48,6 +48,7 @@ public sealed class OperatorTests
     [InlineData(Json + "{ type = 'copy', from = 'body.a', to = 'attributes.c', output = 'r' }, "
         + "{ id = 'r', type = 'remove', field = 'body.a.b' }", "{'a':{'b':'x'}}", "c=(b=x) <(a=())>")]
     [InlineData("{ type = 'json_parser' }, { type = 'remove', field = 'attributes' }", "{'a':1}", "<{'a':1}>")]
+    [Trait("Kind", "Slow")]
     public async Task An_operator_changes_the_record(string operators, string line, string expected)
     {
         await using var rig = new FileLogRig();

@@ -18,6 +18,7 @@ public sealed class EncodedLineTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Encodings))]
+    [Trait("Kind", "Slow")]
     public async Task Lines_that_are_written_over_reserved_zeros_arrive(string encoding)
     {
         Use(encoding);

@@ -4,6 +4,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Files;
 
 /// <summary>Random writers, rotators, look-alikes, links, restarts, backpressure, I/O delays and I/O errors.</summary>
+[Trait("Kind", "Slow")]
 public sealed class FolderModelTests
 {
     [Fact]

@@ -4,6 +4,7 @@ namespace Weir.Node.Tests.Sources.Files;
 
 /// <summary>A writer rotates while the source is killed again and again: each line becomes durable exactly
 /// once.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KilledSourceTests
 {
     /// <summary>Kills in one run; WEIR_LONG=1 makes it a long one.</summary>

@@ -32,6 +32,7 @@ public sealed class LogrotateTests
     [InlineData("create,compress,shred")]
     [InlineData("create,compress,delaycompress,shred,shredcycles 10")]
     [InlineData("copytruncate,compress,shred")]
+    [Trait("Kind", "Slow")]
     public async Task Each_line_arrives_once_and_nothing_is_lost(string directives)
     {
         await using var files = new FileSourceFixture(inotify: false); // polls often enough to see shred at work

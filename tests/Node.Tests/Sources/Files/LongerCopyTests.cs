@@ -64,6 +64,7 @@ public sealed class LongerCopyTests : IAsyncLifetime
     [InlineData("a.log.1", true)]
     [InlineData("a.log.1.gz", false)]
     [InlineData("a.log.1.gz", true)]
+    [Trait("Kind", "Slow")]
     public async Task The_rest_is_read_from_a_rotated_copy_that_arrives_later(string name, bool isClosed)
     {
         if (isClosed) Files.Timings = Files.Timings with { UnlinkedQuiet = TimeSpan.Zero };

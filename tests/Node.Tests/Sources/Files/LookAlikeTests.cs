@@ -4,6 +4,7 @@ using Weir.Node.Sources.Files.Tailing;
 namespace Weir.Node.Tests.Sources.Files;
 
 /// <summary>Files that hold some of the same bytes: which are the same, which are copies, which are others.</summary>
+[Trait("Kind", "Slow")]
 public sealed class LookAlikeTests
 {
     private static readonly string Banner = Text("plugin of the worker is loaded and ready, number", 4);

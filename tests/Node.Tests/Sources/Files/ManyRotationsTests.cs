@@ -2,6 +2,7 @@ using Weir.Node.Sources.Files.Tailing;
 
 namespace Weir.Node.Tests.Sources.Files;
 
+[Trait("Kind", "Slow")]
 public sealed class ManyRotationsTests
 {
     private const int Logs = FolderNames.SharedNamesMin + 50;

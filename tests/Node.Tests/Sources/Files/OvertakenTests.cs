@@ -23,6 +23,7 @@ public sealed class OvertakenTests
     [InlineData(10)]
     [InlineData(11)]
     [InlineData(12)]
+    [Trait("Kind", "Slow")]
     public async Task A_copy_into_the_last_copy_during_a_start_doubles_nothing(int moment)
     {
         var clock = new InterruptingClock();

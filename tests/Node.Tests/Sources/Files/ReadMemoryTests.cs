@@ -13,6 +13,7 @@ public sealed class ReadMemoryTests
     [InlineData(4095, 50)]
     [InlineData(100_000, 3)]
     [InlineData(262_144, 2)]
+    [Trait("Kind", "Slow")]
     public async Task A_backlog_larger_than_the_budget_arrives_whole_and_in_order(int length, int count)
     {
         await using var files = new FileSourceFixture();

@@ -175,6 +175,7 @@ public sealed class JournalSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task Many_entries_that_rules_drop_move_the_position_on()
     {
         for (var i = 0; i < 12_000; i++) _files.Add(i, "PRIORITY=6");

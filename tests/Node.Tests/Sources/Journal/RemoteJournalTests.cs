@@ -11,6 +11,7 @@ namespace Weir.Node.Tests.Sources.Journal;
 /// <summary>A folder with the journals of several hosts, written by the real systemd-journal-remote. The line "a5" is
 /// the entry of host a at minute 5.</summary>
 [Needs(Need.JournalRemote)]
+[Trait("Kind", "Slow")]
 public sealed class RemoteJournalTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-remote-").FullName;

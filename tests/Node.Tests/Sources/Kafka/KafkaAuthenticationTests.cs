@@ -10,6 +10,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Kafka;
 
 /// <summary>TLS and SASL of <c>loki.source.kafka</c>, at a door that lets only the right client in.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KafkaAuthenticationTests : KafkaTrial
 {
     private const string Errors = "weir_source_kafka_errors_total";

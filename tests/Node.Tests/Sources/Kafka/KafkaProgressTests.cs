@@ -6,6 +6,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Kafka;
 
 /// <summary>Offsets advance behind a slow pipeline, with a slow broker, and after an offset reset.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KafkaProgressTests : KafkaTrial
 {
     [Fact]

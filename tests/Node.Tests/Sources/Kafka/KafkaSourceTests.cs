@@ -8,6 +8,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Kafka;
 
 /// <summary><c>loki.source.kafka</c> from its text to lines and offsets.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KafkaSourceTests : KafkaTrial
 {
     /// <summary>For tests that a rebalance would spoil: a slow machine must not cause one.</summary>

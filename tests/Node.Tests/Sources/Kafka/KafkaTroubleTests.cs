@@ -7,6 +7,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Kafka;
 
 /// <summary>What goes wrong for <c>loki.source.kafka</c> is named and counted, and stops nothing else.</summary>
+[Trait("Kind", "Slow")]
 public sealed class KafkaTroubleTests : KafkaTrial
 {
     private const string Errors = "weir_source_kafka_errors_total";

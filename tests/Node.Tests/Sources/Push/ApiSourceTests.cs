@@ -158,6 +158,7 @@ public sealed class ApiSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task While_too_much_waits_further_pushes_are_put_off_and_none_is_lost()
     {
         await StartAsync();

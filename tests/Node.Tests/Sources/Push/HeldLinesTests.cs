@@ -15,6 +15,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Sources.Push;
 
 /// <summary>Acknowledged lines that a stage holds, in a node with a real spool whose configuration changes.</summary>
+[Trait("Kind", "Slow")]
 public sealed class HeldLinesTests : IDisposable
 {
     private const string Join = "stage.multiline {\n firstline = \"^E\"\n max_wait_time = \"1h\"\n }\n";

@@ -70,6 +70,7 @@ public sealed class ListenerHttp2Tests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task A_silent_client_is_pinged_and_then_closed()
     {
         const string Pings = "enabled = true\n read_idle_timeout = \"1s\"\n ping_timeout = \"1s\"";

@@ -103,6 +103,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task A_sender_over_tcp_waits_while_the_pipeline_is_full_and_nothing_is_lost()
     {
         const int lines = 200_000;
@@ -263,6 +264,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task Messages_that_nothing_takes_before_the_end_are_counted()
     {
         const string Dropped = "weir_source_syslog_dropped_messages_total";

@@ -46,6 +46,7 @@ public sealed class NoisyTenantTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void In_a_cluster_it_fills_its_queues_and_what_agents_hold_back_and_delays_only_itself()
     {
         var fixture = new ShardFixture(shards: 1);

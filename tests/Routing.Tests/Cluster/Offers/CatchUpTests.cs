@@ -9,6 +9,7 @@ public sealed class CatchUpTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Kind", "Slow")]
     public void A_discard_counts_only_the_lines_that_the_writer_has_not_delivered(bool isFresh)
     {
         var fleet = new OfferFleet(seed: 1, hosts: 1, writers: 1) { HasFreshLines = isFresh };
@@ -63,6 +64,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_writer_stays_within_its_budget_while_200_hosts_catch_up()
     {
         var fleet = new OfferFleet(seed: 1, hosts: 200, writers: 1) { BudgetBytes = 2 << 20 };

@@ -175,6 +175,7 @@ public sealed class OfferTests
     [Theory]
     [InlineData(1 << 20)]
     [InlineData(1500)] // less than the refused tenants' offers need
+    [Trait("Kind", "Slow")]
     public void Tenants_that_are_refused_for_ten_minutes_delay_no_other_and_fill_no_writer(int budget)
     {
         var fleet = Fleet(hosts: 4, writers: 1);

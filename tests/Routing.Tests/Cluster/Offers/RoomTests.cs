@@ -17,6 +17,7 @@ public sealed class RoomTests
     [InlineData(true, 0, Lines)]
     [InlineData(false, 1 << 28, 2, true)] // late lines have their progress stored
     [InlineData(false, 0, Lines, true)]
+    [Trait("Kind", "Slow")]
     public void A_backlog_takes_fewer_offers_where_there_is_memory_and_the_endpoint_can_be_asked(
         bool canBeAsked, int budget, int offers, bool isLate = false)
     {

@@ -9,6 +9,7 @@ public sealed class SetAsideOfferTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Kind", "Slow")]
     public void A_host_sets_its_stream_aside_and_everything_arrives_in_order_after_the_outage(bool hasKills)
     {
         var fleet = CreateFleet(hosts: 4);

@@ -5,6 +5,7 @@ namespace Weir.Routing.Tests.Cluster.Offers;
 
 /// <summary>A host with a backlog behind a slow uplink, in virtual time. Its lines do not compress, and the endpoint
 /// cannot be asked, so every repeated push would show as a duplicate.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SlowLinkTests(ITestOutputHelper output)
 {
     private const int LineBytes = 1000;

@@ -4,6 +4,7 @@ using Weir.Support;
 namespace Weir.Routing.Tests.Cluster.Overview;
 
 /// <summary>The problem of a running lane, second by second. A request takes a second, and carries one line.</summary>
+[Trait("Kind", "Slow")]
 public sealed class LaneLagTests
 {
     private readonly DeliveryFixture _fixture = new();

@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Tests.Cluster.Sharding;
 
 /// <summary>The queues for what lanes have parked: full, new, and no longer needed.</summary>
+[Trait("Kind", "Slow")]
 public sealed class ParkedQueuesTests
 {
     private const int LineBytes = 64 << 10;

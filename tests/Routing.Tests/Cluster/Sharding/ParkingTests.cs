@@ -4,6 +4,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Cluster.Sharding;
 
+[Trait("Kind", "Slow")]
 public sealed class ParkingTests
 {
     private const int LineBytes = 20_000;

@@ -10,6 +10,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Tests.Configuration.Language;
 
 /// <summary>No text stalls or crashes what reads configurations, from the lexer to the doctor.</summary>
+[Trait("Kind", "Slow")]
 public sealed class HostileTextTests
 {
     private static readonly ComponentCatalog Catalog = ComponentCatalog.Scan(typeof(Graph).Assembly);

@@ -325,6 +325,7 @@ public sealed class ImportAndLoopTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Kind", "Slow")]
     public void Damaged_modules_are_loaded_without_a_crash(int seed)
     {
         const string main = """

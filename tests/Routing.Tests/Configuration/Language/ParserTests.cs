@@ -98,6 +98,7 @@ public sealed class ParserTests
     [InlineData("a+a+")]
     [InlineData("f(f(")]
     [InlineData("a.b.c")]
+    [Trait("Kind", "Slow")]
     public void Nesting_has_a_limit_that_is_named(string piece)
     {
         var text = "x = " + string.Concat(Enumerable.Repeat(piece, 100_000));
@@ -109,6 +110,7 @@ public sealed class ParserTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Blocks_nested_too_deep_are_refused()
     {
         var tree = Parser.Parse(new SourceFile("t.alloy", string.Concat(Enumerable.Repeat("a {\n", 100_000))));

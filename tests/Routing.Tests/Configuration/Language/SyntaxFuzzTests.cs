@@ -56,6 +56,7 @@ public sealed class SyntaxFuzzTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [Trait("Kind", "Slow")]
     public void Random_pieces_of_the_language_are_parsed_without_a_crash(int seed)
     {
         var random = new Random(seed);

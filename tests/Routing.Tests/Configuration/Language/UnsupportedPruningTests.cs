@@ -223,6 +223,7 @@ public sealed class UnsupportedPruningTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_module_that_imports_itself_is_refused_also_where_blocks_are_left_out()
     {
         var found = new DiagnosticBag();

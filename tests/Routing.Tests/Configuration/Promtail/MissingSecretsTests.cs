@@ -32,6 +32,7 @@ public sealed class MissingSecretsTests
     [InlineData("  bearer_token: &shared hunter2")]
     [InlineData("  bearer_token:\n  bearer_token_file: /etc/token")]
     [InlineData("  basic_auth: {username: key, password: ''}")]
+    [Trait("Kind", "Slow")]
     public void A_secret_that_is_as_written_gets_no_warning(string client) =>
         Assert.Empty(Converting.Problems(Start + client));
 }

@@ -6,6 +6,7 @@ using Weir.Routing.Configuration.Promtail;
 namespace Weir.Routing.Tests.Configuration.Promtail;
 
 /// <summary>No text crashes or stalls the conversion, and whatever it makes parses and is formatted.</summary>
+[Trait("Kind", "Slow")]
 public sealed class PromtailFuzzTests
 {
     private const string Valid = """

@@ -6,6 +6,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Tests.Delivery.Auditing;
 
 /// <summary>A Loki that has lost lines, or has some twice.</summary>
+[Trait("Kind", "Slow")]
 public sealed class EndpointAuditTests
 {
     private const string Destination = "loki.write.default";

@@ -122,6 +122,7 @@ public sealed class EndpointIdentityTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Whatever_becomes_of_the_blocks_each_line_reaches_each_endpoint_it_was_taken_for_once() =>
         Fuzz.Run(300, random =>
     {

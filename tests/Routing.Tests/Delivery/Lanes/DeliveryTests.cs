@@ -6,6 +6,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Lanes;
 
+[Trait("Kind", "Slow")]
 public sealed class DeliveryTests
 {
     private static readonly SourceKey Source = new("loki.source.file.all", "a.log");

@@ -84,6 +84,7 @@ public sealed class FullSpoolTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_spool_with_room_for_a_part_of_what_waits_takes_that_with_its_position()
     {
         _fixture.Spool.BytesMax = 5 * LineBytes / 2;

@@ -3,6 +3,7 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Tests.Delivery.Lanes;
 
 /// <summary>Compares the cursors with a plain list that stores the state of every fragment.</summary>
+[Trait("Kind", "Slow")]
 public sealed class LaneCursorsTests
 {
     private readonly List<Item> _items = []; // the unacknowledged fragments, as the spool returns them

@@ -8,6 +8,7 @@ public sealed class ReadAheadTests
     private const int Batches = 100;
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Only_a_source_that_cannot_read_its_lines_later_uses_the_whole_capacity()
     {
         var more = CountTakenWhileTheDiskHangs(hasPosition: false) - CountTakenWhileTheDiskHangs(hasPosition: true);

@@ -146,6 +146,7 @@ public sealed class TelemetryDeliveryTests
     [InlineData(60, 500, true, 0, 2)]
     [InlineData(0, 500, false, 0, 2)]
     [Provokes("delivery.traces_paced")]
+    [Trait("Kind", "Slow")]
     public void Only_the_backlog_of_an_outage_is_paced(int outage, int pace, bool isWeir, int least, int most)
     {
         var backAt = _fixture.Time.GetUtcNow().AddSeconds(outage);

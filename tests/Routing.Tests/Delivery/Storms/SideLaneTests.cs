@@ -4,6 +4,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Tests.Delivery.Storms;
 
 /// <summary>The endpoint accepts 128 lines a second, so a storm of 8,000 lines takes a minute.</summary>
+[Trait("Kind", "Slow")]
 public sealed class SideLaneTests
 {
     private const int Storm = 8000;

@@ -3,6 +3,7 @@ using Weir.Routing.Delivery.Lanes;
 namespace Weir.Routing.Tests.Delivery.Storms;
 
 /// <summary>Which backlogs are storms, and how long they take. The endpoint accepts 128 lines a second.</summary>
+[Trait("Kind", "Slow")]
 public sealed class StormVerdictTests
 {
     [Theory]

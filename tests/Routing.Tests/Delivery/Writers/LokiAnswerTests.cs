@@ -160,6 +160,7 @@ public sealed class LokiAnswerTests
     [Theory]
     [InlineData(200)]
     [InlineData(403)]
+    [Trait("Kind", "Slow")]
     public void The_same_500_for_all_entries_is_an_outage_however_long_it_lasts(int queries)
     {
         var rules = new LokiRules(_fixture.Time);
@@ -184,6 +185,7 @@ public sealed class LokiAnswerTests
     [InlineData(403, "at least 2 live replicas required, could only find 1")]
     [InlineData(200, "internal error")]
     [InlineData(403, "internal error")]
+    [Trait("Kind", "Slow")]
     public void Streams_that_fail_in_a_partial_outage_wait_until_it_ends(int queries, string text)
     {
         var rules = new LokiRules(_fixture.Time) { FatalText = text };

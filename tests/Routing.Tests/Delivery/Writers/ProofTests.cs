@@ -88,6 +88,7 @@ public sealed class ProofTests : LokiTrial
     [InlineData(false, false, 3 << 20, 40)]
     [InlineData(true, true, 200_000, 10)]
     [InlineData(false, true, 200_000, 10)]
+    [Trait("Kind", "Slow")]
     public void A_fast_stream_beside_a_quiet_one_arrives_whole(bool canRead, bool shards, int rate, int batches)
     {
         Loki = new StockLoki(Fixture.Time,
@@ -121,6 +122,7 @@ public sealed class ProofTests : LokiTrial
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Lines_that_a_sharded_request_loses_under_a_204_are_found_by_a_query_and_resent()
     {
         const int Lines = 2000, LineBytes = 20_000; // too much to pace within the time budget
@@ -142,6 +144,7 @@ public sealed class ProofTests : LokiTrial
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Every_late_stream_is_proven_with_few_requests_and_at_most_32_at_a_time()
     {
         Loki.Latency = TimeSpan.FromMilliseconds(150);

@@ -218,6 +218,7 @@ public sealed class SampleAnswerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Kind", "Slow")]
     public void Many_rejected_series_cost_little_traffic_and_are_reported_as_partly_stored(bool areNamed)
     {
         var endpoint = new SampleEndpoint

@@ -15,6 +15,7 @@ public sealed class SampleSearchTests
     [InlineData(false, 502)]
     [InlineData(true, 504)]
     [InlineData(true, 500)]
+    [Trait("Kind", "Slow")]
     public void A_failure_of_a_stored_push_costs_few_requests_and_no_dead_letter(bool isMimir, int status)
     {
         var requests = 0;
@@ -38,6 +39,7 @@ public sealed class SampleSearchTests
     [InlineData(true, 503, "7\"", 50)]
     [InlineData(true, 500, "\"77\"", 30)]
     [InlineData(true, 500, "\"77\"", 72)]
+    [Trait("Kind", "Slow")]
     public void Series_that_failed_among_many_stored_ones_are_delivered(
         bool isMimir, int status, string failing, int requests)
     {
@@ -67,6 +69,7 @@ public sealed class SampleSearchTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_rejected_series_after_an_outage_does_not_cost_a_request_for_each_series()
     {
         var endpoint = new SampleEndpoint(204, 503);
@@ -81,6 +84,7 @@ public sealed class SampleSearchTests
     [InlineData(0, false)]
     [InlineData(599, false)]
     [InlineData(0, true)]
+    [Trait("Kind", "Slow")]
     public void After_hours_offline_all_samples_within_the_age_limit_arrive(int offsetMs, bool hasWindow)
     {
         var endpoint = new SampleEndpoint { Oldest = 180 * Minute, WindowStart = hasWindow ? 230 * Minute : null };
@@ -232,6 +236,7 @@ public sealed class SampleSearchTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Every_search_ends_whatever_the_endpoint_answers() => Fuzz.Run(300, random =>
     {
         string[] texts =

@@ -102,6 +102,7 @@ public sealed class SetAsideTests
     [Theory]
     [InlineData(SetAsideLimits.StreamsMax, true)]
     [InlineData(SetAsideLimits.StreamsMax + 1, false)]
+    [Trait("Kind", "Slow")]
     public void At_most_100_streams_are_set_aside_and_with_more_the_lane_waits(int failing, bool isSetAside)
     {
         var rig = new SetAsideRig("Prometheus") { IsFailing = stream => stream[0] == 'b' };
@@ -121,6 +122,7 @@ public sealed class SetAsideTests
 
     [Fact]
     [Provokes("endpoint.stream_set_aside", "lane.set_aside_full")]
+    [Trait("Kind", "Slow")]
     public void At_64_MiB_the_lane_waits()
     {
         var rig = new SetAsideRig("Loki without queries") { IsFailing = stream => stream == "b" };
@@ -214,6 +216,7 @@ public sealed class SetAsideTests
     [InlineData("Loki")]
     [InlineData("Prometheus")]
     [InlineData("Mimir")]
+    [Trait("Kind", "Slow")]
     public void Kills_and_disk_failures_at_any_time_lose_nothing_and_keep_the_order(string server)
     {
         var setAside = 0;

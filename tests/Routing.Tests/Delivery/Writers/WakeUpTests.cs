@@ -57,6 +57,7 @@ public sealed class WakeUpTests(ITestOutputHelper output)
     [InlineData("at random")]
     [InlineData("by tenant")]
     [InlineData("by time")]
+    [Trait("Kind", "Slow")]
     public void With_half_of_the_requests_failing_a_thousand_lanes_send_at_most_a_tenth_more(string pattern)
     {
         // A Retry-After below the shortest backoff changes nothing, except that nobody is woken.

@@ -12,6 +12,7 @@ public sealed class ExampleTableTests
     [InlineData("mentions", 100)]
     [InlineData("apart", 40)]
     [InlineData("together", 40)]
+    [Trait("Kind", "Slow")]
     public void Exactly_the_listed_rows_are_wrong(string side, int rowsMin)
     {
         var listed = File.ReadLines(Path.Combine(Folder, "wrong.txt"))

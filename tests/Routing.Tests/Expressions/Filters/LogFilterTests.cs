@@ -168,6 +168,7 @@ public sealed class LogFilterTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Random_filters_are_understood_or_refused()
     {
         var random = new Random(24);

@@ -131,6 +131,7 @@ public sealed class PatternCounterTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Kind", "Slow")]
     public void The_expression_of_a_pattern_matches_each_of_its_lines(int seed)
     {
         byte[][] pieces =

@@ -157,6 +157,7 @@ public sealed class GoRegexTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_list_of_names_may_be_long_unless_each_is_a_group()
     {
         var names = Enumerable.Range(0, 8000).Select(i => $"kube_{i}_status_total").ToList();

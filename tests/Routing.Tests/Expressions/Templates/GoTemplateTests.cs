@@ -294,6 +294,7 @@ public sealed class GoTemplateTests
     });
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Any_arguments_are_taken_or_refused() => Fuzz.Run(6000, random =>
     {
         string[] functions =

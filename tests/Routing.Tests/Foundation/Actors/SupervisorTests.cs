@@ -17,6 +17,7 @@ public sealed class SupervisorTests
     public SupervisorTests() => _host = new Supervisor("host", "host", new NodeEvents(_log, _metrics), _time);
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Only_the_actors_that_faulted_last_keep_their_series()
     {
         var events = new NodeEvents(_log, _metrics);

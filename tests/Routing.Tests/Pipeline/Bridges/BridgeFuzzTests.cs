@@ -8,6 +8,7 @@ namespace Weir.Routing.Tests.Pipeline.Bridges;
 
 /// <summary>What the check of a request lets through, every bridge can read: an exception would stop a
 /// source.</summary>
+[Trait("Kind", "Slow")]
 public sealed class BridgeFuzzTests
 {
     [Fact]

@@ -50,6 +50,7 @@ public sealed class TargetGroupsTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void No_text_crashes_the_reader()
     {
         string[] pieces =

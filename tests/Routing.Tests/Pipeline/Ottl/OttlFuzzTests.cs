@@ -27,6 +27,7 @@ public sealed class OttlFuzzTests
     ];
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void No_call_of_any_function_throws()
     {
         var understood = 0;

@@ -13,6 +13,7 @@ namespace Weir.Routing.Tests.Pipeline.Process;
 
 /// <summary>Random pipelines over random lines: no crash, no broken batch, and the same however lines are
 /// batched.</summary>
+[Trait("Kind", "Slow")]
 public sealed class PipelineFuzzTests
 {
     // A stage takes milliseconds for a long line; with quadratic work it would take minutes.

@@ -106,6 +106,7 @@ public sealed class DetectStageTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public async Task Batches_kills_and_reloads_at_any_place_change_no_entry()
     {
         for (var seed = 0; seed < 200; seed++)

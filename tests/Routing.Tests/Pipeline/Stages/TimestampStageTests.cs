@@ -111,6 +111,7 @@ public sealed class TimestampStageTests
     [InlineData("Unix", 1_000_000_000, 3)]
     [InlineData("Unix", 1_000_000_000, 600)]
     [InlineData("UnixMs", 1_000_000, 600)]
+    [Trait("Kind", "Slow")]
     public void Equal_times_stay_distinct_and_in_order_however_far_apart(string format, long unit, int delayMax)
     {
         var rig = new StageRig(

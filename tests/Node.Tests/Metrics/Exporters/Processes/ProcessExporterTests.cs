@@ -248,6 +248,7 @@ public sealed class ProcessExporterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void A_scan_allocates_nothing_for_processes_it_knows()
     {
         var few = AllocatedByScan(10);

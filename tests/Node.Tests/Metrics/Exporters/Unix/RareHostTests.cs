@@ -7,6 +7,7 @@ namespace Weir.Node.Tests.Metrics.Exporters.Unix;
 
 /// <summary>A host with hardware and file systems that few have, described by <c>rare-host.txt</c>. What the original
 /// exporter says of the same files is <c>rare-host.prom</c>, which a test of real processes holds against it.</summary>
+[Trait("Kind", "Slow")]
 public sealed class RareHostTests : IDisposable
 {
     private const string Folder = "tests/Node.Tests/Metrics/Exporters/Unix";

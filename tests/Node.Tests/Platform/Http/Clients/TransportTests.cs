@@ -13,6 +13,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Platform.Http.Clients;
 
 /// <summary>What the differential tests with real servers cannot show.</summary>
+[Trait("Kind", "Slow")]
 public sealed class TransportTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-transport-").FullName;

@@ -34,6 +34,7 @@ public sealed class AdminTlsTests : IDisposable
     [InlineData("RequireAnyClientCert", "", false)]
     [InlineData("RequireAnyClientCert", "foreign", true)]
     [InlineData("RequestClientCert", "", true)]
+    [Trait("Kind", "Slow")]
     public async Task Clients_are_asked_for_certificates_as_configured(string kind, string given, bool passes)
     {
         await using var rig = await StartAsync(Options() with

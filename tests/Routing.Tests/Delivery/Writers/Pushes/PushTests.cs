@@ -117,6 +117,7 @@ public sealed class PushTests
     }
 
     [Fact]
+    [Trait("Kind", "Slow")]
     public void With_any_answers_and_interruptions_each_entry_has_one_outcome_and_streams_keep_their_order() =>
         Fuzz.Run(Fuzz.Seeds(400, longRun: 20_000), random =>
         {

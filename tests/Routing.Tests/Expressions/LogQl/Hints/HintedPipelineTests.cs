@@ -20,6 +20,7 @@ public sealed class HintedPipelineTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Kind", "Slow")]
     public void Generated_queries_and_lines_give_the_same_results_as_extracting_every_field(bool isJson)
     {
         const int LinesEach = 20;
