@@ -63,7 +63,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         var view = new ClusterView(roster.Listed, cluster.Pauses);
         NodeAnswers.NameMissing(context, roster.DescribeGaps(absence => absence.HidesBacklog));
         return view.Lanes.Where(lane => lane.Id == id).ToList() is [_, ..] parts
-            ? handle(context, view, parts) : ClusterRoutes.UnknownAsync(context, id);
+            ? handle(context, view, parts) : ClusterRoutes.UnknownAsync(context, id, roster);
     }
 
     /// <summary>Without <c>force</c>, no node may have the endpoint: one may get its new configuration before the

@@ -81,8 +81,13 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
     private List<LaneView> LanesOf(string id, Roster roster) =>
         [.. new ClusterView(roster.Listed, cluster.Pauses).Lanes.Where(lane => lane.Id == id)];
 
-    public static Task UnknownAsync(HttpContext context, string lane) => AdminServer.TextAsync(
-        context, StatusCodes.Status404NotFound, $"lane {lane} not found: see /api/v1/cluster");
+    public static Task UnknownAsync(HttpContext context, string lane, Roster roster)
+    {
+        var missing = roster.DescribeGaps(absence => absence.HidesBacklog);
+        return AdminServer.TextAsync(context, StatusCodes.Status404NotFound, missing.Count == 0
+            ? $"lane {lane} not found: see `weir lanes`"
+            : $"lane {lane} not found on the running nodes: {string.Join("; ", missing)}");
+    }
 
     private async Task RetryAsync(HttpContext context)
     {
@@ -91,7 +96,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         var nodes = LanesOf(id, roster).Select(lane => lane.Node).Distinct().ToList();
         if (nodes.Count == 0)
         {
-            await UnknownAsync(context, id);
+            await UnknownAsync(context, id, roster);
             return;
         }
 
@@ -112,8 +117,9 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
     private async Task PauseAsync(HttpContext context, bool isPaused)
     {
         var id = Id(context);
-        if (LanesOf(id, Roster.Read(cluster.Members)).Count == 0 && !cluster.Pauses.All.Any(pause => pause.Lane == id))
-            await UnknownAsync(context, id);
+        var roster = Roster.Read(cluster.Members);
+        if (LanesOf(id, roster).Count == 0 && !cluster.Pauses.All.Any(pause => pause.Lane == id))
+            await UnknownAsync(context, id, roster);
         else if (!cluster.TryPause(id, isPaused))
             await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
                 "too many lanes are paused: resume some of them");

@@ -78,7 +78,7 @@ internal static class NodeAnswers
     {
         var roster = Roster.Read(cluster.Members);
         return roster.Gaps.Concat(roster.Nodes.Where(node => node.Absence?.HidesBacklog == true)
-            .Select(node => $"node {node.Absence!.Name} is unreachable: its lines are "
+            .Select(node => $"{node.Absence!.Describe()}: its lines are "
                 + (reported?.ContainsKey(node.Id) == true ? "counted as of its last report" : "not counted"))
             .Order(StringComparer.Ordinal));
     }

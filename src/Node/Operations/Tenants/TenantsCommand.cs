@@ -21,8 +21,9 @@ internal static class TenantsCommand
         {
             var answer = await client.GetAsync<TenantsAnswer>(TenantRoutes.Path, token);
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
-            else if (answer.Tenants.Count == 0) client.Screen.WriteLine("No tenant is configured or has sent data.");
-            else Print(answer, client.Screen);
+            else if (answer.Tenants.Count > 0) Print(answer, client.Screen);
+            else if (answer.Missing?.Count > 0) client.Screen.WriteLine("No running node has data of a tenant.");
+            else client.Screen.WriteLine("No tenant is configured or has sent data.");
             client.PrintMissing(answer.Missing);
             return ExitCodes.Done;
         }, cancel));

@@ -48,7 +48,7 @@ internal sealed record RolloutEntry(
 }
 
 /// <param name="State">One of <see cref="States"/>.</param>
-/// <param name="Revision">"" for the host's local configuration.</param>
+/// <param name="Revision">"" for the host's local configuration; "unknown" if only the inventory knows of it.</param>
 internal sealed record HostRevision(
     string Id, string Name, string State, string Revision, string File, string Detail, string Code = "",
     string Remedy = "", IReadOnlyList<string>? Commands = null)
@@ -62,12 +62,14 @@ internal sealed record HostRevision(
 
     public static HostRevision Create(Member host, RolloutLog log)
     {
+        if (host.IsRecalled)
+            return new(host.Id, host.State.Name, "offline", "unknown", "", "if managed, it catches up when it returns");
+
         var latest = log.Latest;
         var target = latest is { State: RolloutState.Running } ? latest.Id : RolloutLog.GetStable(latest).Id;
         var managed = host.State.Managed;
         var (state, detail) = managed switch
         {
-            null when host.IsRecalled => ("offline", "if it is managed, it catches up when it returns"),
             null when !host.State.SupportsRevisions => ("older", $"version {host.State.Version} cannot be managed"),
             null => ("unmanaged", "started without --cluster.managed"),
             _ when !host.IsLive => ("offline", "catches up when it returns"),
@@ -78,6 +80,7 @@ internal sealed record HostRevision(
             { IsOnTrial: true } => (Trial, ""),
             _ => (Current, managed is { File: "", Revision: not "" } ? "no file matches this host" : ""),
         };
+        if (managed is null && !host.IsLive) detail = $"offline; {detail}";
         var fault = state is Failed or Declined ? HostFailure.Read(host) : null;
         return new(host.Id, host.State.Name, state, managed?.Revision ?? "", managed?.File ?? "",
             fault?.Cause ?? detail, fault?.Code ?? "", fault?.Remedy ?? "", fault?.RemedyParts.Commands ?? []);

@@ -66,6 +66,11 @@ internal sealed class Roster
         .Where(node => !node.IsWriter && node.Status is HostStatus.Unknown or HostStatus.Rejected)
         .UnionBy(Problems, node => node.Id).OrderBy(node => node.Name);
 
+    /// <summary>This writer has just started, and cannot tell yet whether the nodes that it does not hear are missing.
+    /// </summary>
+    public bool IsSettling =>
+        Gaps.Count > 0 || _recorded.Values.Any(node => node.Status == HostStatus.Unknown && !node.IsProblem);
+
     private Func<string, bool> CanAsk { get; init; } = _ => true;
 
     private IReadOnlyCollection<string> Tenants { get; init; } = [];

@@ -40,6 +40,7 @@ internal sealed class ClusterFacts
         : this(roster.Heard, pauses, now)
     {
         AbsentHosts = roster.Problems;
+        IsSettling = roster.IsSettling;
         FindWriterAddress = roster.FindWriterAddress;
     }
 
@@ -71,6 +72,9 @@ internal sealed class ClusterFacts
 
     /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
     public IReadOnlyList<InventoryHost> AbsentHosts { get; } = [];
+
+    /// <inheritdoc cref="Roster.IsSettling"/>
+    public bool IsSettling { get; }
 
     /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
     public Func<string, string?> FindWriterAddress { get; } = _ => null;

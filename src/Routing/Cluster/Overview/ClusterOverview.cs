@@ -56,10 +56,11 @@ public sealed record ClusterOverview(
             facts.Destinations.Select(one => one.LagSeconds).DefaultIfEmpty(0).Max());
         var problems = found.SelectMany(one => one.Problems).OrderByDescending(one => one.Level).ToList();
         var name = facts.Names.Of(self);
+        var sentence = found is [var (worst, its), ..]
+            ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting);
+        if (facts.IsSettling) sentence += " This writer has just started, and may not know of absent nodes yet.";
         return new ClusterOverview(
-            name, now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok,
-            found is [var (worst, its), ..]
-                ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting),
+            name, now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok, sentence,
             Present(problems), RatesOf(facts), waiting)
         {
             Lines = lines is null ? null

@@ -193,8 +193,8 @@ internal sealed class FailureTolerance
         var direct = _nodes.Where(node => FindIndirect(node) is null).SelectMany(node => node.Paths ?? []);
         if (direct.Any(path => path.State == PathState.Failing && running.Contains(path.Address)))
         {
-            yield return "Open the failing ports. If a writer's address is wrong, restart that writer with "
-                + "--cluster.advertise-addr.";
+            yield return "Start any writer that is down, and open the failing ports. If a writer's address is wrong, "
+                + "restart that writer with --cluster.advertise-addr.";
         }
     }
 

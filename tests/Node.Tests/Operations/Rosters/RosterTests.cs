@@ -79,6 +79,12 @@ public sealed class RosterTests
         // The running nodes of this fleet send no report of host checks either.
         AssertNames($"alive older {Away}".Split(' '), string.Join(' ', HostCoverage.ListSilent(fleet.Roster)));
 
+        using var unknownLane = await fleet.Api.Client.PostAsync("/api/v1/lanes/other/retry", null);
+        AssertNames($"{Away} backlogged".Split(' '), await unknownLane.Content.ReadAsStringAsync());
+
+        var configured = JsonNode.Parse(await AskAsync(fleet, "/api/v1/config?host=n-missing"))!["hosts"]![0]!;
+        Assert.Equal(recent.Length > 0 ? "" : "unknown", $"{configured["revision"]}");
+
         // These two name only the first three nodes.
         var services = await AskAsync(fleet, "/api/v1/services/status");
         Assert.Contains("n-backlogged, n-olderstopped, n-stopped and 3 more", services, StringComparison.Ordinal);
@@ -92,6 +98,8 @@ public sealed class RosterTests
         await using var before = await RosterFleet.StartAsync();
         await using var fleet = await before.RestartAsync(isSettled: false);
 
+        Assert.True(fleet.Roster.IsSettling);
+        Assert.False(before.Roster.IsSettling);
         AssertNames(["missing", "foreign", "shared", "rejected", "backlogged"], await AskAsync(fleet, "/api/v1/nodes"));
         AssertNames(
             $"alive older {Away} backlogged".Split(' '), Select(await AskAsync(fleet, "/api/v1/cluster"), "missing"));

@@ -21,6 +21,18 @@ function stateOf(member, host) {
   return member.degraded.length > 0 ? ['late', 'Degraded'] : ['well', 'Healthy'];
 }
 
+/**
+ * Only the inventory knows of the node, and its `spool.bytes` are its last backlog.
+ * @param {{ version: string }} member
+ */
+const isRecalled = member => member.version === '';
+
+/** @param {{ version: string, spool: { bytes: number, fragments: number } }} member */
+function describeBacklog(member) {
+  if (isRecalled(member) && member.spool.bytes > 0) return bytes(member.spool.bytes);
+  return member.spool.fragments > 0 ? many(member.spool.fragments, 'fragment') : '–';
+}
+
 /** Nodes on a page. The node sorts them: those in trouble first, then by name. */
 const pageSize = 100;
 
@@ -164,12 +176,12 @@ export function Cluster({ path: [wanted] }) {
     ['Uptime', member => (member.condition === 'alive' ? duration(member.uptime_seconds) : '–'), 'number'],
     ['Read lag', member => (member.read_lag_seconds > 0 ? duration(member.read_lag_seconds) : '–'), 'number'],
     ['Unclean restarts', member => (member.unclean_restarts > 0 ? count(member.unclean_restarts) : '–'), 'number'],
-    ['Components', member => html`
-      <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`, 'number'],
-    ['Backlog', ({ spool }) => (spool.fragments > 0 ? many(spool.fragments, 'fragment') : '–'), 'number'],
-    ['Spool on disk', ({ spool }) => html`${bytes(spool.bytes)}
-      ${spool.bytes_max > 0 && html`<small><${Bar} part=${spool.bytes / spool.bytes_max} />
-        ${share(spool.bytes / spool.bytes_max)} of ${bytes(spool.bytes_max)}</small>`}`, 'number'],
+    ['Components', member => (isRecalled(member) ? '–' : html`
+      <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`), 'number'],
+    ['Backlog', describeBacklog, 'number'],
+    ['Spool on disk', member => (isRecalled(member) ? '–' : html`${bytes(member.spool.bytes)}
+      <small><${Bar} part=${member.spool.bytes / member.spool.bytes_max} />
+        ${share(member.spool.bytes / member.spool.bytes_max)} of ${bytes(member.spool.bytes_max)}</small>`), 'number'],
     ['Actions', member => member.condition === 'alive' && !member.is_draining && html`
       <${Act} run=${drain(member, refresh)} ask=${{
         title: `Drain ${member.name}?`, verb: 'Drain and stop',

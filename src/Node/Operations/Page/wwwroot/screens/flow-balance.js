@@ -112,17 +112,21 @@ function Outcomes({ signal, total, drops, period, id, details }) {
 
 /**
  * Shows the same counts as the headline, or those of the whole day.
- * @param {{ recent: Counted | null | undefined, day: Counted, details: Details }} props
+ * @param {{ recent: Counted | null | undefined, day: Counted & { missing?: string[] }, details: Details }} props
  */
 export function Balance({ recent, day, details }) {
   const [wantsDay, setWantsDay] = useState(false);
   const hasRecent = balancesOf(recent).length > 0;
+  const missing = day.missing ?? [];
   const isDay = wantsDay || !hasRecent;
   return html`
     <section aria-labelledby="balance">
       ${balancesOf(isDay ? day : recent).map((balance, index) => html`
         <${Outcomes} key=${balance.signal} ...${balance} id=${`balance${index || ''}`} details=${details}
           period=${isDay ? 'of the last 24 hours' : `since ${hourOf(recent.since)}`} />`)}
+      ${isDay && missing.length > 0 && html`
+        <p class="why" title=${missing.join('\n')}>These counts are incomplete: ${missing[0]}${
+          missing.length > 1 && `, and ${missing.length - 1} more`}.</p>`}
       ${hasRecent && Date.parse(recent.until) - Date.parse(recent.since) >= hour && html`
         <p class="tools"><button type="button" aria-pressed=${wantsDay} onClick=${() => setWantsDay(!wantsDay)}>
           Last 24 hours</button></p>`}

@@ -129,7 +129,7 @@ export function Lanes({ path: [wanted] }) {
       <${Table} label="Lanes" columns=${columns} rows=${found} keyOf=${lane => lane.id + lane.node + lane.partition}
         below=${lane => (lane.last_error || isLeftOver(lane)) && html`<${Why} lane=${lane} />`} />`
       : cluster.lanes.length > 0 ? html`
-        <${Empty} title="No such lane">It may have nothing to send any more.<//>` : html`
+        <${Empty} title="No such lane">It may have nothing to send any more.<//>` : !cluster.missing?.length && html`
         <${Empty} title="Nothing has been sent yet">A lane appears with the first line for an endpoint. Check under
           ${' '}<a href=${href('components')}>Components</a> that a source finds its files.<//>`}`;
 }
