@@ -170,11 +170,16 @@ public sealed class KubernetesMatrixTests : TailMatrixTrial
 
         _cluster.ReplaceFile("web");
         await WriteAsync(1);
+        // A request from before that line must fail too. If it got the line, the log could have been cleared.
+        var attempts = CountAttempts();
+        if (weir == "running") await UntilAsync("another attempt", () => CountAttempts() > attempts);
         await ResumeAsync(weir);
 
         await ExpectProblemsAsync("loss.pod_log_removed");
         await ExpectLineAsync($"line {_count} ");
         if (restarts > 0) Assert.Equal($"line {_count - 1} ", Lines[^2]);
+
+        int CountAttempts() => _cluster.Asked.Count(path => path.EndsWith("pods/p", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     public async Task Decisions_come_back_from_the_journal_and_those_made_without_it_are_stored_when_it_is_back()
     {
         var first = Start("one");
-        await first.Health.Tried.WaitAsync(Signals.Patience);
+        await RecoveredAsync(first.Health);
         first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = "l", IsPaused = true } });
         first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = "l", IsPaused = false } });
         first.Journal.Tell(new DecisionJournal.Flush(), TestActor);
@@ -59,13 +59,12 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         first.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
         var health = HealthOf(new RecordingLog());
         var again = first.System.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", first.Decisions, health));
-        await health.Tried.WaitAsync(Signals.Patience);
+        await RecoveredAsync(health);
         await again.Ask(new DecisionJournal.Flush(), Signals.Patience);
 
         var restarted = Start("one");
-        await restarted.Health.Tried.WaitAsync(Signals.Patience);
+        await RecoveredAsync(restarted.Health);
 
-        Assert.Null(restarted.Health.Trouble);
         Assert.Equal(
             first.Decisions.All.OrderBy(Decisions.SubjectOf), restarted.Decisions.All.OrderBy(Decisions.SubjectOf));
         Assert.Equal(2, restarted.Decisions.All.Count);
@@ -89,7 +88,7 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     public async Task Snapshots_replace_old_events_and_keep_every_decision()
     {
         var first = Start("one");
-        await first.Health.Tried.WaitAsync(Signals.Patience);
+        await RecoveredAsync(first.Health);
         first.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
 
         for (var snapshots = 1; snapshots <= 2; snapshots++)
@@ -103,7 +102,7 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = "0", IsPaused = true } });
         await first.Journal.Ask(new DecisionJournal.Flush(), Signals.Patience);
         var restarted = Start("one");
-        await restarted.Health.Tried.WaitAsync(Signals.Patience);
+        await RecoveredAsync(restarted.Health);
         Assert.Equal(
             first.Decisions.All.OrderBy(Decisions.SubjectOf), restarted.Decisions.All.OrderBy(Decisions.SubjectOf));
 
@@ -172,6 +171,14 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
 
     private static JournalHealth HealthOf(RecordingLog log) =>
         new(new("path", "decisions.db"), new(log, new()), TimeProvider.System);
+
+    /// <summary>On a busy machine, the first recovery can time out while the database's driver is being compiled.
+    /// </summary>
+    private async Task RecoveredAsync(JournalHealth health)
+    {
+        await health.Tried.WaitAsync(Signals.Patience);
+        await AwaitAssertAsync(() => Assert.Null(health.Trouble), Signals.Patience);
+    }
 
     private Writer Start(string name)
     {
