@@ -64,11 +64,8 @@ internal sealed class FleetLines(string folder, IReadOnlyList<LokiSink> sinks)
 
         async Task<long> SumPositionsAsync()
         {
-            var answer = await node.GetAsync($"/api/v1/nodes/{node.Name}");
-            if (!answer.IsOk) return 0;
-            var source = JsonNode.Parse(answer.Text)!["components"]!.AsArray()
-                .Single(component => $"{component!["id"]}" == "loki.source.file.logs");
-            return source!["status"]!.AsArray().Sum(file => (long)file!["position"]!);
+            var source = await node.GetAsync("/api/v1/components/loki.source.file.logs");
+            return JsonNode.Parse(source.Text)!["status"]!.AsArray().Sum(file => (long)file!["position"]!);
         }
     }
 
