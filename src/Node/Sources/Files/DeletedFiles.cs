@@ -27,6 +27,7 @@ internal sealed class DeletedFiles(
     private long? _countedAt;
     private int _left; // positions, after the last check
     private int _forgotten; // paths, by the last check
+    private int _unreturned; // paths that were forgotten since memory was last returned
 
     public Action ReturnMemory { get; init; } = MemoryRelease.CompactHeap;
 
@@ -44,7 +45,13 @@ internal sealed class DeletedFiles(
         Limit.NoteFollowed(tailed.Count);
         if (!Check.IsCompleted) return;
         // Only now is the check's own list garbage. A busy node has no calm period that would return it.
-        if (_forgotten >= PathsAtOnce) ReturnMemory();
+        _unreturned += _forgotten;
+        if (_unreturned >= PathsAtOnce)
+        {
+            ReturnMemory();
+            _unreturned = 0;
+        }
+
         _left -= _forgotten;
         _forgotten = 0;
         if (_countedAt is { } counted && time.GetElapsedTime(counted) < CountInterval) return;

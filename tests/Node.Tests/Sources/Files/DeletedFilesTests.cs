@@ -111,6 +111,26 @@ public sealed class DeletedFilesTests
         Assert.Equal(expected, returns);
     }
 
+    [Fact]
+    public async Task Memory_is_also_returned_when_small_removals_add_up()
+    {
+        var returns = 0;
+        var deleted = new DeletedFiles("c", _positions, _disk, _time, _ => false)
+        {
+            Limit = new PositionLimit("c", _positions, missingMin: 1),
+            ReturnMemory = () => returns++,
+        };
+
+        for (var minute = 0; minute < 5; minute++)
+        {
+            Put([.. Enumerable.Range(0, 2000).Select(number => $"/logs/{minute}-{number}")]);
+            _time.Advance(TimeSpan.FromMinutes(1));
+            await SweepAsync(deleted);
+        }
+
+        Assert.Equal(1, returns);
+    }
+
     /// <summary>Each file was last written after those before it.</summary>
     private void Put(params string[] paths)
     {
