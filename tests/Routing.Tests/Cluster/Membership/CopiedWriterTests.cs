@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Routing.Tests.Cluster.Membership;
@@ -42,13 +43,15 @@ public sealed class CopiedWriterTests
             _ = watch.RunAsync(known, IntroduceAsync, default);
             await Task.Delay(TimeSpan.FromHours(2), time);
             Assert.Equal(isCopy ? "fleet.writer_copied" : null, watch.Fault?.Code);
-            Assert.Equal(isCopy ? HostStatus.Unknown : HostStatus.Missing, Assert.Single(hosts.Current).Status);
+            Assert.Equal(isCopy ? HostStatus.Unknown : HostStatus.Missing, GetProblem().Status);
 
             other = null;
             await Task.Delay(TimeSpan.FromSeconds(30), time);
             Assert.Null(watch.Fault);
-            Assert.Equal(HostStatus.Missing, Assert.Single(hosts.Current).Status);
+            Assert.Equal(HostStatus.Missing, GetProblem().Status);
         }));
+
+        InventoryHost GetProblem() => Assert.Single(new Roster([], hosts, time.GetUtcNow()).Problems);
 
         Task IntroduceAsync(string address, CancellationToken cancel)
         {
