@@ -75,7 +75,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
             ListDeadLetters = new ListDeadLetters { After = after, Limit = limit },
         }, context.RequestAborted).AsTask()));
         var missing = answers.Where(answer => answer.IsError).Select(answer => answer.Error).ToList();
-        if (wanted.Length == 0) missing.AddRange(roster.DescribeGaps(absence => absence.HidesBacklog));
+        if (wanted.Length == 0) missing.AddRange(roster.DescribeBacklogGaps());
         var found = answers.Where(answer => !answer.IsError).SelectMany(answer =>
             NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).ToList();
         try

@@ -61,7 +61,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         var id = (string)context.Request.RouteValues["id"]!;
         var roster = Roster.Read(cluster.Members);
         var view = new ClusterView(roster.Listed, cluster.Pauses);
-        NodeAnswers.NameMissing(context, roster.DescribeGaps(absence => absence.HidesBacklog));
+        NodeAnswers.NameMissing(context, roster.DescribeBacklogGaps());
         return view.Lanes.Where(lane => lane.Id == id).ToList() is [_, ..] parts
             ? handle(context, view, parts) : ClusterRoutes.UnknownAsync(context, id, roster);
     }

@@ -53,7 +53,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters)
         {
             WriterCluster = ReadNamedMembership(roster.Names),
-            Missing = roster.DescribeGaps(absence => absence.HidesBacklog),
+            Missing = roster.DescribeBacklogGaps(),
         };
         if (query is not null) answer = PagedCluster.Of(answer, query);
         else if (context.Request.Query["brief"] == "true") answer = BriefCluster.Of(answer);
@@ -83,7 +83,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
 
     public static Task UnknownAsync(HttpContext context, string lane, Roster roster)
     {
-        var missing = roster.DescribeGaps(absence => absence.HidesBacklog);
+        var missing = roster.DescribeBacklogGaps();
         return AdminServer.TextAsync(context, StatusCodes.Status404NotFound, missing.Count == 0
             ? $"lane {lane} not found: see `weir lanes`"
             : $"lane {lane} not found on the running nodes: {string.Join("; ", missing)}");
@@ -104,7 +104,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             Node: node,
             Answer: await cluster.Requests.AskAsync(
                 node, new Request { RetryLane = new RetryLane { Lane = id } }, context.RequestAborted))));
-        NodeAnswers.NameMissing(context, roster.DescribeGaps(absence => absence.HidesBacklog));
+        NodeAnswers.NameMissing(context, roster.DescribeBacklogGaps());
         await AdminServer.JsonAsync(context, new LaneRetried(
             id,
             [

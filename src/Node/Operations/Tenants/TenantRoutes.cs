@@ -26,6 +26,6 @@ internal sealed class TenantRoutes(FleetContext fleet) : IAdminRoutes
         var report = new TenantReport(pushed.ToDictionary(), fleet.FindDecidedLimits);
         await AdminServer.JsonAsync(context, new TenantsAnswer(
             report.Create(states.SelectMany(state => state.Lanes.Concat(state.ConfiguredLanes))),
-            states.Sum(state => (long)state.LanesOmitted), roster.DescribeGaps(absence => absence.HidesBacklog)));
+            states.Sum(state => (long)state.LanesOmitted), roster.DescribeBacklogGaps()));
     }
 }

@@ -95,10 +95,11 @@ internal sealed class Roster
     /// <inheritdoc cref="IHostInventory.FindWriterAddress"/>
     public string? FindWriterAddress(string id) => _inventory?.FindWriterAddress(id);
 
-    /// <summary>Says why an answer is partial, with the first names.</summary>
-    public List<string> DescribeGaps(Func<Absence, bool> isMissed)
+    /// <summary>Says why an account of undelivered data is partial, with the first names.</summary>
+    public List<string> DescribeBacklogGaps()
     {
-        List<string> gaps = [.. Absences.Where(isMissed).Select(absence => absence.Describe()).Distinct()];
+        var missed = Absences.Where(absence => absence.HidesBacklog);
+        List<string> gaps = [.. missed.Select(absence => absence.Describe()).Distinct()];
         gaps.Sort(StringComparer.Ordinal);
         if (gaps.Count > NamedMax) gaps = [.. gaps.Take(NamedMax), $"and {gaps.Count - NamedMax} more nodes"];
         return [.. Gaps, .. gaps];
