@@ -35,7 +35,8 @@ internal static class CrowdScenario
             await MeasureAsync("joining", () => Parallel.ForEachAsync(
                 hosts, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, (host, _) => host.JoinAsync()));
             await MeasureAsync("reports alone", () => Task.Delay(duration / 2));
-            await MeasureAsync("cluster check", () => CheckAsync(fleet, count));
+            string? checkFailure = null;
+            await MeasureAsync("cluster check", async () => checkFailure = await CheckAsync(fleet, count));
             await MeasureAsync("first lines", () => OfferAsync(duration / 2));
             latencies.Take();
             await MeasureAsync("lines", () => OfferAsync(duration));
@@ -44,6 +45,7 @@ internal static class CrowdScenario
             if (count >= AskedMax) await Task.WhenAll(OfferAsync(duration), TimeStatusAsync(setup, fleet));
             if (await fleet.ReadMetricAsync("weir_fleet_hosts") is var linked && linked < count)
                 throw new InvalidDataException($"the writer has links of {linked} hosts, not of {count}");
+            if (checkFailure is not null) throw new InvalidDataException(checkFailure);
         }
         finally
         {
@@ -72,12 +74,13 @@ internal static class CrowdScenario
         }
     }
 
-    private static async Task CheckAsync(LocalFleet fleet, int hosts)
+    /// <returns>Null if all hosts have passed.</returns>
+    private static async Task<string?> CheckAsync(LocalFleet fleet, int hosts)
     {
         var url = new Uri($"http://{fleet.AdminAddress}{CheckReport.FleetRoute}");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var started = await http.PostAsync(url, null);
-        if (started.StatusCode == System.Net.HttpStatusCode.NotFound) return; // a writer of 0.6.0
+        if (started.StatusCode == System.Net.HttpStatusCode.NotFound) return null; // a writer of 0.6.0
         CheckReport report;
         do
         {
@@ -86,9 +89,12 @@ internal static class CrowdScenario
         }
         while (report.IsRunning);
 
-        var passed = report.Groups.Where(group => !group.IsWriter && group.Paths[0].Cause.Length == 0)
-            .Sum(group => group.Count);
-        if (passed != hosts) throw new InvalidDataException($"{passed} of {hosts} hosts have passed the check");
+        var reported = report.Groups.Where(group => !group.IsWriter).ToList();
+        var silent = hosts - reported.Sum(group => group.Count);
+        var failures = reported.Where(group => group.Paths[0].Cause.Length > 0)
+            .Select(group => $"{group.Count} ({group.Paths[0].Cause})").ToList();
+        if (silent != 0) failures.Add($"{silent} (no report)");
+        return failures.Count == 0 ? null : $"hosts that have failed the check: {string.Join(", ", failures)}";
     }
 
     private static async Task TimeStatusAsync(Setup setup, LocalFleet fleet)
