@@ -15,6 +15,10 @@ internal sealed class FleetCheck(
     /// <summary>Up to 150 hosts a second. Each costs every writer a TLS handshake.</summary>
     private const int NodesPerTick = 15;
 
+    /// <summary>Without this limit, handshakes pile up at a slower proxy or writer until working paths time out.
+    /// </summary>
+    private const int NodesAtOnceMax = 150;
+
     private const int HostPathsMax = 128;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
@@ -78,6 +82,8 @@ internal sealed class FleetCheck(
         List<Task<CheckedNode>> tests = [];
         foreach (var chunk in nodes.Chunk(NodesPerTick))
         {
+            while (tests.Count(test => !test.IsCompleted) + chunk.Length > NodesAtOnceMax)
+                await Task.Delay(Tick, time, cancel);
             tests.AddRange(chunk.Select(TestAsync));
             var tick = Task.Delay(Tick, time, cancel);
             if (own?.State == PathState.Working) await ProbeSelfAsync(cancel);

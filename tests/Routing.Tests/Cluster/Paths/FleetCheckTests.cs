@@ -76,32 +76,51 @@ public sealed class FleetCheckTests
     public void A_writer_that_is_down_is_no_spare() => Assert.Equal(
         ["a"], Judge([Writer("a", "!b loki"), Writer("b", "?") with { IsLinked = false }]).CriticalWriters);
 
-    [Fact]
-    public void Five_thousand_hosts_are_checked_within_a_minute_and_make_two_rows() => _world.Play(async () =>
-    {
-        List<CheckedNode> nodes =
-        [
-            Writer("a", "b loki"), Writer("b", "a loki"),
-            .. Enumerable.Range(0, 5000).Select(number => Host(number < 4788 ? "a b" : "a !b", number)),
-        ];
-        var runs = 0;
-        var tests = nodes.ToDictionary(node => node.Id, node => new PathTests(async _ =>
+    [Theory]
+    [InlineData(212, 10, 60)]
+    [InlineData(4990, 6, 250)]
+    public void Five_thousand_hosts_are_checked_in_time_and_make_two_rows(int blocked, int timeout, int secondsMax) =>
+        _world.Play(async () =>
         {
-            runs++;
-            if (node.Paths![1].State == PathState.Failing) await _world.WaitAsync(10);
-            return [.. node.Paths];
-        }, _world.Time, default));
-        var check = new FleetCheck(
-            () => nodes, (node, request, cancel) => tests[node].AnswerAsync(request, cancel), _world.Time, new(1));
-        _ = check.RunAsync(default);
+            var nodes = CreateFleet(5000, blocked);
+            var runs = 0;
+            var check = StartCheck(nodes, async node =>
+            {
+                runs++;
+                if (node.Paths![1].State == PathState.Failing) await _world.WaitAsync(timeout);
+                return [.. node.Paths];
+            });
 
-        check.Start();
-        var took = await _world.UntilAsync(() => !check.Report.IsRunning || !check.Start().IsRunning);
+            var took = await _world.UntilAsync(() => !check.Report.IsRunning || !check.Start().IsRunning);
 
-        Assert.InRange(took.TotalSeconds, 30, 60);
-        Assert.Equal(nodes.Count, runs);
-        Assert.Equal([212, 4788, 1, 1], check.Report.Groups.Select(group => group.Count));
-        Assert.Equal(["If a fails, 212 hosts stop: they cannot reach b (timeout)."], check.Report.Summary);
+            Assert.InRange(took.TotalSeconds, 30, secondsMax);
+            Assert.Equal(nodes.Count, runs);
+            Assert.Equal([blocked, 5000 - blocked, 1, 1], check.Report.Groups.Select(group => group.Count));
+            Assert.Equal(
+                [$"If a fails, {blocked:N0} hosts stop: they cannot reach b (timeout)."], check.Report.Summary);
+        });
+
+    /// <summary>The second writer completes 50 handshakes a second, and a host waits for 3 s.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(212)]
+    public void The_check_does_not_overload_a_slower_writer(int blocked) => _world.Play(async () =>
+    {
+        var queued = 0;
+        var check = StartCheck(CreateFleet(1000, blocked), async node =>
+        {
+            var seconds = ++queued / 50.0;
+            await _world.WaitAsync(seconds);
+            queued--;
+            return seconds > 3 ? Parse("a !b")! : [.. node.Paths!];
+        });
+
+        await _world.UntilAsync(() => !check.Report.IsRunning);
+
+        Assert.Equal(blocked == 0 ? CheckVerdict.Survives : CheckVerdict.Fails, check.Report.Verdict);
+        Assert.Equal(
+            blocked == 0 ? [1000, 1, 1] : [blocked, 1000 - blocked, 1, 1],
+            check.Report.Groups.Select(group => group.Count));
     });
 
     [Fact]
@@ -165,6 +184,23 @@ public sealed class FleetCheckTests
 
             Assert.Equal(working, addresses.Choose());
         });
+
+    private FleetCheck StartCheck(List<CheckedNode> nodes, Func<CheckedNode, Task<List<PathResult>>> test)
+    {
+        var tests = nodes.ToDictionary(node => node.Id, node => new PathTests(_ => test(node), _world.Time, default));
+        var check = new FleetCheck(
+            () => nodes, (node, request, cancel) => tests[node].AnswerAsync(request, cancel), _world.Time, new(1));
+        _ = check.RunAsync(default);
+        check.Start();
+        return check;
+    }
+
+    /// <param name="blocked">How many of the hosts cannot reach the second writer.</param>
+    private static List<CheckedNode> CreateFleet(int hosts, int blocked) =>
+    [
+        Writer("a", "b loki"), Writer("b", "a loki"),
+        .. Enumerable.Range(0, hosts).Select(number => Host(number < hosts - blocked ? "a b" : "a !b", number)),
+    ];
 
     private static CheckReport Judge(List<CheckedNode> nodes) => new FailureTolerance(nodes).CreateReport(null);
 
