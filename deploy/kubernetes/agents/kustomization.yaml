@@ -11,4 +11,4 @@ configMapGenerator:
 images:
   - name: weir
     newName: weir
-    newTag: 0.8.0
+    newTag: 0.9.0

@@ -22,10 +22,10 @@ secretGenerator:
 images:
   - name: weir
     newName: weir
-    newTag: 0.8.0
+    newTag: 0.9.0
   - name: weir-writer
     newName: weir-writer
-    newTag: 0.8.0
+    newTag: 0.9.0
 patches:
   - target: {kind: DaemonSet, name: weir-agent}
     patch: |
