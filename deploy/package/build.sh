@@ -47,6 +47,9 @@ pack() {
       | gzip -9n > "$output/$name-$version-linux-$arch.tar.gz"
   fi
 
+  # postinst creates the configuration, so that an upgrade neither replaces it nor asks about it.
+  rm -f "$root/etc/weir/config.alloy"
+
   # In KiB, and 1 for a folder or a link: what `du` says depends on the file system that builds.
   size=$(find "$root" -printf '%y %s\n' | awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }')
   install -d "$root/DEBIAN"
@@ -86,6 +89,8 @@ cp -r "$source/docs/reference" "$root/usr/share/doc/weir/reference"
 rm "$root/usr/share/doc/weir/reference/generate.sh" # it needs the source tree
 install -d "$root/etc/weir"
 install -m 644 "$here/config.alloy" "$root/etc/weir/config.alloy"
+install -m 644 "$here/config.alloy" "$root/usr/share/weir/config.alloy"
+# A conffile: after any change to it, dpkg asks everybody who has edited their copy.
 install -m 600 "$here/environment" "$root/etc/weir/environment"
 
 of_portable="libc6 (>= 2.31), libgcc-s1, libstdc++6"

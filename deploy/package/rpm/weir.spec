@@ -34,6 +34,12 @@ if [ "$1" -eq 1 ]; then
   done
 fi
 
+# Only a first installation gets the default configuration: a newer one could change the labels of a running host.
+%post
+if [ "$1" -eq 1 ] && [ ! -e /etc/weir/config.alloy ] && [ ! -L /etc/weir/config.alloy ]; then
+  (umask 022 && cat /usr/share/weir/config.alloy > /etc/weir/config.alloy)
+fi
+
 # As usual for RPM, the first installation does not start the service.
 # An upgrade restarts it at the end of the transaction, when weir-writer has been replaced too.
 %posttrans
@@ -67,7 +73,7 @@ if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
 /usr/lib/systemd/system/weir.socket
 %doc /usr/share/doc/weir
 %dir /etc/weir
-%config(noreplace) /etc/weir/config.alloy
+%ghost %config(noreplace) %attr(0644, root, root) /etc/weir/config.alloy
 %config(noreplace) %attr(0600, root, root) /etc/weir/environment
 %dir %attr(0700, weir, weir) /var/lib/weir
 

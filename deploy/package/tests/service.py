@@ -124,7 +124,7 @@ run("systemctl", "start", "weir.socket", "weir.service")
 with Load() as load:
     time.sleep(1)
     began = time.monotonic()
-    run("dpkg", "--force-confold", "-i", "/root/weir-next.deb")
+    run("dpkg", "-i", "/root/weir-next.deb")
     took = time.monotonic() - began
 check("an upgrade refuses nobody", load.refused == 0, f"{load.sent} connections, {load.refused} refused, {took:.1f} s")
 census("an upgrade under load: the file", load.written, NODE, "files")

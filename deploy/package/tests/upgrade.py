@@ -24,23 +24,21 @@ def journal(name):
     return [line for line in lines(NODE, "journal") if line.startswith(f"{name} number=")]
 
 
-run("dpkg-deb", "--extract", "/root/weir.deb", "/root/new")
-packaged = open(f"/root/new{CONFIGURATION}").read()
 for name, added in [("unchanged", ""), ("changed", FILE)]:
     write("/var/log/upgrade.log", "")
     run("dpkg", "-i", "/root/weir-former.deb")
     former = open(CONFIGURATION).read() + added
     if added:
         write(CONFIGURATION, former)
+        run("sh", "-c", "echo EDITED=1 >> /etc/weir/environment")
         run("systemctl", "reload", "weir")
     print_numbers(name, 0)
     check(f"{name}: the last release delivers", wait(lambda: len(journal(name)) >= LINES) is not None)
 
     before = run("systemctl", "show", "-p", "MainPID", "weir")
-    run("dpkg", *(["--force-confold"] if added else []), "-i", "/root/weir.deb")
+    run("sh", "-c", "dpkg -i /root/weir.deb < /dev/null")  # fails if dpkg asks a question
     check(f"{name}: the service has restarted", run("systemctl", "show", "-p", "MainPID", "weir") != before)
-    check(f"{name}: the configuration is {'kept' if added else 'replaced'}",
-          open(CONFIGURATION).read() == (former if added else packaged))
+    check(f"{name}: the configuration is kept", open(CONFIGURATION).read() == former)
     check(f"{name}: the service starts the enabled socket", "weir.socket" in run("systemctl", "show", "-p", "Wants", "weir"))
     print_numbers(name, LINES)
     wait(lambda: len(set(journal(name))) == 2 * LINES)
@@ -57,5 +55,5 @@ run("dpkg", "-i", "/root/weir.deb")
 check("a disabled socket stays closed", run("systemctl", "show", "--value", "-p", "ActiveState", "weir.socket").strip() == "inactive")
 check("the service runs without it", wait(lambda: lines(NODE, "journal")) is not None)
 run("dpkg", "--purge", "weir")
-run("rm", "-r", "/root/new", "/var/log/upgrade.log")
+run("rm", "/var/log/upgrade.log")
 end()
