@@ -38,11 +38,11 @@ internal static class Dialer
     public static ValueTask<Stream> DialAsync(SocketsHttpConnectionContext context, CancellationToken cancel) =>
         new(DialAsync(context.DnsEndPoint, tick: null, cancel));
 
-    /// <summary>For commands: it has the proxy of the environment, and the trust of the system.</summary>
+    /// <summary>For commands: it has the environment's proxy for other hosts, and the system's trust.</summary>
     public static SocketsHttpHandler CreateHandler() => new()
     {
         ConnectCallback = DialAsync,
-        Proxy = IssuerDownloads.EnvironmentProxy,
+        Proxy = new CommandProxy(IssuerDownloads.EnvironmentProxy),
         SslOptions = new TlsMaterial(new TlsOptions()).ToClientOptions(),
     };
 
