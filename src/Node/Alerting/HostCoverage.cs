@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.State;
 using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;

@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Weir.Node.Docker;
+using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;

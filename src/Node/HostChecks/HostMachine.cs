@@ -12,7 +12,7 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// <summary>The file of <see cref="PoolSizes"/>.</summary>
     public string? PoolSizesPath { get; init; }
 
-    /// <summary>Has a <see cref="RecordFile"/> for each engine.</summary>
+    /// <summary>Where the platforms keep their records.</summary>
     public string? RecordFolder { get; init; }
 
     /// <param name="folder">Where the checks keep their state.</param>

@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 

@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Metrics.Exporters.Blackbox;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Text;

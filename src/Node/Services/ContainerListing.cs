@@ -1,5 +1,6 @@
 using Weir.Node.Docker;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Node.Alerting.Evaluation;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Errors;
 using Weir.Node.Operations.Search;
 using Weir.Protocol.Cluster;

@@ -1,4 +1,4 @@
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;

@@ -1,5 +1,5 @@
 using Weir.Node.Docker;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
 using Weir.Protocol.Time;
 using Message = Docker.DotNet.Models.Message;
 

@@ -1,4 +1,4 @@
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
 
 namespace Weir.Node.Tests.HostChecks;
 

@@ -1,4 +1,4 @@
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
 using Weir.Node.Tests.Docker;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Http;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Weir.Node.Docker;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Containers;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;

@@ -1,5 +1,5 @@
 using Weir.Node.Alerting.Rules;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Evaluation;

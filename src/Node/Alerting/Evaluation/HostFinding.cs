@@ -1,6 +1,6 @@
 using System.Globalization;
 using Weir.Node.Alerting.Rules;
-using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Foundation.Faults;

@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 using Message = Docker.DotNet.Models.Message;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>The service that a container belongs to, by the labels of its engine.</summary>
 /// <param name="Service">The container's name, if it belongs to none.</param>

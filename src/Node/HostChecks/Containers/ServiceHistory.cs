@@ -1,6 +1,7 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Keeps the services of an <see cref="EngineRecord"/>: which are expected, and their deploys. It has no I/O
 /// and no clock. One caller at a time.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Keeps the <see cref="EngineRecord"/> of one engine across restarts. One writer at a time.</summary>
 /// <param name="folder">Null keeps nothing.</param>

@@ -2,7 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Model;
 
 /// <summary>Compares versions, finds the deploy before an error or a crash, and describes it. Times are milliseconds
 /// since the epoch.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Google.Protobuf;
 using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Http;
@@ -8,7 +9,7 @@ using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Follows the events of one container engine, and keeps its record. It has a stream of its own, so that it
 /// depends neither on the targets of a component nor on backpressure. Any thread.</summary>

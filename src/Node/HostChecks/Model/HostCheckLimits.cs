@@ -1,4 +1,4 @@
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Model;
 
 /// <summary>The periods and sizes of host checks. All nodes have the same.</summary>
 internal static class HostCheckLimits

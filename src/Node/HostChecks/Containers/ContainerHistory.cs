@@ -1,8 +1,9 @@
 using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>The recent crashes and kills of one engine's containers, and which of them are unhealthy. It decides
 /// without I/O or a clock. One caller at a time.</summary>

@@ -1,9 +1,10 @@
 using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Keeps the containers of an <see cref="EngineRecord"/> up to date, from events and from looks at the engine.
 /// It has no I/O and no clock. One caller at a time.</summary>

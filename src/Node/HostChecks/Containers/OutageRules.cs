@@ -1,6 +1,7 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>A service of which no container runs, although one may be expected to. Times are milliseconds since the
 /// epoch, or <see cref="OutageRules.Never"/>.</summary>

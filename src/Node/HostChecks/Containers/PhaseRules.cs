@@ -2,7 +2,7 @@ using Weir.Node.Docker;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Compares the record of one container with its state in the engine. It is pure.</summary>
 internal static class PhaseRules

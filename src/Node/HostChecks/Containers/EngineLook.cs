@@ -1,7 +1,7 @@
 using Weir.Node.Docker;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>The state of an engine at one time.</summary>
 /// <param name="listed">With those that have stopped, the newest first.</param>

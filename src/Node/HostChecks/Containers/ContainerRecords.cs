@@ -1,6 +1,6 @@
 using Weir.Protocol.Cluster;
 
-namespace Weir.Node.HostChecks;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Questions about the stored containers.</summary>
 internal static class ContainerRecords
