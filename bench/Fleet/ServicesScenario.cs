@@ -40,7 +40,7 @@ internal static class ServicesScenario
     {
         Name = $"s{number}", IsRead = true, LinesPerMinute = 400, Lines = { Enumerable.Repeat(1000L, 24) },
         Errors = { Enumerable.Repeat(1L, 24) },
-        Containers = { new ContainerPart { Name = $"shop-s{number}-1", Image = "shop:1", State = "running" } },
+        Containers = { new InstancePart { Name = $"shop-s{number}-1", Image = "shop:1", State = "running" } },
     };
 
     private static async Task MeasureAsync(LocalFleet fleet)

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.State;
 using Weir.Node.HostChecks;
-using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
@@ -35,7 +35,7 @@ internal sealed class HostCoverage
     /// <summary>What the node tells the writers.</summary>
     public ByteString Report => _node.IsHost || _node.IsWriter ? OwnReport : ByteString.Empty;
 
-    public IReadOnlyList<EngineWatch> Engines => _checker?.Engines ?? [];
+    public IReadOnlyList<IServicePlatform> Platforms => _checker?.Platforms ?? [];
 
     private ByteString OwnReport => _checker?.Report ?? ByteString.Empty;
 

@@ -1,12 +1,8 @@
 using Google.Protobuf;
-using Weir.Node.Docker;
-using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
-using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
@@ -15,7 +11,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.HostChecks;
 
 /// <summary>Looks at the host once a minute, and keeps the figures as a <see cref="HostReport"/>. The running
-/// components tell it which container engines and probes there are.</summary>
+/// components tell it which platforms and probes there are.</summary>
 internal sealed class HostChecker
 {
     /// <summary>Components that wait for the exports of others have started by then.</summary>
@@ -31,7 +27,7 @@ internal sealed class HostChecker
     private const long DeployAgeMsMax = 2 * Deploys.MentionedMs;
 
     private readonly Lock _publishing = new();
-    private readonly Dictionary<string, RunningWatch> _engines = [];
+    private readonly Dictionary<string, RunningWatch> _running = [];
     private readonly Signal _changed = new();
     private readonly TimeProvider _time;
     private readonly DiskCheck _disks;
@@ -42,7 +38,7 @@ internal sealed class HostChecker
     private readonly long _startedAt;
     private HostReport? _published;
     private volatile ByteString _report = ByteString.Empty;
-    private volatile EngineWatch[] _watches = [];
+    private volatile IServicePlatform[] _watches = [];
     private DateTimeOffset _publishedAt;
 
     /// <param name="reported">Is called after each look and each change.</param>
@@ -62,7 +58,7 @@ internal sealed class HostChecker
     public ByteString Report => _report;
 
     /// <summary>Any thread.</summary>
-    public IReadOnlyList<EngineWatch> Engines => _watches;
+    public IReadOnlyList<IServicePlatform> Platforms => _watches;
 
     public ContainerTraces? Traces { get; init; }
 
@@ -81,12 +77,11 @@ internal sealed class HostChecker
             {
                 var next = new Deadline(_time, rest);
                 var components = listComponents();
-                await FollowEnginesAsync(supervisor, components);
-                Traces?.Recent.SetEnabled(_engines.Count > 0);
-                var killedAt = _engines.Values.Select(one => one.Watch.KilledAt).DefaultIfEmpty().Max();
+                await FollowPlatformsAsync(supervisor, components);
+                Traces?.Recent.SetEnabled(_running.Count > 0);
                 HostReport[] look =
                 [
-                    _memory.Look(killedAt), ProbeCheck.Look(components, _time.GetUtcNow(), Uptime),
+                    _memory.Look(FindLastKill()), ProbeCheck.Look(components, _time.GetUtcNow(), Uptime),
                     await _disks.LookAsync(cancel),
                 ];
                 await PublishAsync(look);
@@ -99,18 +94,9 @@ internal sealed class HostChecker
         }
         finally
         {
-            await FollowEnginesAsync(supervisor, []);
+            await FollowPlatformsAsync(supervisor, []);
         }
     }
-
-    private static (string Address, HttpClientOptions Http)? FindEngine(ComponentState component) =>
-        component.Options switch
-        {
-            DockerSourceOptions source => (source.Host, source.Http),
-            DockerDiscoveryOptions discovery => (discovery.Host, discovery.Http),
-            ContainerExporterOptions exporter => (exporter.DockerHost, exporter.DockerClient),
-            _ => null,
-        };
 
     private static string Cut(string text) => FaultText.Cut(text, HostCheckLimits.TextLengthMax);
 
@@ -136,29 +122,30 @@ internal sealed class HostChecker
         });
     }
 
-    private async Task FollowEnginesAsync(Supervisor supervisor, IReadOnlyList<ComponentState> components)
+    private async Task FollowPlatformsAsync(Supervisor supervisor, IReadOnlyList<ComponentState> components)
     {
-        var wanted = components.Select(FindEngine).Where(engine => engine?.Address.Length > 0)
-            .Select(engine => engine!.Value).DistinctBy(engine => engine.Address).ToDictionary();
-        foreach (var (address, running) in _engines.ToList())
+        var wanted = components.Select(PlatformList.Find).OfType<PlatformSource>()
+            .DistinctBy(source => source.Address).ToDictionary(source => source.Address);
+        foreach (var (address, running) in _running.ToList())
         {
-            if (OptionEquality.AreEqual(wanted.GetValueOrDefault(address), running.Watch.Http)) continue;
-            _engines.Remove(address);
+            var source = wanted.GetValueOrDefault(address);
+            if (source is not null && OptionEquality.AreEqual(source.Options, running.Options)) continue;
+            _running.Remove(address);
             await running.Stop.CancelAsync();
             await running.Loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             running.Stop.Dispose();
         }
 
-        foreach (var (address, http) in wanted.Where(engine => !_engines.ContainsKey(engine.Key)))
+        foreach (var (address, source) in wanted.Where(platform => !_running.ContainsKey(platform.Key)))
         {
-            var watch = new EngineWatch(address, http, _changed, _time, _recordFolder) { Deployed = () => Publish() };
+            var watch = source.Create(new PlatformContext(_changed, _time, _recordFolder, () => Publish()));
             var stop = new CancellationTokenSource();
             var loop = supervisor.CreateChild(new DisplayUrl(address).Bare, "stream", "host checks/engine")
                 .RunAsync(watch.RunAsync, RestartPolicy.Forever, stop.Token);
-            _engines[address] = new RunningWatch(watch, stop, loop);
+            _running[address] = new RunningWatch(watch, source.Options, stop, loop);
         }
 
-        _watches = [.. _engines.Values.Select(running => running.Watch)];
+        _watches = [.. _running.Values.Select(running => running.Watch)];
     }
 
     /// <returns>False if nothing has changed within that time.</returns>
@@ -170,15 +157,20 @@ internal sealed class HostChecker
         return true;
     }
 
-    /// <summary>An address at which no engine has answered since the start, such as a default that is left in the
-    /// configuration, must not keep the findings of a working engine from resolving.</summary>
-    private IEnumerable<HostReport> ReadEngines()
+    /// <returns>The latest kill for lack of memory that a platform has reported.</returns>
+    private DateTimeOffset FindLastKill()
     {
-        var hasWorkingEngine = _engines.Values.Any(one => one.Watch.HasConnected);
-        foreach (var running in _engines.Values)
+        var kills = ReadPlatforms().SelectMany(part => part.Readings).Where(kill => kill.Check == HostCheck.Memory);
+        return kills.Select(kill => DateTimeOffset.FromUnixTimeMilliseconds(kill.LastAt)).DefaultIfEmpty().Max();
+    }
+
+    /// <summary>An unused address must not keep the findings of a working platform from resolving.</summary>
+    private IEnumerable<HostReport> ReadPlatforms()
+    {
+        foreach (var watch in _watches)
         {
-            var report = running.Watch.Read();
-            if (hasWorkingEngine && !running.Watch.HasConnected) report.Unsettled.Clear();
+            var report = watch.Read();
+            if (PlatformList.IsUnused(watch, _watches)) report.Unsettled.Clear();
             yield return report;
         }
     }
@@ -186,13 +178,15 @@ internal sealed class HostChecker
     private async Task PublishAsync(HostReport[] look)
     {
         _publishedAt = _time.GetUtcNow();
-        var parts = look.Concat(ReadEngines()).ToList();
+        var parts = look.Concat(ReadPlatforms()).ToList();
         var report = new HostReport { BootId = _bootId };
         report.Unsettled.Add(
             Uptime < WarmUp ? Enum.GetValues<HostCheck>() : parts.SelectMany(part => part.Unsettled).Distinct());
         // An engine's list of containers needs no warm-up.
-        var knowsContainers = _engines.Count > 0 && !parts.Exists(part => part.Unsettled.Contains(HostCheck.Down));
+        var knowsContainers = _watches.Any(watch => watch.Kind == PlatformKind.Containers)
+            && !parts.Exists(part => part.Unsettled.Contains(HostCheck.Down));
         if (knowsContainers && Uptime >= SecondLookAfter) report.Unsettled.Remove(HostCheck.Down);
+        report.CheckedPlatforms.Add(parts.SelectMany(part => part.CheckedPlatforms).Distinct());
         report.KnowsContainerKills = parts.Exists(part => part.KnowsContainerKills);
         if (Uptime < HostCheckLimits.KillWindow) report.Unsettled.Add(HostCheck.Memory);
         foreach (var readings in parts.SelectMany(part => part.Readings).GroupBy(reading => reading.Check))
@@ -234,5 +228,6 @@ internal sealed class HostChecker
         && Uptime < SecondLookAfter / 2
         && reading.LastAt < (_time.GetUtcNow() - Uptime).ToUnixTimeMilliseconds();
 
-    private sealed record RunningWatch(EngineWatch Watch, CancellationTokenSource Stop, Task Loop);
+    private sealed record RunningWatch(
+        IServicePlatform Watch, object? Options, CancellationTokenSource Stop, Task Loop);
 }

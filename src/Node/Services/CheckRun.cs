@@ -1,5 +1,7 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Text;
 
@@ -52,29 +54,29 @@ internal static class CheckRun
         if (check.Failures.Count > 0)
             return $"See {screen.Suggest("weir services", check.Failures[0].Service.GetId())}.";
         if (check.Judged == 0) return "Cannot tell: there is no container to check, or the node runs an older release.";
-        var isStarting = check.Doubts.Exists(
-            doubt => doubt.Container.Condition is ContainerConditions.Created or ContainerConditions.Starting);
+        var isStarting = check.Doubts.Exists(doubt => doubt.Container.Judge().Check == CheckResult.Pending);
         return isStarting ? "Cannot tell yet. A longer --wait gives containers time to start." : "Cannot tell.";
     }
 
-    private static bool IsFinal(Objection failure) =>
-        failure.Container.Condition is ContainerConditions.Crashed or ContainerConditions.FailedToStart;
+    private static bool IsFinal(Objection failure) => failure.Container.Judge().Check == CheckResult.Failed;
 
     private static string Describe(Objection objection)
     {
         var container = objection.Container;
         var age = container.ExitAgeSeconds is { } seconds ? $" {Readable.Duration(Math.Max(1, seconds))} ago" : "";
-        var text = container.Condition switch
+        var text = container.Judge().Condition switch
         {
-            ContainerConditions.Crashed when container.ExitReason == "out_of_memory" => $"ran out of memory{age}",
-            ContainerConditions.Crashed => $"crashed{age} with exit code {container.ExitCode}",
-            ContainerConditions.FailedToStart => $"failed to start: {container.StartError}",
-            ContainerConditions.NotBack => "has not come back after a restart of the host or the engine",
-            ContainerConditions.Created => "is created, and has not started",
-            ContainerConditions.Starting => "is still starting",
-            ContainerConditions.Unknown =>
+            ServiceCondition.Crashed when container.ExitReason == "out_of_memory" => $"ran out of memory{age}",
+            ServiceCondition.Crashed => $"crashed{age} with exit code {container.ExitCode}",
+            ServiceCondition.FailedToStart => $"failed to start: {container.StartError}",
+            ServiceCondition.NotBack => "has not come back after a restart of the host or the engine",
+            ServiceCondition.Created => "is created, and has not started",
+            ServiceCondition.Starting => "is still starting",
+            ServiceCondition.Unknown =>
                 $"has exited with code {container.ExitCode}, and Weir has not seen why: start it, or remove it",
-            null or "" => "cannot be checked, because that node runs a release before 0.8.0",
+            ServiceCondition.Failed => $"has failed: {container.Cause}",
+            _ when string.IsNullOrEmpty(container.Condition) =>
+                "cannot be checked, because that node runs a release before 0.8.0",
             _ => $"is {container.Condition}",
         };
         return $"{objection.Service.GetId()}: {container.Name} on {container.Host} {text}";

@@ -47,7 +47,21 @@ internal sealed class FleetServices(
         var rows = ServiceRows.Merge(_answers, findings, showsDetails, wanted.Name, IsCheck);
         return new ServiceList(
             [.. rows.Take(ServiceLimits.RowsMax)], Math.Max(0, rows.Count - ServiceLimits.RowsMax), missing,
-            [.. ListNotes(rows)]);
+            [.. ListNotes(rows)]) { Platforms = [.. ListPlatforms()] };
+    }
+
+    private IEnumerable<PlatformRow> ListPlatforms()
+    {
+        foreach (var kind in Enum.GetValues<PlatformKind>())
+        {
+            var silent = _answers.Where(node => node.Report.UncheckedPlatforms.Contains(kind)).ToList();
+            // A node before 0.9.0 does not say what it has checked, so its containers have to show it.
+            var count = _answers.Except(silent).Count(node => node.Report.CheckedPlatforms.Contains(kind)
+                || node.Report.Services.Any(part => part.Containers.Any(instance => instance.Platform == kind)));
+            if (count + silent.Count == 0) continue;
+            var hosts = silent.Select(node => node.Host).Order(StringComparer.Ordinal).Take(ServiceLimits.NamesMax);
+            yield return new PlatformRow(PlatformRow.GetName(kind), count, [.. hosts]);
+        }
     }
 
     private IEnumerable<string> ListNotes(List<ServiceRow> rows)

@@ -1,3 +1,6 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
 namespace Weir.Node.Services;
 
 /// <param name="Services">Those in trouble first.</param>
@@ -5,7 +8,18 @@ namespace Weir.Node.Services;
 /// <param name="Missing">The nodes that have not answered in full, and why.</param>
 /// <param name="Notes">How to read the list.</param>
 internal sealed record ServiceList(
-    IReadOnlyList<ServiceRow> Services, int More, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes);
+    IReadOnlyList<ServiceRow> Services, int More, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes)
+{
+    /// <summary>The list says nothing about other platforms. Null from a node before 0.9.0.</summary>
+    public IReadOnlyList<PlatformRow>? Platforms { get; init; }
+}
+
+/// <param name="CheckedCount">The number of nodes on which the platform has listed its instances.</param>
+/// <param name="UncheckedHosts">The nodes on which it has not answered.</param>
+internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<string> UncheckedHosts)
+{
+    public static string GetName(PlatformKind kind) => kind.ToString().ToLowerInvariant();
+}
 
 /// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
 internal sealed record ServiceRow(string Name)
@@ -28,7 +42,7 @@ internal sealed record ServiceRow(string Name)
     /// <summary>The engine's word for its containers. Without any: logging, quiet or unknown.</summary>
     public string State { get; init; } = "";
 
-    /// <summary>One of <see cref="ServiceRows.Troubles"/>, or "".</summary>
+    /// <summary>One of <see cref="TroubleWords"/>, or "".</summary>
     public string Trouble { get; init; } = "";
 
     public int HostCount { get; init; }
@@ -93,14 +107,24 @@ internal sealed record ContainerRow(
     string Name, string Host, string Image, string State, string Trouble, double? UptimeSeconds, long? Restarts,
     string ExitCode, string ExitReason, double? ExitAgeSeconds, double? CpuSeconds, long? MemoryBytes)
 {
-    /// <summary>One of <see cref="ContainerConditions"/>.</summary>
+    /// <summary>A <see cref="ServiceVerdict.Word"/>.</summary>
     public string? Condition { get; init; }
 
-    /// <summary>Nobody expects it to run: it was replaced, or is a single run.</summary>
+    /// <summary>A check ignores it: it was replaced, is a single run, or counts only if it is named.</summary>
     public bool IsOptional { get; init; }
 
     public string? StartError { get; init; }
 
+    /// <summary>Null from a node before 0.9.0, which lists only containers.</summary>
+    public string? Platform { get; init; }
+
+    /// <summary>The platform's explanation of the condition.</summary>
+    public string? Cause { get; init; }
+
+    public string? Remedy { get; init; }
+
     /// <summary>Set if it has exited, and Weir has no recent lines of it.</summary>
     public string? LogsCommand { get; init; }
+
+    public ServiceVerdict Judge() => ServiceJudge.Judge(Condition);
 }

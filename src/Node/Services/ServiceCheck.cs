@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Terminal;
 
 namespace Weir.Node.Services;
@@ -32,14 +33,10 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
             .ToList();
         var judged = all.FindAll(known => !known.Container.IsOptional);
         if (isNamed && judged.Count == 0) judged = all;
-        var running = Select(ContainerConditions.Up);
-        var stopped = Select(ContainerConditions.Stopped);
-        var failures = Select(
-            ContainerConditions.Crashed, ContainerConditions.FailedToStart, ContainerConditions.NotBack,
-            ContainerConditions.Unhealthy, ContainerConditions.Paused);
-        // These include the containers of a node of 0.7.0, which reports no condition.
-        var doubts = judged.Except([.. running, .. stopped, .. failures, .. Select(ContainerConditions.Finished)])
-            .ToList();
+        var running = Select(CheckResult.Up);
+        var stopped = Select(CheckResult.Stopped);
+        var failures = Select(CheckResult.Failed, CheckResult.Failing);
+        var doubts = Select(CheckResult.Pending, CheckResult.Unknown);
         var isPartial = list.Missing.Count > 0 || list.More > 0;
         var isAllStopped = running.Count + doubts.Count + failures.Count == 0 && !isPartial;
         return new ServiceCheck(isAllStopped ? stopped : failures, doubts, judged.Count, isPartial)
@@ -47,7 +44,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
             Stopped = isAllStopped ? [] : stopped, Running = running.Count,
         };
 
-        List<Objection> Select(params string?[] conditions) =>
-            judged.FindAll(known => conditions.Contains(known.Container.Condition));
+        List<Objection> Select(params CheckResult[] results) =>
+            judged.FindAll(known => results.Contains(known.Container.Judge().Check));
     }
 }

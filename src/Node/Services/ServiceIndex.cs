@@ -23,14 +23,16 @@ internal sealed class ServiceIndex
         }
     }
 
-    public string GetName(ContainerPart container)
+    public string GetName(InstancePart container)
     {
         if (_byContainer.TryGetValue(container.Name, out var origin)) return origin.Name;
         return _byName.Contains(container.Name) ? container.Name : container.Owner;
     }
 
+    public bool HasLines(InstancePart instance) => _byName.Contains(GetName(instance));
+
     /// <summary>Call it before asking for projects.</summary>
-    public void AddContainers(List<ContainerPart> containers)
+    public void AddContainers(List<InstancePart> containers)
     {
         var composeProjects = containers.Select(container => container.Project).ToHashSet();
         foreach (var container in containers)
@@ -41,7 +43,7 @@ internal sealed class ServiceIndex
         }
     }
 
-    public string GetProject(ContainerPart container) => _projectOfContainer[container.Name];
+    public string GetProject(InstancePart container) => _projectOfContainer[container.Name];
 
     public string GetProject(ServiceOrigin origin)
     {
@@ -55,7 +57,7 @@ internal sealed class ServiceIndex
             project => container.StartsWith($"{project}-{origin.Name}-", StringComparison.Ordinal)) ?? "";
     }
 
-    private string? FindLabelledProject(ContainerPart container, HashSet<string> composeProjects)
+    private string? FindLabelledProject(InstancePart container, HashSet<string> composeProjects)
     {
         if (_byContainer.TryGetValue(container.Name, out var own)) return own.Project.Length > 0 ? own.Project : null;
         // A label named project need not be that of Compose.

@@ -8,11 +8,8 @@ internal static class ServiceLimits
     /// <summary>On one node: at most about 2 MB.</summary>
     public const int ServicesMax = 2000;
 
-    /// <summary>Of one engine, and the container labels of one node.</summary>
+    /// <summary>The container labels of one node.</summary>
     public const int ContainersMax = 2000;
-
-    /// <summary>Containers of one service and engine whose details are read.</summary>
-    public const int InspectedMax = 32;
 
     /// <summary>In the answer of one node, the newest first.</summary>
     public const int DeploysMax = 2000;
@@ -35,8 +32,6 @@ internal static class ServiceLimits
 
     /// <summary>For the scan of a store or a backlog. The node's other requests wait meanwhile.</summary>
     public static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(1);
-
-    public static readonly TimeSpan EngineTimeMax = TimeSpan.FromSeconds(2);
 
     /// <summary>How long the list waits for the answers of up to 2,000 nodes, and again for each 2,000 more.</summary>
     public static TimeSpan GetFleetTimeMax(int nodes) => TimeSpan.FromSeconds(2.4) * (1 + nodes / 2000);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Status;
 using Weir.Node.Terminal;
@@ -92,15 +93,16 @@ internal sealed class ServicePrinter(Screen screen)
         screen.WriteWrapped($"See {screen.Suggest("weir logs", filter)} and {screen.Suggest("weir errors", filter)}.");
     }
 
-    private static string DescribeState(ServiceRow service) => service.Trouble switch
+    private static string DescribeState(ServiceRow service) => TroubleWords.Parse(service.Trouble) switch
     {
-        "down" when service.RunningCount > 0 => $"{service.GetId()} is partly down.",
-        "crashing" => $"{service.GetId()} keeps crashing.",
-        "crashed" => $"A container of {service.GetId()} has crashed.",
-        "out_of_memory" => $"{service.GetId()} has run out of memory.",
-        ContainerConditions.NotBack => $"{service.GetId()} has not come back.",
-        ContainerConditions.FailedToStart => $"A container of {service.GetId()} failed to start.",
-        "" => $"{service.GetId()}: {FormatState(service)}",
+        ServiceTrouble.Down when service.RunningCount > 0 => $"{service.GetId()} is partly down.",
+        ServiceTrouble.Failed => $"{service.GetId()} has failed.",
+        ServiceTrouble.Crashing => $"{service.GetId()} keeps crashing.",
+        ServiceTrouble.Crashed => $"A container of {service.GetId()} has crashed.",
+        ServiceTrouble.OutOfMemory => $"{service.GetId()} has run out of memory.",
+        ServiceTrouble.NotBack => $"{service.GetId()} has not come back.",
+        ServiceTrouble.FailedToStart => $"A container of {service.GetId()} failed to start.",
+        ServiceTrouble.None => $"{service.GetId()}: {FormatState(service)}",
         _ => $"{service.GetId()} is {service.Trouble}.",
     };
 
@@ -182,13 +184,12 @@ internal sealed class ServicePrinter(Screen screen)
         if (container.ExitCode.Length > 0) exit.Add($"code {container.ExitCode}");
         if (container.ExitAgeSeconds is not null) exit.Add($"{FormatAge(container.ExitAgeSeconds)} ago");
         if (exit.Count > 0) screen.WriteWrapped(string.Join(", ", exit), prefix: "  Last exit: ");
-        if (container.StartError?.Length > 0) screen.WriteWrapped(container.StartError, prefix: "  Error:     ");
-        if (container.Trouble == ContainerConditions.NotBack)
-        {
-            var start = $"`docker start {ShellWord.Quote(container.Name)}`";
-            screen.WriteWrapped($"Run {start}, or remove the container.", prefix: "  Remedy:    ");
-        }
-
+        var cause = container.Cause ?? container.StartError;
+        if (cause?.Length > 0) screen.WriteWrapped(cause, prefix: "  Error:     ");
+        var remedy = container.Remedy ?? "";
+        if (remedy.Length == 0 && TroubleWords.Parse(container.Trouble) == ServiceTrouble.NotBack)
+            remedy = $"Run `docker start {ShellWord.Quote(container.Name)}`, or remove the container.";
+        if (remedy.Length > 0) screen.WriteWrapped(remedy, prefix: "  Remedy:    ");
         if (container.LogsCommand is not null)
             screen.WriteWrapped($"Weir has no recent ones. Run `{container.LogsCommand}`.", prefix: "  Lines:     ");
     }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
-using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;
@@ -21,7 +22,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     private readonly ServiceScans _scans = new(spool, delivery, store, time);
     private bool _hasEarlierStreams;
 
-    public Func<IReadOnlyList<EngineWatch>> ListEngines { get; init; } = () => [];
+    public Func<IReadOnlyList<IServicePlatform>> ListPlatforms { get; init; } = () => [];
 
     /// <summary>Null without a store.</summary>
     public StoreCoverage? Coverage { get; init; }
@@ -44,7 +45,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         var stored = _scans.ListStored().FindAll(service => IsWanted(wanted, service.Tenant));
         List<ServiceOrigin> origins = [.. stored.Select(service => service.Origin), .. _meter.ListOrigins(IsOfTenant)];
         var index = new ServiceIndex(origins);
-        var listing = ListContainersAsync(index, wanted, report);
+        var listing = ListInstancesAsync(index, wanted, report);
         await Task.WhenAll(listing, wanted.OnlyNames ? Task.CompletedTask : _scans.RefreshAsync());
         var containers = await listing;
         index.AddContainers(containers);
@@ -74,7 +75,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     public static bool IsWanted(ListServices wanted, string tenant) =>
         wanted.Tenants.Count == 0 || wanted.Tenants.Contains(tenant);
 
-    private IEnumerable<Deploy> ListDeploys(long from) => ListEngines().SelectMany(engine => engine.ListDeploys())
+    private IEnumerable<Deploy> ListDeploys(long from) => ListPlatforms().SelectMany(source => source.ListDeploys())
         .Where(deploy => deploy.At > from).OrderByDescending(deploy => deploy.At)
         // Two addresses can lead to one engine.
         .DistinctBy(deploy => (deploy.Container, deploy.Service, deploy.At)).Take(ServiceLimits.DeploysMax);
@@ -92,19 +93,28 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         _hasEarlierStreams = true;
     }
 
-    private async Task<List<ContainerPart>> ListContainersAsync(
+    private async Task<List<InstancePart>> ListInstancesAsync(
         ServiceIndex index, ListServices wanted, ServiceReport report)
     {
         if (wanted.Tenants.Count > 0) return [];
-        // An address that has never answered beside a working one is a default that was left in the configuration.
-        var engines = ListEngines();
-        if (engines.Any(engine => engine.HasConnected)) engines = [.. engines.Where(engine => engine.HasConnected)];
-        var lists = await Task.WhenAll(engines.Select(engine =>
-            new ServiceContainers(engine, time).ListAsync(NeedsDetails)));
-        if (lists.Contains(null)) report.Gaps.Add("cannot list its containers: the engine does not respond");
-        return [.. lists.SelectMany(list => list ?? []).DistinctBy(container => container.Name)];
+        var all = ListPlatforms();
+        var platforms = all.Where(platform => !PlatformList.IsUnused(platform, all))
+            .Where(platform => wanted.KnowsPlatforms || platform.Kind == PlatformKind.Containers).ToList();
+        var lists = await Task.WhenAll(platforms.Select(platform => platform.ListAsync(NeedsDetails)));
+        var kinds = platforms.ConvertAll(platform => platform.Kind);
+        report.UncheckedPlatforms.Add(kinds.Where((_, i) => lists[i] is null).Distinct());
+        report.CheckedPlatforms.Add(kinds.Except(report.UncheckedPlatforms));
+        if (report.UncheckedPlatforms.Contains(PlatformKind.Containers))
+            report.Gaps.Add("cannot list its containers: the engine does not respond");
+        var instances = lists.SelectMany(list => list ?? []).Where(IsListed)
+            .DistinctBy(instance => (instance.Platform, instance.Name)).ToList();
+        instances.ForEach(OlderInstances.AddOlderFields);
+        return instances;
 
-        bool NeedsDetails(ContainerPart container) => wanted.Name.Length > 0
+        bool IsListed(InstancePart instance) => !instance.IsJudgedByName || index.HasLines(instance)
+            || ServiceJudge.GetTrouble(instance) != ServiceTrouble.None || NeedsDetails(instance);
+
+        bool NeedsDetails(InstancePart container) => wanted.Name.Length > 0
             && (ServiceSelection.HasName(wanted.Name, index.GetName(container))
                 || ServiceSelection.Match(wanted.Name, container) is not (NameMatch.None or NameMatch.Project));
     }
@@ -148,12 +158,12 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     /// <summary>The services of one answer, by project and name.</summary>
     private sealed class Parts(ServiceIndex index, List<ServicePart> metered)
     {
-        private readonly Dictionary<(string Project, string Name), ServicePart> _parts =
-            metered.ToDictionary(part => (part.Project, part.Name));
+        private readonly Dictionary<ServiceKey, ServicePart> _parts =
+            metered.ToDictionary(part => new ServiceKey(part.Project, part.Name));
 
         public ICollection<ServicePart> All => _parts.Values;
 
-        public (string Project, string Name) GetKey(ServiceOrigin origin) => (index.GetProject(origin), origin.Name);
+        public ServiceKey GetKey(ServiceOrigin origin) => new(index.GetProject(origin), origin.Name);
 
         public ServicePart GetOrAdd(ServiceOrigin origin)
         {
@@ -162,10 +172,10 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
             return part;
         }
 
-        public ServicePart GetOrAdd(ContainerPart container) =>
-            GetOrAdd((index.GetProject(container), index.GetName(container)));
+        public ServicePart GetOrAdd(InstancePart container) =>
+            GetOrAdd(new ServiceKey(index.GetProject(container), index.GetName(container)));
 
-        private ServicePart GetOrAdd((string Project, string Name) key) => _parts.TryGetValue(key, out var part)
-            ? part : _parts[key] = new ServicePart { Project = key.Project, Name = key.Name };
+        private ServicePart GetOrAdd(ServiceKey key) => _parts.TryGetValue(key, out var part)
+            ? part : _parts[key] = new ServicePart { Project = key.Scope, Name = key.Name };
     }
 }

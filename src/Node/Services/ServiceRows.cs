@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Expressions.Filters;
@@ -12,13 +13,6 @@ internal sealed record NodeServices(string Host, ServiceReport Report);
 /// <summary>Merges the reports of nodes and the findings into one row for each service. It is pure.</summary>
 internal static class ServiceRows
 {
-    /// <summary>The worst first.</summary>
-    public static readonly string[] Troubles =
-    [
-        "down", ContainerConditions.FailedToStart, ContainerConditions.NotBack, "crashing", "crashed", "out_of_memory",
-        "unhealthy",
-    ];
-
     /// <summary>A service has the first of these states that one of its containers has.</summary>
     private static readonly string[] States = ["running", "restarting", "paused", "exited"];
 
@@ -45,6 +39,7 @@ internal static class ServiceRows
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
+        var isNamed = wanted.Length > 0 && best != NameMatch.Project;
         var rows = new List<ServiceRow>();
         foreach (var namesakes in shares.GroupBy(share => share.Part.Name))
         {
@@ -52,7 +47,7 @@ internal static class ServiceRows
             foreach (var project in projects.Where(project => wanted.Length == 0 || project.Any(IsSelected)))
             {
                 List<Share> own = [.. project];
-                var row = showsDetails ? CreateDetailed(namesakes.Key, own) : Create(namesakes.Key, own);
+                var row = showsDetails ? CreateDetailed(namesakes.Key, own, isNamed) : Create(namesakes.Key, own);
                 rows.Add(Identify(row with { Project = project.Key }, own, hasNamesake: projects.Count > 1));
             }
         }
@@ -119,7 +114,7 @@ internal static class ServiceRows
 
     private static List<ServiceRow> Sort(IEnumerable<ServiceRow> rows) =>
     [
-        .. rows.OrderBy(row => Rank(Troubles, row.Trouble)).ThenByDescending(row => row.Errors > 0)
+        .. rows.OrderBy(row => TroubleWords.Parse(row.Trouble)).ThenByDescending(row => row.Errors > 0)
             .ThenByDescending(row => row.BacklogLines > 0).ThenBy(row => row.State is not ("running" or "logging"))
             .ThenBy(row => row.Name, StringComparer.Ordinal).ThenBy(row => row.Project, StringComparer.Ordinal),
     ];
@@ -132,12 +127,13 @@ internal static class ServiceRows
         : part.Containers.Any(container =>
             container.Owner == finding.Service && (container.Project == finding.Project || container.IsOneOff));
 
-    private static ServiceRow CreateDetailed(string name, List<Share> shares) => Create(name, shares) with
+    private static ServiceRow CreateDetailed(string name, List<Share> shares, bool isNamed) => Create(name, shares) with
     {
         ByHost = Sort(SelectHosts(shares).GroupBy(share => share.Host).Select(host => Create(host.Key, [.. host]))),
         Containers =
         [
-            .. shares.SelectMany(share => share.Part.Containers, Describe).OrderBy(row => Rank(Troubles, row.Trouble))
+            .. shares.SelectMany(share => share.Part.Containers, (share, own) => Describe(share, own, isNamed))
+                .OrderBy(row => TroubleWords.Parse(row.Trouble))
                 .ThenBy(row => $"{row.Host} {row.Name}", StringComparer.Ordinal).Take(ServiceLimits.RowsMax),
         ],
     };
@@ -151,15 +147,15 @@ internal static class ServiceRows
         var parts = shares.ConvertAll(share => share.Part);
         var all = parts.SelectMany(part => part.Containers).ToList();
         var containers = all.TrueForAll(known => known.IsOneOff) ? all : all.FindAll(known => !known.IsOneOff);
-        var findings = shares.SelectMany(share => share.Findings).OrderBy(known => Rank(Troubles, GetTrouble(known)));
+        var findings = shares.SelectMany(share => share.Findings).OrderBy(GetTrouble);
+        var troubles = findings.Select(GetTrouble).Concat(containers.Select(ServiceJudge.GetTrouble));
         var rate = Sum(parts.Where(part => part.HasLinesPerMinute).Select(part => part.LinesPerMinute));
         var labels = parts.SelectMany(part => part.ContainerLabels);
         return AddErrors(shares, new ServiceRow(name)
         {
             State = containers.Select(container => container.State).MinBy(state => Rank(States, state))
                 ?? rate switch { null => "unknown", > 0 => "logging", _ => "quiet" },
-            Trouble = findings.Select(GetTrouble).Concat(containers.Select(GetTrouble))
-                .MinBy(trouble => Rank(Troubles, trouble)) ?? "",
+            Trouble = TroubleWords.Format(troubles.Append(ServiceTrouble.None).Min()),
             HostCount = hosts.Count,
             Hosts = [.. hosts.Take(ServiceLimits.NamesMax)],
             ContainerCount = containers.Count,
@@ -208,37 +204,28 @@ internal static class ServiceRows
 
     private static double? ToSeconds(bool isKnown, long milliseconds) => isKnown ? milliseconds / 1000.0 : null;
 
-    private static string GetTrouble(ServiceFinding finding) => finding.Check switch
-    {
-        "down" => finding.Severity == "warning" ? ContainerConditions.NotBack : "down",
-        "crashes" => "crashing",
-        "memory" => "out_of_memory",
-        _ => "unhealthy",
-    };
+    private static ServiceTrouble GetTrouble(ServiceFinding finding) =>
+        FindingKind.Find(finding.Check, isCritical: finding.Severity != "warning")?.Trouble ?? ServiceTrouble.Unhealthy;
 
-    private static string GetTrouble(ContainerPart container)
-    {
-        if (container.State == "restarting" && container.ExitReason != "finished") return "crashing";
-        if (container.StartError.Length > 0 && !container.IsOptional) return ContainerConditions.FailedToStart;
-        if (container.IsOverdue) return ContainerConditions.NotBack;
-        if (container.HasCrashed) return "crashed";
-        return container.IsUnhealthy ? "unhealthy" : "";
-    }
-
-    private static ContainerRow Describe(Share share, ContainerPart container) => new(
-        container.Name, share.Host, container.Image, container.State, GetTrouble(container),
+    private static ContainerRow Describe(Share share, InstancePart container, bool isNamed) => new(
+        container.Name, share.Host, container.Image, container.State,
+        TroubleWords.Format(ServiceJudge.GetTrouble(container)),
         ToSeconds(container.HasUptimeMs, container.UptimeMs), container.HasRestarts ? container.Restarts : null,
         container.ExitCode, container.ExitReason, ToSeconds(container.HasExitAgeMs, container.ExitAgeMs),
         container.HasCpuNs ? container.CpuNs / 1e9 : null, container.HasMemoryBytes ? container.MemoryBytes : null)
     {
-        Condition = container.Condition, IsOptional = container.IsOptional, StartError = container.StartError,
+        Condition = OlderInstances.ReadWord(container), Platform = PlatformRow.GetName(container.Platform),
+        IsOptional = container.IsOptional || (container.IsJudgedByName && !isNamed),
+        StartError = OlderInstances.ReadCondition(container) == ServiceCondition.FailedToStart ? container.Cause : "",
+        Cause = container.Cause, Remedy = container.Remedy,
         LogsCommand = MayLackLines(share, container)
             ? $"docker logs --tail 50 {ShellWord.Quote(container.Name)}" : null,
     };
 
     /// <summary>Weir does not read a container that had exited before its first start.</summary>
-    private static bool MayLackLines(Share share, ContainerPart container)
+    private static bool MayLackLines(Share share, InstancePart container)
     {
+        if (container.Platform != PlatformKind.Containers) return false;
         if (container.State != "exited" || container.IsOneOff) return false;
         var labels = share.Part.ContainerLabels;
         return labels.Count == 0 ? !share.Part.IsRead : !labels.Any(label => label.TrimStart('/') == container.Name);

@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Services;
 
 /// <summary>What the NAME of <c>weir services</c> is for a service. The first kind that has a match wins.</summary>
-internal enum NameMatch : byte { Service, ProjectAndService, Project, Container, None }
+internal enum NameMatch : byte { Service, ProjectAndService, Project, Container, Alias, None }
 
 internal static class ServiceSelection
 {
@@ -18,11 +18,12 @@ internal static class ServiceSelection
     }
 
     /// <summary>The names of Compose also work if the lines are labelled otherwise.</summary>
-    public static NameMatch Match(string wanted, ContainerPart container)
+    public static NameMatch Match(string wanted, InstancePart container)
     {
         if ($"{container.Project}/{container.Owner}" == wanted) return NameMatch.ProjectAndService;
         if (container.Project == wanted) return NameMatch.Project;
-        return container.Name == wanted || container.Owner == wanted ? NameMatch.Container : NameMatch.None;
+        if (container.Name == wanted || container.Owner == wanted) return NameMatch.Container;
+        return container.Aliases.Contains(wanted) ? NameMatch.Alias : NameMatch.None;
     }
 
     /// <summary>Whether that is its name in any project.</summary>

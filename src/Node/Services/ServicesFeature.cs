@@ -26,7 +26,10 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
         private async Task ListAsync(HttpContext context)
         {
             var query = context.Request.Query;
-            var wanted = new ListServices { Name = $"{query["name"]}", OnlyNames = query["brief"] == "true" };
+            var wanted = new ListServices
+            {
+                Name = $"{query["name"]}", OnlyNames = query["brief"] == "true", KnowsPlatforms = true,
+            };
             var tenant = $"{query["tenant"]}";
             if (context.Features.Get<TenantScope>() is { } scope) wanted.Tenants.Add(scope.Tenants);
             else if (tenant.Length > 0) wanted.Tenants.Add(tenant);

@@ -148,7 +148,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
     private ServiceReporter CreateReporter(
         SqliteSpool spool, NodeDelivery delivery, StoreCoverage? coverage, AlertService? alerts) =>
-        new(spool, delivery, Store, Time) { Coverage = coverage, ListEngines = () => alerts?.Hosts.Engines ?? [] };
+        new(spool, delivery, Store, Time) { Coverage = coverage, ListPlatforms = () => alerts?.Hosts.Platforms ?? [] };
 
     private StoreSearch? OpenStore() => Store is null ? null : new StoreSearch(Store, Labels);
 

@@ -1,4 +1,5 @@
 using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
 
 namespace Weir.Node.Tests.HostChecks;
 
@@ -112,7 +113,7 @@ public sealed class ContainerLivesTests
     public void Only_crashes_that_began_after_a_deploy_name_it(string steps, long? seconds) =>
         Assert.All(Play(steps), life =>
         {
-            var reading = life.FindOutage()!.ToReading(isKnown: true);
+            var reading = ServiceJudge.CreateReading(life.FindOutage()!, life.Now, isConnected: true)!;
 
             new ServiceHistory(life.Record).AddTo(reading);
 
@@ -137,8 +138,10 @@ public sealed class ContainerLivesTests
     {
         var outage = life.FindOutage();
         if (outage is null) return "";
-        if (outage.AlertAt <= life.Now) return $"alert {outage.Container.Phase}";
-        return $"{(outage.ListedAt <= life.Now ? "listed" : "held")} {outage.Container.Phase}";
+        var phase = life.Record.Containers.Values.Single(container => container.Name == outage.Instance).Phase;
+        if (life.IsAlerting) return $"alert {phase}";
+        var isListed = outage.Since <= life.Now && ServiceJudge.Judge(outage.Condition).Trouble != ServiceTrouble.None;
+        return $"{(isListed ? "listed" : "held")} {phase}";
     }
 
     private static IEnumerable<SimulatedLife> Play(string text, string policy = "no", string labels = Compose)

@@ -72,7 +72,7 @@ public sealed class EngineWatchTests : IDisposable
 
         time.Skip(TimeSpan.FromMinutes(2));
 
-        Assert.Equal(new HostReport(), watch.Read());
+        Assert.Equal(new HostReport { CheckedPlatforms = { PlatformKind.Containers } }, watch.Read());
         await stop.CancelAsync();
         await Task.WhenAny(running);
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Google.Protobuf;
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
@@ -40,8 +41,10 @@ internal sealed class SimulatedLife
     /// <summary>Whether the service has had a finding at any time.</summary>
     public bool HasAlerted { get; private set; }
 
+    public bool IsAlerting => FindOutage() is { } outage && ServiceJudge.GetAlertAt(outage) <= Now;
+
     public Outage? FindOutage() =>
-        OutageRules.Decide(Record, Now).SingleOrDefault(outage => outage.Container.Name is "a" or "b");
+        OutageRules.Decide(Record, Now).SingleOrDefault(outage => outage.Instance is "a" or "b");
 
     public List<ContainerListResponse> List() => _containers.ConvertAll(container => container.List());
 
@@ -181,7 +184,7 @@ internal sealed class SimulatedLife
             waited += step;
             _now += TimeSpan.FromSeconds(step);
             if (_lives?.FindNextLook() <= Now) Look(isFirst: false);
-            HasAlerted |= _lives is not null && FindOutage()?.AlertAt <= Now;
+            HasAlerted |= _lives is not null && IsAlerting;
         }
     }
 

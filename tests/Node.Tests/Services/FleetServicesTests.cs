@@ -121,7 +121,7 @@ public sealed class FleetServicesTests : OperatorTrial
                 Enumerable.Range(0, 20).Select(i => new ServicePart
                 {
                     Name = $"s{i}", IsRead = true, Lines = { new long[ServiceLimits.TrendBuckets] },
-                    Containers = { new ContainerPart { Name = $"shop-s{i}-1", State = "running" } },
+                    Containers = { new InstancePart { Name = $"shop-s{i}-1", State = "running" } },
                 }),
             },
         }.ToByteString();

@@ -38,7 +38,7 @@ public sealed class ProjectTests
         string service, string project, string container, string projects)
     {
         var origin = new ServiceOrigin(service, project, "project", container);
-        List<ContainerPart> all = [Contain("shop", "db"), Contain("shop", "api"), Contain("blog", "db")];
+        List<InstancePart> all = [Contain("shop", "db"), Contain("shop", "api"), Contain("blog", "db")];
         var index = new ServiceIndex([origin]);
 
         index.AddContainers(all);
@@ -112,7 +112,7 @@ public sealed class ProjectTests
         [
             Create("shop", "api"), Create("shop", "db"), Create("blog", "db"), Create("blog", "blog"),
             .. runs.Select(name =>
-                new ServicePart { Name = name, Containers = { new ContainerPart { Name = name, State = "exited" } } }),
+                new ServicePart { Name = name, Containers = { new InstancePart { Name = name, State = "exited" } } }),
         ];
         var report = new ServiceReport { HasProjects = true };
         report.Services.Add(ServiceSelection.SelectCandidates(wanted, parts));
@@ -125,6 +125,6 @@ public sealed class ProjectTests
         Containers = { Contain(project, name) }, ContainerLabels = { $"{project}-{name}-1" },
     };
 
-    private static ContainerPart Contain(string project, string name) =>
+    private static InstancePart Contain(string project, string name) =>
         new() { Name = $"{project}-{name}-1", Owner = name, Project = project, State = "running" };
 }

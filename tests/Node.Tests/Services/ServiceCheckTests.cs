@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Containers;
 using Weir.Node.Services;
 using Weir.Node.Tests.HostChecks;
 using Weir.Protocol.Cluster;
@@ -35,11 +36,12 @@ public sealed class ServiceCheckTests
         Assert.Equal(exitCode, ServiceCheck.Decide(Play(steps, policy, labels), isNamed: false).ExitCode);
 
     [Theory]
-    [InlineData("Up 2 seconds (healthy)", ContainerConditions.Up)]
-    [InlineData("Up 2 seconds (health: starting)", ContainerConditions.Starting)]
-    [InlineData("Up 2 seconds (unhealthy)", ContainerConditions.Unhealthy)]
+    [InlineData("Up 2 seconds (healthy)", "Up")]
+    [InlineData("Up 2 seconds (health: starting)", "Starting")]
+    [InlineData("Up 2 seconds (unhealthy)", "Unhealthy")]
     public void A_health_check_decides_for_a_running_container(string status, string condition) => Assert.Equal(
-        condition, ContainerConditions.Decide(new() { State = "running", Status = status }, new(), null, false));
+        Enum.Parse<ServiceCondition>(condition),
+        ContainerConditions.Decide(new() { State = "running", Status = status }, new(), null, false));
 
     [Theory]
     [InlineData("start", 2)]

@@ -118,8 +118,7 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         HostCheck.Disk => reading.Value >= CriticalPercent && reading.Free < CriticalFreeBytes,
         HostCheck.Inodes => reading.Value >= CriticalPercent,
         HostCheck.Certificate => Validity < CriticalValidity && ShareLeft < CriticalShareMax,
-        HostCheck.Memory or HostCheck.Health or HostCheck.Absent => false,
-        _ => true,
+        _ => FindingKind.Find(reading.Check)?.IsCritical ?? true,
     };
 
     private string LogsCommand => Filter.Length == 0

@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Alerting.Rules;
@@ -16,10 +17,8 @@ internal sealed record HostCheckKind(HostCheck Check, string Id, string Name, st
         new(HostCheck.Disk, "disk", "DiskSpaceLow", "mount"),
         new(HostCheck.Inodes, "inodes", "DiskInodesLow", "mount"),
         new(HostCheck.Hang, "hang", "FileSystemHangs", "mount"),
-        new(HostCheck.Memory, "memory", "OutOfMemoryKill", "service"),
-        new(HostCheck.Crashes, "crashes", "ContainerCrashing", "service"),
-        new(HostCheck.Down, "down", "ContainerDown", "service"),
-        new(HostCheck.Health, "health", "ContainerUnhealthy", "service"),
+        .. FindingKind.All.DistinctBy(kind => kind.Id)
+            .Select(kind => new HostCheckKind(kind.Check, kind.Id, kind.Name, "service")),
         new(HostCheck.Probe, "probe", "ProbeFailing", "target"),
         new(HostCheck.Certificate, "certificate", "CertificateExpiring", "target"),
     ];

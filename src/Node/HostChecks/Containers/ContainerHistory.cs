@@ -14,9 +14,6 @@ internal sealed class ContainerHistory(EngineRecord record)
 
     private readonly Dictionary<string, ContainerOwner> _unhealthy = [];
 
-    /// <summary>The latest kill for lack of memory.</summary>
-    public DateTimeOffset KilledAt { get; private set; }
-
     /// <summary>Docker reports only changes of health, so the present state comes from a list.</summary>
     public void TakeList(IEnumerable<ContainerListResponse> containers)
     {
@@ -102,6 +99,5 @@ internal sealed class ContainerHistory(EngineRecord record)
     {
         if (record.Incidents.Count >= EntriesMax) record.Incidents.RemoveAt(0);
         record.Incidents.Add(incident);
-        if (incident.Check == HostCheck.Memory) KilledAt = DateTimeOffset.FromUnixTimeMilliseconds(incident.At);
     }
 }

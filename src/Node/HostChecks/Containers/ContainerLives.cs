@@ -138,7 +138,7 @@ internal sealed class ContainerLives(EngineRecord record)
         var owner = ContainerOwner.Find(listed);
         if (listed.State == "created")
             return known is null || (known.Phase == ContainerPhase.Created && (!look.IsFirst || IsAwaited(known)));
-        if (known?.HasRun != true && record.Services.ContainsKey(owner.Key)) return true;
+        if (known?.HasRun != true && record.Services.ContainsKey(owner.Key.Path)) return true;
         if (listed.IsRunning() || owner.Kind is OwnerKind.ComposeRun or OwnerKind.Swarm) return false;
         if (known is null) return listed.GetExitCode() != "0";
         return PhaseRules.WasUp(known) || known.ExitCode != listed.GetExitCode()

@@ -1,4 +1,5 @@
 using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 using Message = Docker.DotNet.Models.Message;
@@ -11,7 +12,7 @@ namespace Weir.Node.HostChecks.Containers;
 internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Project, string Container)
 {
     /// <summary>The same for all containers of a service.</summary>
-    public string Key => $"{Project}/{Service}";
+    public ServiceKey Key => new(Project, Service);
 
     public static string GetName(ContainerListResponse container) =>
         container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID;

@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
@@ -6,7 +7,7 @@ namespace Weir.Node.HostChecks.Containers;
 internal static class ContainerRecords
 {
     /// <inheritdoc cref="ContainerOwner.Key"/>
-    public static string GetServiceKey(this ContainerRecord container) => $"{container.Project}/{container.Service}";
+    public static ServiceKey GetServiceKey(this ContainerRecord container) => new(container.Project, container.Service);
 
     public static bool IsUp(this ContainerRecord container) =>
         container.Phase is ContainerPhase.Running or ContainerPhase.Restarting;
@@ -18,8 +19,11 @@ internal static class ContainerRecords
     public static bool MayBeService(this ContainerRecord container) => container.Kind == OwnerKind.Compose
         || (container.Kind == OwnerKind.None && !container.LacksRestartPolicy);
 
+    public static ServiceRecord? FindService(this EngineRecord record, ServiceKey key) =>
+        record.Services.GetValueOrDefault(key.Path);
+
     public static bool Expects(this EngineRecord record, ContainerRecord container) =>
-        record.Services.GetValueOrDefault(container.GetServiceKey())?.IsRetired == false;
+        record.FindService(container.GetServiceKey())?.IsRetired == false;
 
     /// <summary>Whether another project has a service of this name.</summary>
     public static bool HasNamesake(this EngineRecord record, string project, string service) =>

@@ -13,7 +13,7 @@ namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Follows the events of one container engine, and keeps its record. It has a stream of its own, so that it
 /// depends neither on the targets of a component nor on backpressure. Any thread.</summary>
-internal sealed class EngineWatch
+internal sealed class EngineWatch : IServicePlatform
 {
     /// <summary>In one look.</summary>
     private const int InspectedMax = 512;
@@ -35,6 +35,7 @@ internal sealed class EngineWatch
     private readonly Lock _gate = new();
     private readonly Signal _recordChanged = new();
     private readonly string _address;
+    private readonly HttpClientOptions _http;
     private readonly Signal _changed;
     private readonly TimeProvider _time;
     private readonly RecordFile _file;
@@ -51,7 +52,7 @@ internal sealed class EngineWatch
     /// <param name="folder">Has the record; null keeps it only in memory.</param>
     public EngineWatch(string address, HttpClientOptions http, Signal changed, TimeProvider time, string? folder = null)
     {
-        Http = http;
+        _http = http;
         _address = address;
         _changed = changed;
         _time = time;
@@ -63,22 +64,12 @@ internal sealed class EngineWatch
         _latest = _record.LastEventNs;
     }
 
-    public HttpClientOptions Http { get; }
+    public PlatformKind Kind => PlatformKind.Containers;
 
     /// <summary>Is called at once when there may be a new deploy.</summary>
     public Action? Deployed { get; init; }
 
-    /// <summary>Whether the engine has answered since this watch began.</summary>
     public bool HasConnected => _hasConnected;
-
-    /// <inheritdoc cref="ContainerHistory.KilledAt"/>
-    public DateTimeOffset KilledAt
-    {
-        get
-        {
-            lock (_gate) return _history.KilledAt;
-        }
-    }
 
     private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -101,7 +92,6 @@ internal sealed class EngineWatch
         lock (_gate) return _record.Clone();
     }
 
-    /// <returns>They never change.</returns>
     public List<Deploy> ListDeploys()
     {
         var from = Now - Deploys.KeptMs;
@@ -116,15 +106,12 @@ internal sealed class EngineWatch
         _recordChanged.Set();
     }
 
-    /// <returns>When a service can next go down without any event; null if none can.</returns>
+    public Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails) =>
+        new ServiceContainers(this, _time).ListAsync(needsDetails);
+
     public DateTimeOffset? FindNextChange(DateTimeOffset after)
     {
-        lock (_gate)
-        {
-            return OutageRules.Decide(_record, Now)
-                .Where(outage => outage.AlertAt > after.ToUnixTimeMilliseconds() && outage.AlertAt != OutageRules.Never)
-                .Min(outage => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(outage.AlertAt));
-        }
+        lock (_gate) return ServiceJudge.FindNextAlert(OutageRules.Decide(_record, Now), after);
     }
 
     public HostReport Read()
@@ -135,6 +122,7 @@ internal sealed class EngineWatch
             var services = new ServiceHistory(_record);
             foreach (var reading in report.Readings) services.AddTo(reading);
             if (_connectedAt is null) report.Unsettled.Add([HostCheck.Health, HostCheck.Down]);
+            else report.CheckedPlatforms.Add(Kind);
             // An engine keeps only its last 256 events, so incidents from before the record may be unknown.
             var age = TimeSpan.FromMilliseconds(_record.Since == 0 ? 0 : Math.Abs(Now - _record.Since));
             if (age < HostCheckLimits.CrashWindow || _connectedAt is null
@@ -152,7 +140,7 @@ internal sealed class EngineWatch
     {
         try
         {
-            return DockerEngine.Connect(_address, Http, _time);
+            return DockerEngine.Connect(_address, _http, _time);
         }
         catch (ComponentException unusable)
         {
@@ -188,8 +176,9 @@ internal sealed class EngineWatch
         var unexplained = 0;
         foreach (var outage in Enumerable.Reverse(OutageRules.Decide(_record, now)))
         {
-            if (outage.AlertAt == OutageRules.Never && ++unexplained > UnexplainedMax) continue;
-            yield return outage.ToReading(isKnown: _connectedAt is not null && now >= outage.AlertAt);
+            if (ServiceJudge.GetAlertAt(outage) == ServiceJudge.Never && ++unexplained > UnexplainedMax) continue;
+            var reading = ServiceJudge.CreateReading(outage, now, isConnected: _connectedAt is not null);
+            if (reading is not null) yield return reading;
         }
     }
 

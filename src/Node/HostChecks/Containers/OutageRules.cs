@@ -3,34 +3,9 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>A service of which no container runs, although one may be expected to. Times are milliseconds since the
-/// epoch, or <see cref="OutageRules.Never"/>.</summary>
-/// <param name="Container">Its phase is the cause.</param>
-/// <param name="ListedAt">From then on, the list of services shows it as trouble.</param>
-/// <param name="AlertAt">From then on, it is a finding.</param>
-internal sealed record Outage(ContainerRecord Container, long ListedAt, long AlertAt)
-{
-    /// <summary>It has not come back, which is less certain than a crash.</summary>
-    public bool IsAbsence => Container.Phase is ContainerPhase.Lost or ContainerPhase.ShutDown;
-
-    /// <summary>An unknown reading raises no alert and ends none.</summary>
-    public HostReading ToReading(bool isKnown)
-    {
-        var crashedAt = Container.Phase == ContainerPhase.Crashed ? Container.ExitAt : 0;
-        return new HostReading
-        {
-            Check = IsAbsence ? HostCheck.Absent : HostCheck.Down, Subject = Container.Service,
-            Project = Container.Project, Container = Container.Name, Detail = Container.ExitCode,
-            StartError = Container.StartError, FirstAt = crashedAt, LastAt = crashedAt, Value = 1, IsUnknown = !isKnown,
-        };
-    }
-}
-
 /// <summary>Decides which services should be running and are not. It is pure.</summary>
 internal static class OutageRules
 {
-    public const long Never = long.MaxValue;
-
     /// <summary>After a boot, the services of a project can start one after another.</summary>
     private const long StartGapMsMax = 60_000, StartsMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
@@ -56,24 +31,25 @@ internal static class OutageRules
 
     private static Outage? Decide(EngineRecord record, ContainerRecord last, long now)
     {
-        var since = last.PhaseSince;
-        var downAt = since + (long)HostCheckLimits.DownAfter.TotalMilliseconds;
+        var outage = new Outage(
+            PlatformKind.Containers, last.GetServiceKey(), last.Name, ServiceCondition.Unknown, last.PhaseSince)
+        {
+            Detail = last.ExitCode, Cause = last.StartError,
+        };
         switch (last.Phase)
         {
-            // Docker delays the restarts of a crash loop by up to a minute, which must not make the finding flap.
-            case ContainerPhase.Crashed when last.IsInCrashLoop:
-                return new Outage(last, since, since + (long)HostCheckLimits.RestartDelayMax.TotalMilliseconds);
             case ContainerPhase.Crashed:
-                return new Outage(last, since, downAt);
+                var condition = last.IsInCrashLoop ? ServiceCondition.CrashedAgain : ServiceCondition.Crashed;
+                return outage with { Condition = condition, FirstAt = last.ExitAt, LastAt = last.ExitAt };
             case ContainerPhase.FailedToStart:
-                return new Outage(last, since, record.Expects(last) ? downAt : Never);
+                return outage with { Condition = ServiceCondition.FailedToStart, IsAnnounced = record.Expects(last) };
             case ContainerPhase.Lost:
-                var dueAt = GetEndOfStarts(since, ListStarted(record, last));
-                return new Outage(last, dueAt, dueAt);
+                var dueAt = GetEndOfStarts(last.PhaseSince, ListStarted(record, last));
+                return outage with { Condition = ServiceCondition.NotBack, Since = dueAt };
             case ContainerPhase.ShutDown when !IsTakenAsMeant(last, now):
-                return DecideShutDown(last, ListStarted(record, last));
+                return DecideShutDown(outage, ListStarted(record, last));
             case ContainerPhase.Unexplained:
-                return new Outage(last, Never, Never);
+                return outage;
             default:
                 return null;
         }
@@ -81,13 +57,13 @@ internal static class OutageRules
 
     /// <summary>A project that stays down as a whole raises no alert. If somebody starts it later, its services get
     /// the same time as after a boot.</summary>
-    private static Outage DecideShutDown(ContainerRecord last, List<ContainerRecord> started)
+    private static Outage DecideShutDown(Outage stop, List<ContainerRecord> started)
     {
-        var listedAt = GetEndOfStarts(last.PhaseSince, started);
+        var outage = stop with { Condition = ServiceCondition.NotBack, Since = GetEndOfStarts(stop.Since, started) };
         var isProjectBack = started.Exists(other => other.IsUp() || other.Phase == ContainerPhase.Crashed);
-        if (!isProjectBack) return new Outage(last, listedAt, Never);
-        var backAt = Math.Max(last.PhaseSince, started.Min(other => other.FirstStartAt));
-        return new Outage(last, listedAt, GetEndOfStarts(backAt, started));
+        if (!isProjectBack) return outage with { IsAnnounced = false };
+        var backAt = Math.Max(stop.Since, started.Min(other => other.FirstStartAt));
+        return outage with { QuietUntil = GetEndOfStarts(backAt, started) };
     }
 
     /// <returns>The containers of its project that have started since the engine's return.</returns>

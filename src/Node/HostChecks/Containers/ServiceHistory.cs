@@ -19,7 +19,7 @@ internal sealed class ServiceHistory(EngineRecord record)
         var service = Find(container) ?? new ServiceRecord { Since = at };
         service.RemovedAt = 0;
         service.IsRetired = false;
-        record.Services[container.GetServiceKey()] = service;
+        record.Services[container.GetServiceKey().Path] = service;
     }
 
     public void NoteFirstStart(ContainerRecord container, ServiceVersion version, long at)
@@ -60,7 +60,7 @@ internal sealed class ServiceHistory(EngineRecord record)
     public void AddTo(HostReading reading)
     {
         reading.HasNamesake = record.HasNamesake(reading.Project, reading.Subject);
-        var service = record.Services.GetValueOrDefault($"{reading.Project}/{reading.Subject}");
+        var service = record.FindService(new ServiceKey(reading.Project, reading.Subject));
         var isCrash = reading.Check != HostCheck.Health && reading.FirstAt > 0;
         if (service is null || !isCrash || reading.FirstAt > service.LastCrashAt) return;
         reading.Deploy = Deploys.FindBefore(service.Deploys, service.CrashesBeganAt);
@@ -70,7 +70,7 @@ internal sealed class ServiceHistory(EngineRecord record)
     /// <summary>Notes which services have a container, and forgets what is too old.</summary>
     public void Update(long now)
     {
-        var present = record.Containers.Values.Select(ContainerRecords.GetServiceKey).ToHashSet();
+        var present = record.Containers.Values.Select(container => container.GetServiceKey().Path).ToHashSet();
         foreach (var (key, service) in record.Services)
         {
             service.IsRetired |= service.RemovedAt > 0 && now - service.RemovedAt >= ReplacementWithinMs;
@@ -87,6 +87,5 @@ internal sealed class ServiceHistory(EngineRecord record)
         foreach (var (key, _) in forgotten) record.Services.Remove(key);
     }
 
-    private ServiceRecord? Find(ContainerRecord container) =>
-        record.Services.GetValueOrDefault(container.GetServiceKey());
+    private ServiceRecord? Find(ContainerRecord container) => record.FindService(container.GetServiceKey());
 }

@@ -14,7 +14,13 @@ internal static class HostCheckLimits
     /// <summary>Certificates that last longer are not reported.</summary>
     public const int CertificateDaysMax = 60;
 
+    /// <summary>In the list of one platform.</summary>
+    public const int InstancesMax = 2000;
+
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a platform may take to list its instances.</summary>
+    public static readonly TimeSpan ListTimeMax = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a crash counts.</summary>
     public static readonly TimeSpan CrashWindow = TimeSpan.FromMinutes(10);

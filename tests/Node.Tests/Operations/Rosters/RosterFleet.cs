@@ -11,8 +11,8 @@ using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 

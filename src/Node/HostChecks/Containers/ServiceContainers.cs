@@ -1,21 +1,23 @@
 using Weir.Node.Docker;
-using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
 
-namespace Weir.Node.Services;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Asks one engine for its containers.</summary>
 internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
 {
+    /// <summary>The containers whose details one request reads.</summary>
+    private const int InspectedMax = 32;
+
     private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
 
     /// <param name="needsDetails">Selects the containers to inspect and measure.</param>
     /// <returns>Null if the engine has not listed them in time.</returns>
-    public async Task<List<ContainerPart>?> ListAsync(Func<ContainerPart, bool> needsDetails)
+    public async Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails)
     {
-        using var late = new CancellationTokenSource(ServiceLimits.EngineTimeMax, time);
+        using var late = new CancellationTokenSource(HostCheckLimits.ListTimeMax, time);
         ContainerListing? listing = null;
         try
         {
@@ -25,7 +27,7 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
             listing = new ContainerListing(all, watch.CopyRecord(), now, engine.Kind == EngineKind.Podman);
             var wanted = listing.Containers.Where(container => container.IsUnclear || needsDetails(container.Part));
             await Task.WhenAll(wanted.OrderBy(container => (container.Part.IsOptional, !container.IsUnclear))
-                .Take(ServiceLimits.InspectedMax)
+                .Take(InspectedMax)
                 .Select(container => AddDetailsAsync(engine, container, needsDetails(container.Part), late.Token)));
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
@@ -49,8 +51,8 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
         if (part.State == "created" || (part.State == "exited" && isDocker))
         {
             var error = FaultText.Cut(details.GetStartError(), HostCheckLimits.TextLengthMax);
-            if (isDocker && error.Length > 0 && part.StartError.Length == 0 && !part.IsOptional) watch.RequestLook();
-            part.StartError = error;
+            if (isDocker && error.Length > 0 && part.Cause.Length == 0 && !part.IsOptional) watch.RequestLook();
+            part.Cause = error;
         }
 
         if (!isMeasured || part.State is not ("running" or "paused")) return;

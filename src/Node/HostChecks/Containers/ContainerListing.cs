@@ -1,13 +1,12 @@
 using Weir.Node.Docker;
-using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
-namespace Weir.Node.Services;
+namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>A container as the engine lists it, as the node reports it, and as the node has recorded it.</summary>
-internal sealed record ListedContainer(ContainerListResponse Listed, ContainerPart Part, ContainerRecord? Known)
+internal sealed record ListedContainer(ContainerListResponse Listed, InstancePart Part, ContainerRecord? Known)
 {
     /// <summary>Whether its condition depends on its details. A start that fails has no event, and changes at most
     /// the exit code in the list.</summary>
@@ -18,8 +17,8 @@ internal sealed record ListedContainer(ContainerListResponse Listed, ContainerPa
 /// <summary>Joins the list of an engine with its record, without I/O.</summary>
 internal sealed class ContainerListing
 {
-    private readonly Dictionary<string, ServiceVersion> _newest = [];
-    private readonly HashSet<string> _overdue;
+    private readonly Dictionary<ServiceKey, ServiceVersion> _newest = [];
+    private readonly HashSet<ServiceKey> _overdue;
     private readonly long _now;
     private readonly bool _isPodman;
 
@@ -28,10 +27,11 @@ internal sealed class ContainerListing
     {
         _now = now;
         _isPodman = isPodman;
-        _overdue = [.. OutageRules.Decide(record, now).Where(outage => outage.IsAbsence && now >= outage.ListedAt)
-            .Select(outage => outage.Container.GetServiceKey())];
+        _overdue = [.. OutageRules.Decide(record, now)
+            .Where(outage => outage.Condition == ServiceCondition.NotBack && now >= outage.Since)
+            .Select(outage => outage.Service)];
         foreach (var listed in all) _newest.TryAdd(ContainerOwner.Find(listed).Key, GetVersion(listed));
-        foreach (var listed in all.OrderByDescending(DockerAnswers.IsRunning).Take(ServiceLimits.ContainersMax))
+        foreach (var listed in all.OrderByDescending(DockerAnswers.IsRunning).Take(HostCheckLimits.InstancesMax))
         {
             var known = record.Containers.GetValueOrDefault(listed.ID);
             Containers.Add(new ListedContainer(listed, Describe(listed, known), known));
@@ -41,13 +41,15 @@ internal sealed class ContainerListing
     public List<ListedContainer> Containers { get; } = [];
 
     /// <summary>Judges the containers, after the caller has added their details.</summary>
-    public List<ContainerPart> Complete()
+    public List<InstancePart> Complete()
     {
         foreach (var (listed, part, known) in Containers)
         {
             var isMeant = known is not null && OutageRules.IsTakenAsMeant(known, _now);
             var phase = isMeant ? ContainerPhase.Ended : known?.Phase;
             part.Condition = ContainerConditions.Decide(listed, part, phase, _isPodman);
+            if (part.Condition == ServiceCondition.NotBack && !_overdue.Contains(ContainerOwner.Find(listed).Key))
+                part.Condition = ServiceCondition.Awaited;
             // Swarm replaces a task that has crashed, so its crash loop shows only in former tasks.
             if (known?.Kind == OwnerKind.Swarm && ContainerConditions.HasJustCrashed(part))
                 part.IsOptional = IsReplaced(listed);
@@ -62,24 +64,22 @@ internal sealed class ContainerListing
     private bool IsReplaced(ContainerListResponse listed) =>
         !Deploys.IsSame(GetVersion(listed), _newest[ContainerOwner.Find(listed).Key]);
 
-    private ContainerPart Describe(ContainerListResponse container, ContainerRecord? known)
+    private InstancePart Describe(ContainerListResponse container, ContainerRecord? known)
     {
         var owner = ContainerOwner.Find(container);
         var isRunning = container.IsRunning();
         var isOneOff = owner.Kind == OwnerKind.ComposeRun || (owner.Kind == OwnerKind.Swarm && !isRunning);
-        var part = new ContainerPart
+        var part = new InstancePart
         {
             Name = ContainerOwner.GetName(container), Owner = owner.Service,
             Project = ContainerOwner.GetProject(container), Image = container.Image ?? "",
             State = container.State ?? "", ExitCode = container.GetExitCode(),
-            IsUnhealthy = isRunning && container.IsUnhealthy(), IsOneOff = isOneOff, IsOptional = isOneOff,
+            IsOneOff = isOneOff, IsOptional = isOneOff,
         };
         if (!isRunning)
         {
             part.IsOptional |= known?.MayBeService() == false || IsReplaced(container);
-            part.IsOverdue = _overdue.Contains(owner.Key);
-            part.HasCrashed = known?.Phase == ContainerPhase.Crashed;
-            part.StartError = known?.StartError ?? "";
+            part.Cause = known?.StartError ?? "";
         }
 
         if (known is null || known.ExitAt == 0) return part;

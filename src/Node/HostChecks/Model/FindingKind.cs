@@ -1,0 +1,32 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Model;
+
+/// <summary>A kind of finding about a service.</summary>
+/// <param name="Id">In the API. Kinds with the same id share an alert, and differ in their severity.</param>
+/// <param name="Name">Of its alerts.</param>
+/// <param name="Trouble">Of the service, while the alert fires.</param>
+internal sealed record FindingKind(HostCheck Check, string Id, string Name, ServiceTrouble Trouble, bool IsCritical)
+{
+    public static FindingKind Down { get; } =
+        new(HostCheck.Down, "down", "ContainerDown", ServiceTrouble.Down, IsCritical: true);
+
+    public static FindingKind Absent { get; } =
+        new(HostCheck.Absent, "down", "ContainerDown", ServiceTrouble.NotBack, IsCritical: false);
+
+    public static IReadOnlyList<FindingKind> All { get; } =
+    [
+        new(HostCheck.Memory, "memory", "OutOfMemoryKill", ServiceTrouble.OutOfMemory, IsCritical: false),
+        new(HostCheck.Crashes, "crashes", "ContainerCrashing", ServiceTrouble.Crashing, IsCritical: true),
+        Down,
+        Absent,
+        new(HostCheck.Health, "health", "ContainerUnhealthy", ServiceTrouble.Unhealthy, IsCritical: false),
+    ];
+
+    /// <returns>Null if the check is not about services.</returns>
+    public static FindingKind? Find(HostCheck check) => All.FirstOrDefault(kind => kind.Check == check);
+
+    /// <returns>The kind of an alert; null if it is not about a service.</returns>
+    public static FindingKind? Find(string id, bool isCritical) =>
+        All.Where(kind => kind.Id == id).MinBy(kind => kind.IsCritical != isCritical);
+}

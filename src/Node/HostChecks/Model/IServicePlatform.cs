@@ -1,0 +1,39 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.HostChecks.Model;
+
+/// <summary>Watches something that runs services, such as a container engine. It reports conditions, and leaves
+/// their meaning to <see cref="ServiceJudge"/>. Any thread.</summary>
+internal interface IServicePlatform
+{
+    PlatformKind Kind { get; }
+
+    /// <summary>Whether the platform has answered since this watch began.</summary>
+    bool HasConnected { get; }
+
+    Task RunAsync(CancellationToken cancel);
+
+    /// <summary>Returns its part of the host's report, without I/O.</summary>
+    HostReport Read();
+
+    /// <returns>When the report can next change without any event; null if it cannot.</returns>
+    DateTimeOffset? FindNextChange(DateTimeOffset after);
+
+    /// <param name="needsDetails">Selects the instances to measure.</param>
+    /// <returns>Null if the platform has not listed its instances within <see cref="HostCheckLimits.ListTimeMax"/>.
+    /// </returns>
+    Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails);
+
+    /// <returns>The caller must not change them.</returns>
+    List<Deploy> ListDeploys() => [];
+}
+
+/// <summary>What a node gives to its platforms.</summary>
+/// <param name="Changed">The platform sets it when its report has changed.</param>
+/// <param name="Folder">Keeps records across restarts; null keeps them only in memory.</param>
+/// <param name="Deployed">The platform calls it at once when there may be a new deploy.</param>
+internal sealed record PlatformContext(Signal Changed, TimeProvider Time, string? Folder, Action Deployed);
+
+/// <summary>A platform that a component implies. One watch runs for each address, until its options change.</summary>
+internal sealed record PlatformSource(string Address, object? Options, Func<PlatformContext, IServicePlatform> Create);

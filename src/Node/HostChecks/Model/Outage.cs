@@ -1,0 +1,29 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Model;
+
+/// <summary>A service that should be running and is not. Times are milliseconds since the epoch.</summary>
+/// <param name="Instance">The name of the instance that has the condition.</param>
+/// <param name="Since">When the condition began, or will begin unless the service starts.</param>
+internal sealed record Outage(
+    PlatformKind Platform, ServiceKey Service, string Instance, ServiceCondition Condition, long Since)
+{
+    /// <summary>If false, it raises no alert and ends none.</summary>
+    public bool IsAnnounced { get; init; } = true;
+
+    public long QuietUntil { get; init; }
+
+    /// <summary>Such as the exit code.</summary>
+    public string Detail { get; init; } = "";
+
+    /// <summary>The platform's own explanation.</summary>
+    public string Cause { get; init; } = "";
+
+    /// <summary>The number of failures.</summary>
+    public int Count { get; init; } = 1;
+
+    /// <summary>The first failure; 0 if no log line can explain the outage.</summary>
+    public long FirstAt { get; init; }
+
+    public long LastAt { get; init; }
+}

@@ -1,0 +1,114 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Model;
+
+/// <summary>What one instance means for <c>weir services --check</c>.</summary>
+internal enum CheckResult : byte
+{
+    Up,
+    Finished,
+
+    /// <summary>It fails the check only if nothing else runs.</summary>
+    Stopped,
+
+    /// <summary>The result is unknown until it has started.</summary>
+    Pending,
+    Unknown,
+
+    /// <summary>It fails the check, unless it recovers during the wait.</summary>
+    Failing,
+
+    /// <summary>It fails the check, and ends the wait.</summary>
+    Failed,
+}
+
+/// <param name="Word">In the API. Conditions that share a word have the same result in a check.</param>
+internal sealed record ServiceVerdict(
+    ServiceCondition Condition, string Word, ServiceTrouble Trouble, CheckResult Check);
+
+/// <summary>Turns the conditions of all platforms into the trouble in the list, the result of a check, and the
+/// finding. It is pure.</summary>
+internal static class ServiceJudge
+{
+    public const long Never = long.MaxValue;
+
+    private static readonly ServiceVerdict[] Verdicts =
+    [
+        new(ServiceCondition.Unspecified, "", ServiceTrouble.None, CheckResult.Unknown),
+        new(ServiceCondition.Up, "up", ServiceTrouble.None, CheckResult.Up),
+        new(ServiceCondition.Finished, "finished", ServiceTrouble.None, CheckResult.Finished),
+        new(ServiceCondition.Stopped, "stopped", ServiceTrouble.None, CheckResult.Stopped),
+        new(ServiceCondition.Created, "created", ServiceTrouble.None, CheckResult.Pending),
+        new(ServiceCondition.Starting, "starting", ServiceTrouble.None, CheckResult.Pending),
+        new(ServiceCondition.Unknown, "unknown", ServiceTrouble.None, CheckResult.Unknown),
+        new(ServiceCondition.Paused, "paused", ServiceTrouble.None, CheckResult.Failing),
+        new(ServiceCondition.Unhealthy, "unhealthy", ServiceTrouble.Unhealthy, CheckResult.Failing),
+        new(ServiceCondition.Crashed, "crashed", ServiceTrouble.Crashed, CheckResult.Failed),
+        new(ServiceCondition.CrashedAgain, "crashed", ServiceTrouble.Crashed, CheckResult.Failed),
+        new(ServiceCondition.Crashing, "crashed", ServiceTrouble.Crashing, CheckResult.Failed),
+        new(ServiceCondition.RecentlyCrashed, "crashed", ServiceTrouble.None, CheckResult.Failed),
+        new(ServiceCondition.ExitedWithError, "crashed", ServiceTrouble.None, CheckResult.Failed),
+        new(ServiceCondition.FailedToStart, "failed_to_start", ServiceTrouble.FailedToStart, CheckResult.Failed),
+        new(ServiceCondition.NotBack, "has_not_come_back", ServiceTrouble.NotBack, CheckResult.Failing),
+        new(ServiceCondition.Awaited, "has_not_come_back", ServiceTrouble.None, CheckResult.Failing),
+        new(ServiceCondition.Failed, "failed", ServiceTrouble.Failed, CheckResult.Failed),
+    ];
+
+    /// <summary>A condition of a later release counts as unspecified.</summary>
+    public static ServiceVerdict Judge(ServiceCondition condition) =>
+        Array.Find(Verdicts, verdict => verdict.Condition == condition) ?? Verdicts[0];
+
+    /// <summary>Judges the first condition that has this word in the API.</summary>
+    public static ServiceVerdict Judge(string? word) =>
+        Array.Find(Verdicts, verdict => verdict.Word == word) ?? Verdicts[0];
+
+    public static ServiceTrouble GetTrouble(InstancePart instance)
+    {
+        var condition = OlderInstances.ReadCondition(instance);
+        // A mistyped `docker run` leaves such a container behind.
+        var isLeftover = instance.IsOptional && condition == ServiceCondition.FailedToStart;
+        return isLeftover ? ServiceTrouble.None : Judge(condition).Trouble;
+    }
+
+    /// <returns>When it becomes a finding, or <see cref="Never"/>.</returns>
+    public static long GetAlertAt(Outage outage)
+    {
+        var delay = FindRule(outage)?.Delay;
+        if (delay is null || !outage.IsAnnounced) return Never;
+        return Math.Max(outage.QuietUntil, outage.Since + (long)delay.Value.TotalMilliseconds);
+    }
+
+    /// <returns>Null if none of them becomes a finding after that time.</returns>
+    public static DateTimeOffset? FindNextAlert(IEnumerable<Outage> outages, DateTimeOffset after) => outages
+        .Select(GetAlertAt).Where(at => at > after.ToUnixTimeMilliseconds() && at != Never)
+        .Min(at => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(at));
+
+    /// <summary>Until the alert is due, the reading is unknown, which raises no alert and ends none.</summary>
+    /// <returns>Null if the condition has no finding on its platform.</returns>
+    public static HostReading? CreateReading(Outage outage, long now, bool isConnected)
+    {
+        var rule = FindRule(outage);
+        if (rule is null) return null;
+        return new HostReading
+        {
+            Check = rule.Kind.Check, Project = outage.Service.Scope, Subject = outage.Service.Name,
+            Container = outage.Instance, Detail = outage.Detail, StartError = outage.Cause, Value = outage.Count,
+            FirstAt = outage.FirstAt, LastAt = outage.LastAt, IsUnknown = !isConnected || now < GetAlertAt(outage),
+        };
+    }
+
+    private static FindingRule? FindRule(Outage outage) => (outage.Platform, outage.Condition) switch
+    {
+        (PlatformKind.Containers, ServiceCondition.Crashed or ServiceCondition.FailedToStart) =>
+            new(FindingKind.Down, HostCheckLimits.DownAfter),
+        // Docker delays the restarts of a crash loop by up to a minute, which must not make the finding flap.
+        (PlatformKind.Containers, ServiceCondition.CrashedAgain) =>
+            new(FindingKind.Down, HostCheckLimits.RestartDelayMax),
+        (PlatformKind.Containers, ServiceCondition.NotBack) => new(FindingKind.Absent, TimeSpan.Zero),
+        (PlatformKind.Containers, ServiceCondition.Unknown) => new(FindingKind.Down, Delay: null),
+        _ => null,
+    };
+
+    /// <param name="Delay">Null if the condition only keeps a finding open.</param>
+    private sealed record FindingRule(FindingKind Kind, TimeSpan? Delay);
+}

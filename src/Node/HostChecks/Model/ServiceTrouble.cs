@@ -1,0 +1,30 @@
+namespace Weir.Node.HostChecks.Model;
+
+/// <summary>What the list of services shows as wrong, the worst first.</summary>
+internal enum ServiceTrouble : byte
+{
+    Down, Failed, FailedToStart, NotBack, Crashing, Crashed, OutOfMemory, Unhealthy, None,
+}
+
+/// <summary>The words of the API for <see cref="ServiceTrouble"/>.</summary>
+internal static class TroubleWords
+{
+    private static readonly Dictionary<string, ServiceTrouble> ByWord =
+        Enum.GetValues<ServiceTrouble>().ToDictionary(Format);
+
+    public static string Format(ServiceTrouble trouble) => trouble switch
+    {
+        ServiceTrouble.Down => "down",
+        ServiceTrouble.Failed => "failed",
+        ServiceTrouble.FailedToStart => "failed_to_start",
+        ServiceTrouble.NotBack => "has_not_come_back",
+        ServiceTrouble.Crashing => "crashing",
+        ServiceTrouble.Crashed => "crashed",
+        ServiceTrouble.OutOfMemory => "out_of_memory",
+        ServiceTrouble.Unhealthy => "unhealthy",
+        _ => "",
+    };
+
+    /// <returns>Null for a word of a later release.</returns>
+    public static ServiceTrouble? Parse(string word) => ByWord.TryGetValue(word, out var trouble) ? trouble : null;
+}

@@ -1,0 +1,36 @@
+using Weir.Node.Docker;
+using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
+using Weir.Node.Metrics.Exporters.Containers;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.HostChecks;
+
+/// <summary>The platforms whose services a node can watch. They need no configuration of their own.</summary>
+internal static class PlatformList
+{
+    /// <returns>Null if the component implies none.</returns>
+    public static PlatformSource? Find(ComponentState component) => component.Options switch
+    {
+        DockerSourceOptions source => FindEngine(source.Host, source.Http),
+        DockerDiscoveryOptions discovery => FindEngine(discovery.Host, discovery.Http),
+        ContainerExporterOptions exporter => FindEngine(exporter.DockerHost, exporter.DockerClient),
+        _ => null,
+    };
+
+    /// <summary>An address that has never answered, beside a working one of its kind, is a default that was left in
+    /// the configuration.</summary>
+    public static bool IsUnused(IServicePlatform platform, IEnumerable<IServicePlatform> all) =>
+        all.Any(other => other.Kind == platform.Kind && other.HasConnected) && !platform.HasConnected;
+
+    private static PlatformSource? FindEngine(string address, HttpClientOptions http)
+    {
+        if (address.Length == 0) return null;
+        return new PlatformSource(address, http, context =>
+            new EngineWatch(address, http, context.Changed, context.Time, context.Folder)
+            {
+                Deployed = context.Deployed,
+            });
+    }
+}
