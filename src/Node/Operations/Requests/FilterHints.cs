@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.Requests;
 
-internal sealed record KnownService(string Name, IReadOnlyList<string> ContainerNames);
+internal sealed record KnownService(
+    string Name, IReadOnlyList<string> ContainerNames, string? Project = null, IReadOnlyList<string>? Filter = null);
 
 /// <summary>The part of the list of services that hints need.</summary>
 internal sealed record KnownServices(IReadOnlyList<KnownService> Services);
@@ -41,22 +42,55 @@ internal static class FilterHints
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(TimeMax);
         var hasName = terms.Any(term => IsWord(term) || term.Split(':') is ["service" or "container" or "unit", _]);
-        var known = hasName
-            ? await FindAsync<KnownServices>(client, $"{ServicesPath}?brief=true", timeout.Token) : null;
+        var services = hasName ? await ListServicesAsync(client, timeout.Token) : [];
         var corrections = new List<Correction?>();
         foreach (var term in terms)
-            corrections.Add(await CorrectAsync(client, command, term, known?.Services ?? [], timeout.Token));
+            corrections.Add(await CorrectAsync(client, command, term, services, timeout.Token));
         var first = corrections.FindIndex(correction => correction is not null);
         if (first < 0) return;
-        var arguments = terms.Zip(corrections, (term, correction) => correction?.Arguments ?? [term])
-            .SelectMany(words => words);
+        var arguments = CombineTerms([.. terms.Zip(corrections, (term, correction) => correction ?? new("", term))]);
         (client.Screen with { Output = client.Errors }).WriteWrapped(
             $"weir: {terms[first]} is searched as text. To select {corrections[first]!.Subject}, run "
             + $"{client.Screen.Suggest($"weir {command}", arguments)}.");
     }
 
-    private static bool IsWord(string term) =>
-        term.Length > 0 && term.All(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/');
+    /// <returns>Empty if the node does not answer in time.</returns>
+    public static async Task<IReadOnlyList<KnownService>> ListServicesAsync(
+        AdminClient client, CancellationToken cancel)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(TimeMax);
+        var known = await FindAsync<KnownServices>(client, $"{ServicesPath}?brief=true", timeout.Token);
+        return known?.Services ?? [];
+    }
+
+    /// <summary>A line must match all terms, so two values for one field become alternatives.</summary>
+    private static List<string> CombineTerms(List<Correction> corrections)
+    {
+        // The scope of one service would hide the others.
+        var services = corrections.Where(correction => GetField(correction.Arguments[0]) == "service").ToList();
+        var hasOneScope = services.DistinctBy(service => string.Join(' ', service.Scope)).Count() == 1;
+        var terms = corrections
+            .SelectMany(correction => correction.Arguments.Concat(hasOneScope ? correction.Scope : []));
+        var combined = new List<string>();
+        foreach (var term in terms.Distinct())
+        {
+            var field = GetField(term);
+            var earlier = field is null ? -1 : combined.FindIndex(other => GetField(other) == field);
+            if (earlier < 0) combined.Add(term);
+            else combined[earlier] += $"|{term.Split('=')[1]}";
+        }
+
+        return combined;
+    }
+
+    /// <returns>Null unless the term is NAME=WORD, or has several words as alternatives.</returns>
+    private static string? GetField(string term) =>
+        term.Split('=') is [var name, var value] && IsWord(name) && name[0] != '-' && value.Split('|').All(IsWord)
+            ? name : null;
+
+    private static bool IsWord(string term) => term.Length > 0
+        && term.All(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/' or '@');
 
     /// <summary>Suggests a field only if lines can have it. Which labels exist depends on the configuration.</summary>
     private static async Task<Correction?> CorrectAsync(
@@ -105,10 +139,15 @@ internal static class FilterHints
     {
         var named = services.FirstOrDefault(service => service.Name == term || service.Name == $"{term}.service");
         if (named is not null) return new Correction("the service", CreateArgument("service", named.Name));
+        var scoped = services.FirstOrDefault(service => $"{service.Project}/{service.Name}" == term);
+        if (scoped is not null) return SelectService("the service", scoped);
         // The lines of a container need not have a container label, but they always have a service.
         var owner = services.FirstOrDefault(service => service.ContainerNames.Contains(term));
-        return owner is null ? null : new Correction("that container's service", CreateArgument("service", owner.Name));
+        return owner is null ? null : SelectService("that container's service", owner);
     }
+
+    private static Correction SelectService(string subject, KnownService service) =>
+        new(subject, CreateArgument("service", service.Name)) { Scope = [.. service.Filter?.Skip(1) ?? []] };
 
     /// <summary>Asks within the caller's tenant, where the suggested command will search.</summary>
     private static async Task<T?> FindAsync<T>(AdminClient client, string path, CancellationToken cancel)
@@ -127,5 +166,9 @@ internal static class FilterHints
         }
     }
 
-    private sealed record Correction(string Subject, params string[] Arguments);
+    private sealed record Correction(string Subject, params string[] Arguments)
+    {
+        /// <summary>Terms that exclude other services with the same name.</summary>
+        public string[] Scope { get; init; } = [];
+    }
 }
