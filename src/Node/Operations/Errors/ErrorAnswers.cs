@@ -20,6 +20,14 @@ internal sealed record ErrorAnswer(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LineAnswer? Entry = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Silence = null)
 {
+    /// <inheritdoc cref="ServiceScope.Name"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Scope { get; init; }
+
+    /// <inheritdoc cref="ServiceScope.Filter"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ScopeFilter { get; init; }
+
     /// <inheritdoc cref="ErrorKind.File"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? File { get; init; }

@@ -13,7 +13,7 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Operations.Errors;
 
 /// <summary>Prints kinds of errors. Notes go to stderr, so stdout can be piped.</summary>
-internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson)
+internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson, ServiceNames names)
 {
     /// <summary>A shorter term of hexadecimal digits is more likely a number or a word.</summary>
     private const int CutIdLengthMin = 6;
@@ -81,6 +81,8 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         foreach (var kind in shown)
         {
             var title = Readable.Line(kind.Deploy is null ? kind.Title : $"{kind.Title} ({kind.Deploy})");
+            // Scripts compare the service column, so a pipe gets the scope in the title.
+            if (names.NeedsScope(kind.Service, kind.Scope)) title += Readable.Line($" (in {kind.Scope})");
             var row = Row(
                 Readable.Line(kind.Id), NameService(kind), Readable.Count(kind.Count), DescribeTrend(kind),
                 Format(kind.FirstMs, "MM-dd HH:mm"), Format(kind.LastMs, "MM-dd HH:mm"), title);
@@ -110,7 +112,8 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             screen.WriteLine();
             Field("Service", kind.Service);
             var project = kind.Entry?.Labels.GetValueOrDefault("project");
-            if (project is not null) Field("Project", $"{project}, in the latest entry");
+            if (kind.Scope is not null) Field("Project", kind.Scope);
+            else if (project is not null) Field("Project", $"{project}, in the latest entry");
             if (kind.Tenant.Length > 0) Field("Tenant", kind.Tenant);
             var earlier = kind.PreviousCount > 0 ? $", and {Readable.Count(kind.PreviousCount)} earlier" : "";
             Field("Count", $"{Readable.Count(kind.Count)} {DescribePeriod(answer)}{earlier}");
@@ -122,7 +125,9 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             Field("Hosts", DescribeHosts(kind));
             if (kind.File is not null) Field("File", kind.File);
             if (kind.Silence is not null) Field("Silence", kind.Silence);
-            Field("Entries", screen.Suggest("weir logs", $"{ErrorKindId.Field}={kind.Id}", "--entries").Line);
+            List<string> terms = [$"{ErrorKindId.Field}={kind.Id}"];
+            if (names.NeedsScope(kind.Service, kind.Scope) && kind.ScopeFilter?.Length > 0) terms.Add(kind.ScopeFilter);
+            Field("Entries", screen.Suggest("weir logs", terms.Append("--entries")).Line);
             if (kind.Entry is not null) PrintEntry(kind.Entry);
         }
     }
@@ -166,8 +171,11 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
         return kind.WrittenMs is null ? kind.Change : "old";
     }
 
-    private static string NameService(ErrorAnswer kind) =>
-        Readable.Line(kind.Tenant.Length > 0 ? $"{kind.Tenant}/{kind.Service}" : kind.Service);
+    private string NameService(ErrorAnswer kind)
+    {
+        var service = screen.Width is null ? kind.Service : names.Format(kind.Service, kind.Scope);
+        return Readable.Line(kind.Tenant.Length > 0 ? $"{kind.Tenant}/{service}" : service);
+    }
 
     private static string Format(long milliseconds, string layout) =>
         DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToString(layout, CultureInfo.InvariantCulture);

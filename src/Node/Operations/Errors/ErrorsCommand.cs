@@ -88,7 +88,10 @@ internal sealed class ErrorsCommand
             ["seconds"] = parsed.GetValue(_seconds), ["limit"] = Readable.Count(limit),
         }.Where(parameter => parameter.Value is not null));
         var answer = await client.GetAsync<ErrorsAnswer>(ErrorRoutes.Path + query, cancel);
-        var exitCode = new ErrorPrinter(client.Screen, client.Errors, isJson).Print(answer, id, filter);
+        var names = new ServiceNames();
+        foreach (var kind in answer.Errors) names.Add(kind.Service, kind.Scope);
+        if (!isJson && answer.Errors.Any(kind => kind.Scope is not null)) await names.AddListedAsync(client, cancel);
+        var exitCode = new ErrorPrinter(client.Screen, client.Errors, isJson, names).Print(answer, id, filter);
         if (id is null && (answer.Errors.Count == 0 || FilterHints.IsInteractive(client)))
             await FilterHints.PrintAsync(client, "errors", parsed.GetValue(_filter) ?? [], cancel);
         return exitCode;

@@ -21,7 +21,7 @@ internal sealed class FleetErrors(
     /// <summary>Kinds of all nodes together, about 30 MB.</summary>
     private const int KindsMax = 50_000;
 
-    private readonly Dictionary<(string Tenant, string Id), Merged> _kinds = [];
+    private readonly Dictionary<ErrorKey, Merged> _kinds = [];
     private readonly LabelSets _labelSets = new();
     private long _unlisted;
     private long _latestStart; // of the store that has the shortest history
@@ -40,6 +40,8 @@ internal sealed class FleetErrors(
         var basis = await CollectAsync(cancel);
         if (!showsDetails) basis = MarkBypassed(basis);
         AddNotes(basis);
+        MergeRelated(showsDetails);
+        MergeUnscoped();
         MergeData();
         foreach (var merged in _kinds.Values) merged.Kind.Silence = silences.Find(merged.Kind);
         var ranked = _kinds.Values.Where(one => showsDetails || one.Kind.Count > 0)
@@ -80,7 +82,7 @@ internal sealed class FleetErrors(
         var history = answer.History?.IsValid() == true ? answer.History : null;
         foreach (var kind in part.Kinds)
         {
-            if (!_kinds.TryGetValue((kind.Tenant, kind.Id), out var merged))
+            if (!_kinds.TryGetValue(kind.Key, out var merged))
             {
                 if (_kinds.Count >= KindsMax)
                 {
@@ -88,7 +90,7 @@ internal sealed class FleetErrors(
                     continue;
                 }
 
-                merged = _kinds[(kind.Tenant, kind.Id)] = new Merged(node);
+                merged = _kinds[kind.Key] = new Merged(node);
             }
 
             // The long history of a small service must not make the errors of a large one look new.
@@ -117,21 +119,63 @@ internal sealed class FleetErrors(
             if (!Wording.TryParse(kind.Words, kind.Marks, out var wording)) continue;
             var masked = data.Find(DataWords.GetScope(kind.Tenant, kind.Service), wording);
             if (masked.Fingerprint == wording.Fingerprint) continue;
-            _kinds.Remove((kind.Tenant, kind.Id));
+            _kinds.Remove(kind.Key);
             kind.Id = ErrorKindId.Format(ErrorKindId.Of(kind.Service, masked.Fingerprint));
             kind.Words = masked.Format();
             kind.Marks = masked.FormatMarks();
-            if (_kinds.TryAdd((kind.Tenant, kind.Id), row)) continue;
-            var merged = _kinds[(kind.Tenant, kind.Id)];
-            merged.ReadFrom = Math.Min(merged.ReadFrom, row.ReadFrom);
-            Merge(merged.Kind, kind, row.Node);
+            AddOrMerge(row);
         }
+    }
+
+    /// <summary>A kind without words of its own has the id of its family. Its details must agree with its row in the
+    /// list, so the id stands for the family only if there is no such kind.</summary>
+    private void MergeRelated(bool showsDetails)
+    {
+        var tenantsWithKind = _kinds.Keys.Where(key => !key.IsRelated).Select(key => key.Tenant).ToHashSet();
+        var hasOmitted = false;
+        foreach (var row in _kinds.Values.Where(row => row.Kind.IsRelated).ToList())
+        {
+            _kinds.Remove(row.Kind.Key);
+            row.Kind.IsRelated = false;
+            if (showsDetails && tenantsWithKind.Contains(row.Kind.Tenant)) hasOmitted = true;
+            else AddOrMerge(row);
+        }
+
+        if (hasOmitted) Notes.Add("A search for this id also finds similar kinds, which are not counted here.");
+    }
+
+    /// <summary>Lines without a scope, as from an older node, join the only scope of their service.</summary>
+    private void MergeUnscoped()
+    {
+        foreach (var rows in _kinds.Values.ToLookup(row => (row.Kind.Tenant, row.Kind.Service)))
+        {
+            var scopes = rows.Select(row => row.Kind.Scope?.Name).OfType<string>().Distinct().ToList();
+            if (scopes.Count != 1) continue;
+            foreach (var row in rows.Where(row => row.Kind.Scope is null))
+            {
+                _kinds.Remove(row.Kind.Key);
+                row.Kind.Scope = new ServiceScope(scopes[0], Filter: "");
+                AddOrMerge(row);
+            }
+        }
+    }
+
+    private void AddOrMerge(Merged row)
+    {
+        if (_kinds.TryAdd(row.Kind.Key, row)) return;
+        var merged = _kinds[row.Kind.Key];
+        merged.ReadFrom = Math.Min(merged.ReadFrom, row.ReadFrom);
+        var latestEntry = row.Kind.Last >= merged.Kind.Last ? row.Kind.Entry : merged.Kind.Entry;
+        Merge(merged.Kind, row.Kind, row.Node);
+        merged.Kind.Entry = latestEntry; // it has been attributed to its node already
     }
 
     private void Merge(ErrorKind sum, ErrorKind kind, Member node)
     {
         sum.BaseId = sum.Id.Length == 0 || sum.BaseId == kind.BaseId ? kind.BaseId : null;
         sum.FormerId = sum.Id.Length == 0 || sum.FormerId == kind.FormerId ? kind.FormerId : null;
+        sum.IsRelated = kind.IsRelated;
+        sum.AddScope(kind.Scope);
         if (sum.Words is null)
         {
             sum.Words = kind.Words;
@@ -206,6 +250,7 @@ internal sealed class FleetErrors(
             Silence: kind.Silence)
         {
             Host = kind.Host, File = kind.File, WrittenMs = kind.IsOld ? ToMilliseconds(kind.WrittenAt) : null,
+            Scope = kind.Scope?.Name, ScopeFilter = kind.Scope?.Filter,
         };
         if (!showsDetails) return answer;
         var hosts = kind.Hosts.OrderByDescending(host => host.Value).ThenBy(host => host.Key, StringComparer.Ordinal);

@@ -33,6 +33,13 @@ internal sealed class ErrorKind
 
     public string Service { get; set; } = "";
 
+    /// <summary>Null if its lines name none, and from a node before 0.9.0.</summary>
+    public ServiceScope? Scope { get; set; }
+
+    /// <summary>Only if the filter names an id: these entries have it through their family or an earlier release.
+    /// </summary>
+    public bool IsRelated { get; set; }
+
     public string Title { get; set; } = "";
 
     /// <summary>The highest level of its entries.</summary>
@@ -86,12 +93,14 @@ internal sealed class ErrorKind
     /// <summary>On the node that asks: the id of a silence that covers it.</summary>
     internal string? Silence { get; set; }
 
+    internal ErrorKey Key => new(Tenant, Scope?.Name, Id, IsRelated);
+
     /// <summary>Checks a kind from another node.</summary>
     public bool IsValid() => this is
     {
         Id: not null, Tenant: not null, Service: not null, Title.Length: <= ErrorFingerprint.TitleLengthMax,
         Level: <= LineLevel.Fatal, Count: >= 0, PreviousCount: >= 0, Trend.Length: PatternScan.TrendBuckets,
-        First: >= 0, Last: >= 0, Hosts: not null,
+        First: >= 0, Last: >= 0, Hosts: not null, Scope: null or { Name: not null, Filter: not null },
         FirstOrigin: null or { Host: not null, Project: not null, Container: not null },
     };
 
@@ -103,12 +112,22 @@ internal sealed class ErrorKind
         WrittenAt = hasCurrent || writtenAt <= 0 ? 0 : Math.Max(WrittenAt, writtenAt);
     }
 
+    /// <summary>If its entries name their scope in different ways, no one term selects them all.</summary>
+    public void AddScope(ServiceScope? scope)
+    {
+        Scope ??= scope;
+        if (Scope?.Filter.Length > 0 && Scope != scope) Scope = Scope with { Filter = "" };
+    }
+
     public void AddHost(string host, long count)
     {
         if (Hosts.Count < ErrorGrouping.HostsMax || Hosts.ContainsKey(host))
             CollectionsMarshal.GetValueRefOrAddDefault(Hosts, host, out _) += count;
     }
 }
+
+/// <summary>Identifies a row of errors. Services of the same name share their ids.</summary>
+internal readonly record struct ErrorKey(string Tenant, string? Scope, string Id, bool IsRelated);
 
 /// <summary>The labels of an entry that say which deploys concern it. A missing one is "".</summary>
 internal sealed record ErrorOrigin(string Host, string Project, string Container);
@@ -127,7 +146,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
 
     public const int HostsMax = 100;
 
-    /// <summary>Tenants that report one kind with an entry of up to 64 KiB.</summary>
+    /// <summary>Rows of one kind, for its tenants and scopes, that have an entry of up to 64 KiB.</summary>
     private const int DetailsMax = 10;
 
     /// <summary>Kinds that are counted, about 15 MB. One service cannot use them up.</summary>
@@ -135,7 +154,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
 
     private const int CountedPerServiceMax = 2000;
 
-    private readonly Dictionary<(string Tenant, ulong Id), ErrorKind> _kinds = [];
+    private readonly Dictionary<RowKey, ErrorKind> _kinds = [];
+    private readonly Dictionary<LabelSet, ServiceScope?> _scopes = [];
     private readonly Dictionary<(string Tenant, string Service), int> _kindsOfService = [];
     private readonly Dictionary<ErrorKind, ErrorEntry> _latest = [];
     private readonly DataWords _data = new();
@@ -169,6 +189,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             return;
         }
 
+        kind.AddScope(FindScope(error));
         if (kind.WrittenAt > 0 || kind.Count + kind.PreviousCount == 0)
         {
             var isOfFile = !isSampled && error.Stream.TryGet("filename", out _);
@@ -201,10 +222,11 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         var listed = _kinds.Values.GroupBy(kind => (kind.Tenant, kind.Service))
             .SelectMany(service => service.OrderByDescending(kind => kind.Count).Index())
             .OrderBy(one => (one.Item.Count == 0, one.Index)).Select(one => one.Item)
-            .Take(HasDetails ? DetailsMax : KindsMax).ToList();
+            .Take(KindsMax).ToList();
+        foreach (var kind in listed.OrderBy(row => row.IsRelated).ThenByDescending(row => row.Last).Take(DetailsMax))
+            if (_latest.TryGetValue(kind, out var entry)) kind.Entry = LineAnswer.Of(entry.ToWholeLine());
         foreach (var kind in listed)
         {
-            if (_latest.TryGetValue(kind, out var entry)) kind.Entry = LineAnswer.Of(entry.ToWholeLine());
             if (kind.FirstStream is null) continue;
             var origin = ServiceOrigin.Read(kind.Service, kind.FirstStream);
             kind.FirstOrigin = new ErrorOrigin(
@@ -222,21 +244,30 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         latest.Level = error.Level;
     }
 
-    /// <summary>An id in the filter is one row, whether it names a kind or a family.</summary>
+    /// <summary>An id in the filter can name a kind, a family or both. The asker chooses between them.</summary>
     private ErrorKind? FindOrCreate(ErrorEntry error)
     {
         var tenant = error.Origin.Tenant;
         var id = query.Filter.ErrorKind ?? ErrorKindId.Of(error.Service, error.Identity.Kind);
-        if (_kinds.TryGetValue((tenant, id), out var known)) return known;
-        if (HasDetails) return TryCreate(error, id, wording: null);
+        var isRelated = HasDetails && !error.Identity.Wording.HasId(error.Service, id);
+        var key = new RowKey(tenant, FindScope(error)?.Name, id, isRelated);
+        if (_kinds.TryGetValue(key, out var known)) return known;
+        if (HasDetails) return TryCreate(error, key, wording: null);
 
         // User names must not use up the service's kinds. The asker merges the ones that came before.
         var wording = _data.Add(DataWords.GetScope(tenant, error.Service), error.Identity.Wording);
-        id = ErrorKindId.Of(error.Service, wording.Fingerprint);
-        return _kinds.GetValueOrDefault((tenant, id)) ?? TryCreate(error, id, wording);
+        key = key with { Id = ErrorKindId.Of(error.Service, wording.Fingerprint) };
+        return _kinds.GetValueOrDefault(key) ?? TryCreate(error, key, wording);
     }
 
-    private ErrorKind? TryCreate(ErrorEntry error, ulong id, Wording? wording)
+    private ServiceScope? FindScope(ErrorEntry error)
+    {
+        if (_scopes.TryGetValue(error.Stream, out var known)) return known;
+        if (_scopes.Count >= CountedMax) _scopes.Clear();
+        return _scopes[error.Stream] = ServiceScope.Find(error.Service, error.Stream);
+    }
+
+    private ErrorKind? TryCreate(ErrorEntry error, RowKey key, Wording? wording)
     {
         if (_kinds.Count >= CountedMax) return null;
         var tenant = error.Origin.Tenant;
@@ -245,13 +276,15 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (ofService >= CountedPerServiceMax) return null;
         ofService++;
         var formerKind = ErrorFingerprint.GetFormerKind(error.Text, error.Metadata);
-        return _kinds[(tenant, id)] = new ErrorKind
+        return _kinds[key] = new ErrorKind
         {
-            Id = ErrorKindId.Format(id), Tenant = tenant, Service = service,
+            Id = ErrorKindId.Format(key.Id), Tenant = tenant, Service = service, IsRelated = key.IsRelated,
             Words = wording?.Format(), Marks = wording?.FormatMarks(),
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
             FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
             Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),
         };
     }
+
+    private readonly record struct RowKey(string Tenant, string? Scope, ulong Id, bool IsRelated);
 }

@@ -52,6 +52,7 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
     {
         var last = await client.GetAsync<LinesAnswer>(search, cancel);
         printer.PrintNotes(last.Searched);
+        await printer.LearnNamesAsync(last.Lines, cancel);
         if (SkipsStored) return;
         Print(last);
         await Task.Delay(StoredAfter, TimeProvider.System, cancel);

@@ -5,23 +5,37 @@ using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
 /// <summary>Prints found lines, a line each: time, node, service, what is not delivered yet, and the text.</summary>
-/// <remarks>A terminal also gets the file or container, and the text without ANSI sequences.</remarks>
+/// <remarks>A terminal also gets the scope, the unit, file or container, and the text without ANSI sequences.
+/// </remarks>
 /// <param name="zone">Null: UTC.</param>
 internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo? zone)
 {
     private const string Indent = "    ";
 
+    private readonly ServiceNames _names = new();
+    private readonly LabelSets _labelSets = new();
     private LineAnswer? _last;
 
     /// <summary>The later lines of an entry are printed below its first, indented and without time and origin.
     /// </summary>
     public bool ReadsEntries { get; init; }
+
+    /// <summary>Finds out which services need their scope, before their first lines are printed.</summary>
+    public async Task LearnNamesAsync(IReadOnlyList<LineAnswer> lines, CancellationToken cancel)
+    {
+        if (isJson || client.Screen.Width is null) return;
+        var scoped = lines.Select(Identify).Where(service => service.Scope is not null).ToList();
+        foreach (var (name, scope) in scoped) _names.Add(name, scope);
+        if (scoped.Count > 0) await _names.AddListedAsync(client, cancel);
+    }
 
     /// <param name="isNearby">It is printed only because of <c>--context</c>.</param>
     public void Print(LineAnswer line, bool isNearby = false)
@@ -51,7 +65,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
 
         var time = TimeZoneInfo.ConvertTime(UnixNanoseconds.ToTime(line.ReadTime()), zone ?? TimeZoneInfo.Utc)
             .ToString($"yyyy-MM-dd'T'HH:mm:ss.fff{(zone is null ? "'Z'" : "zzz")}", CultureInfo.InvariantCulture);
-        var source = isTerminal && line.Source is [_, ..] && line.Source != line.Service ? $" {line.Source}" : "";
+        var origin = isTerminal ? NameOrigin(line) : line.Service;
         var tone = isNearby ? Tone.Plain : line.Level switch
         {
             "error" or "critical" or "fatal" => Tone.Bad,
@@ -59,7 +73,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
             _ => Tone.Heading,
         };
         client.Output.WriteLine(
-            screen.Paint(Readable.Line($"{time} {line.NodeName} {line.Service}{source}"), tone)
+            screen.Paint(Readable.Line($"{time} {line.NodeName} {origin}"), tone)
             + (line.State is "waiting" or "refused" ? screen.Paint($" [{line.State}]", Tone.Warning) : "")
             + $"{(isNearby ? '-' : ':')} {text}");
     }
@@ -102,6 +116,21 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     }
 
     public void Say(string note) => client.Errors.WriteLine(Readable.Line($"weir: {note}"));
+
+    private (string Name, string? Scope) Identify(LineAnswer line)
+    {
+        var stream = _labelSets.Of(line.Labels);
+        var name = ServiceName.FindUnit(stream)?.Value ?? line.Service;
+        return (name, ServiceScope.Find(name, stream)?.Name);
+    }
+
+    private string NameOrigin(LineAnswer line)
+    {
+        var (name, scope) = Identify(line);
+        _names.Add(name, scope);
+        var service = _names.Format(name, scope);
+        return string.IsNullOrEmpty(line.Source) || line.Source == name ? service : $"{service} {line.Source}";
+    }
 
     private static string StripColours(string line)
     {

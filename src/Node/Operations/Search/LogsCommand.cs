@@ -133,6 +133,7 @@ internal sealed class LogsCommand
         }
 
         var answer = await client.GetAsync<LinesAnswer>(PathOf(filter), cancel);
+        await printer.LearnNamesAsync(answer.Lines, cancel);
         var missing = answer.Searched.Missing.ToList();
         var entries = answer.GroupEntries();
         if (!isForward) entries.Reverse();
