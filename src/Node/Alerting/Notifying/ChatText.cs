@@ -14,15 +14,24 @@ namespace Weir.Node.Alerting.Notifying;
 internal static class ChatText
 {
     private const int AlertsShownMax = 5, OthersNamedMax = 30, LineLengthMax = 600;
+    private const int TitleServicesMax = 3, TitleNameLengthMax = 64;
+
+    private static readonly string[] ServiceLabels = [RuleLabels.Service, "service_name", "unit", "container"];
 
     private static readonly string[] SummaryNames =
         ["summary", "description", "message", AlertRule.ConditionAnnotation];
 
-    /// <summary>Contains nothing from a log line.</summary>
+    /// <summary>The state, the name and the services. Contains no free text from a log line.</summary>
     public static string CreateTitle(Notification message)
     {
         var state = message.IsFiring ? "FIRING" : message.Alerts.All(alert => alert.IsRemoved) ? "REMOVED" : "RESOLVED";
-        return $"[{(message.IsEvent ? "NEW" : state)}] {Flatten(FaultText.Cut(message.Name, 150))}";
+        var title = $"[{(message.IsEvent ? "NEW" : state)}] {Flatten(FaultText.Cut(message.Name, 150))}";
+        // A service that has recovered must not be named after FIRING.
+        var services = message.Alerts.Where(alert => alert.IsEvent || !message.IsFiring || alert.ResolvedAt == 0)
+            .Select(FindService).OfType<string>().Distinct().ToList();
+        if (services.Count == 0) return title;
+        var more = services.Count > TitleServicesMax ? " and more" : "";
+        return $"{title}: {string.Join(", ", services.Take(TitleServicesMax))}{more}";
     }
 
     /// <summary>One line with the name and the first alert's summary.</summary>
@@ -66,6 +75,18 @@ internal static class ChatText
         var bytes = Encoding.UTF8.GetBytes(text);
         return bytes.Length <= bytesMax ? text
             : Encoding.UTF8.GetString(bytes, 0, bytesMax - "…"u8.Length).TrimEnd('\ufffd') + "…";
+    }
+
+    /// <summary>A rule can extract a label from a line, so only a plain name is accepted.</summary>
+    private static string? FindService(AlertRecord alert)
+    {
+        var service = ServiceLabels.Select(label => alert.Labels.GetValueOrDefault(label, "").TrimStart('/'))
+            .FirstOrDefault(IsName);
+        var project = alert.Labels.GetValueOrDefault("project", "");
+        return service is not null && IsName(project) ? $"{project}/{service}" : service;
+
+        static bool IsName(string text) => text.Length is > 0 and <= TitleNameLengthMax && text[0] != '@'
+            && text.All(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_' or '.' or '@');
     }
 
     private static List<string> ListLabels(AlertRecord alert) =>

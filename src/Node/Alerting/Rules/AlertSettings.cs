@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Expressions.LogQl;
@@ -14,6 +15,7 @@ namespace Weir.Node.Alerting.Rules;
 internal sealed class AlertSettings
 {
     public const string UrlVariable = "WEIR_NOTIFY_URL", TypeVariable = "WEIR_NOTIFY_TYPE";
+    public const string ExternalUrlVariable = "WEIR_EXTERNAL_URL";
 
     public static readonly AlertSettings None = new(null, _ => null, null);
 
@@ -26,6 +28,8 @@ internal sealed class AlertSettings
     {
         Topics = NotifyOn.Parse(getVariable(NotifyOn.Variable), Faults);
         Options = block ?? new AlertingOptions();
+        if (Options.ExternalUrl.Length == 0)
+            Options = Options with { ExternalUrl = CheckExternalUrl(getVariable(ExternalUrlVariable) ?? "") };
         // The receivers of the block have not asked for fewer messages.
         if (!Topics.HasFlag(NotifyTopics.Problems) && Options.Receivers.Count == 0)
             Options = Options with { Problems = AlertedProblems.None };
@@ -100,6 +104,14 @@ internal sealed class AlertSettings
     public IEnumerable<string> FindUnrouted(IEnumerable<AlertRecord> alerts) => alerts
         .Where(alert => alert.FiredAt > 0 && alert.Tenant.Length > 0 && !Receivers.Exists(one => one.Accepts(alert)))
         .Select(alert => alert.Name).Distinct();
+
+    /// <returns>"" if it is invalid.</returns>
+    private string CheckExternalUrl(string url)
+    {
+        if (url.Length == 0 || HttpAddress.TryParse(url, out _, out _)) return url;
+        Faults.Add(NotificationFaults.ExternalUrlInvalid.Create());
+        return "";
+    }
 
     private void AddReceiver(AlertReceiverOptions options)
     {

@@ -35,6 +35,13 @@ internal static class NotificationFaults
         Remedy = "[[write {meant}; ]]set it to a comma-separated list of problems, errors and host, and restart Weir",
     };
 
+    public static readonly FaultKind ExternalUrlInvalid = new("alert.external_url_invalid", FaultLevel.Warning)
+    {
+        Meaning = "`WEIR_EXTERNAL_URL` is not an HTTP address. Messages are sent without links.",
+        Cause = "WEIR_EXTERNAL_URL is not an http or https URL, so messages have no links",
+        Remedy = "set it to the address of the web UI, such as https://weir.example.com, and restart Weir",
+    };
+
     public static readonly FaultKind BodyInvalid = new("alert.body_invalid", FaultLevel.Warning)
     {
         Meaning = "The `body` template of a receiver is invalid, or fails on an alert.",
