@@ -43,10 +43,16 @@ read_rows() {
   fi
 }
 has_rows() { read_rows | grep -o 'row-[0-9]*' | cut -d - -f 2 | sort -n | diff - <(seq "$1") | head -5; }
+has_own_log_once() {
+  weir logs component=weir job=docker msg=listening && [ "$(weir logs msg=listening | wc -l)" = 1 ]
+}
 has_samples() { get 'prometheus:9090/api/v1/query?query=up' | grep '"value"'; }
 
 talker=$COMPOSE_PROJECT_NAME-talker
-if [ "$example" != fleet ]; then
+if [ "$example" = standalone ]; then
+  collector=weir
+  eval "$(sed -n "/^weir() {/,/^}/{s/weir-weir-1/$COMPOSE_PROJECT_NAME-weir-1/;p}" "$source/docs/compose.md")"
+elif [ "$example" != fleet ]; then
   collector=weir
   weir() { docker compose exec -T weir weir "$@"; }
 else
@@ -75,6 +81,7 @@ compose up --build -d
 docker run -d --name "$talker" --network "${COMPOSE_PROJECT_NAME}_default" "$box" sleep 3600 > /dev/null
 say 1 100
 await has_rows 100
+[ "$example" != standalone ] || await has_own_log_once
 if [ "$example" = standalone ]; then # continues with a configuration file, as in docs/compose.md
   weir config export > "$work/config.alloy"
   sed "s|- run$|&\n      - /etc/weir/config.alloy|; s|^    volumes:|&\n      - $work/config.alloy:/etc/weir/config.alloy:ro|" compose.yaml > "$work/own.yaml"

@@ -14,16 +14,22 @@ internal static class BuiltInConfiguration
     /// <param name="store">Push URL of the node's own store; null on a host, whose writers have the endpoints.</param>
     /// <param name="token">What the store asks for; null: nothing.</param>
     /// <param name="systemLog">From <see cref="SystemLogChoice"/>; null: none is collected.</param>
+    /// <param name="ownContainer">The id of the container whose log has the node's own log; "" for none.</param>
     public static string Compose(
         Func<string, string?> environment, Func<string, bool> exists, string? store, string? token,
-        string? systemLog = null)
+        string? systemLog = null, string ownContainer = "")
     {
         var text = new StringBuilder();
         var docker = FindDocker(environment, exists);
         if (docker is not null) text.Append(Docker.Replace("DOCKER_HOST", docker, StringComparison.Ordinal));
+        // The container's log is the better copy, because it also has the output of a crash. An engine at another
+        // address may not be the one that runs this container.
+        var readsOwnContainer = ownContainer.Length > 0 && docker == $"unix://{DockerSocket}";
+        text.Replace("OWN_RULE", readsOwnContainer ? OwnContainerRule : "").Replace("OWN_ID", ownContainer);
         if (store is null || environment("WEIR_LOKI_URL") is { Length: > 0 }) systemLog = null;
         var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
-        text.Append(Files.Replace("EXCLUDED", excluded, StringComparison.Ordinal)).Append(OwnLog);
+        text.Append(Files.Replace("EXCLUDED", excluded, StringComparison.Ordinal));
+        if (!readsOwnContainer) text.Append(OwnLog);
         if (systemLog is not null) text.Append(SystemLog.Replace("SYSTEM_LOG", systemLog, StringComparison.Ordinal));
         if (store is null) return text.Append("loki.write \"default\" { }\n").ToString();
         text.Append(environment("WEIR_LOKI_URL") is { Length: > 0 }
@@ -87,7 +93,7 @@ internal static class BuiltInConfiguration
         		source_labels = ["__meta_docker_container_label_com_docker_compose_service"]
         		regex         = "(.+)"
         		target_label  = "service"
-        	}
+        	}OWN_RULE
         }
 
         loki.source.docker "containers" {
@@ -108,6 +114,19 @@ internal static class BuiltInConfiguration
         }
 
 
+        """;
+
+    private const string OwnContainerRule =
+        """
+
+
+        	// Weir's own container. Its id changes when the container is replaced.
+        	rule {
+        		source_labels = ["__meta_docker_container_id"]
+        		regex         = "OWN_ID"
+        		target_label  = "component"
+        		replacement   = "weir"
+        	}
         """;
 
     private const string Files =

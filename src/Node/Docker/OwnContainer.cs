@@ -31,6 +31,23 @@ public static class OwnContainer
         }
     }
 
+    /// <summary>A container's log is the output of its first process. Weir's output goes elsewhere if it was started
+    /// by <c>docker exec</c>, or redirected.</summary>
+    /// <returns>The id of the container whose log has Weir's own log; "" if there is none.</returns>
+    internal static string ReadIfLogged()
+    {
+        try
+        {
+            var output = new FileInfo("/proc/self/fd/2").LinkTarget;
+            var isShared = output is not (null or "/dev/null") && output == new FileInfo("/proc/1/fd/2").LinkTarget;
+            return isShared ? Read() : "";
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
+
     /// <summary>Docker mounts <c>/etc/hostname</c> from the container's own folder, whatever cgroups are in
     /// use.</summary>
     /// <param name="mountInfo">The text of <c>/proc/self/mountinfo</c>; on the host it names other containers' folders

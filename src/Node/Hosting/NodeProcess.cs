@@ -7,6 +7,7 @@ using Weir.Node.Checking.Trials;
 using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
+using Weir.Node.Docker;
 using Weir.Node.Features;
 using Weir.Node.HostChecks;
 using Weir.Node.Migration;
@@ -260,7 +261,7 @@ internal sealed class NodeProcess(
         : reader.Read([new SourceFile(BuiltInConfiguration.Name, BuiltInConfiguration.Compose(
             Environment.GetEnvironmentVariable, _docker.CheckSocket,
             settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push").ToString(), access.OwnToken,
-            SystemLogChoice.Read(settings.StoragePath)))]);
+            SystemLogChoice.Read(settings.StoragePath), OwnContainer.ReadIfLogged()))]);
 
     private ClusterTransport OpenBroker(
         ClusterBlockOptions options, NodeIdentity identity, SqliteSpool spool, NodeEvents events) =>

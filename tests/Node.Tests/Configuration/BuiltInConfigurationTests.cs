@@ -20,4 +20,19 @@ public sealed class BuiltInConfigurationTests
         Assert.Equal(expected, message.Contains("container", StringComparison.Ordinal));
         Assert.Equal(expected, text.Contains("loki.source.docker", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("c0ffee", null, true, true)]
+    [InlineData("c0ffee", null, false, false)]
+    [InlineData("c0ffee", "tcp://docker.example.com:2375", true, false)]
+    [InlineData("", null, true, false)]
+    public void The_own_log_is_collected_either_from_the_container_or_directly(
+        string container, string? dockerHost, bool hasSocket, bool isFromContainer)
+    {
+        var text = BuiltInConfiguration.Compose(
+            name => name == "DOCKER_HOST" ? dockerHost : null, _ => hasSocket, null, null, ownContainer: container);
+
+        Assert.Equal(isFromContainer, text.Contains("c0ffee", StringComparison.Ordinal));
+        Assert.Equal(!isFromContainer, text.Contains("write_to", StringComparison.Ordinal));
+    }
 }
