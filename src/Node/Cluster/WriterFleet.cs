@@ -165,6 +165,7 @@ internal sealed class WriterFleet : IFleet
         _ = _journal.Tried.ContinueWith(_ => directories.Start(), TaskScheduler.Default);
         _ = _sync.Ready.ContinueWith(_ => _hosts.NoteReady(), TaskScheduler.Default);
         loops.Start("decisions", _sync.LoadAsync);
+        loops.Start("inventory", _hosts.RunAsync);
         _revisions.Start(node.Participation, loops.Start);
         loops.Start("other writers", peers.RunAsync);
         loops.Start("peer addresses", _peerWatch.RunAsync);
@@ -178,6 +179,7 @@ internal sealed class WriterFleet : IFleet
 
     public async ValueTask LeaveAsync()
     {
+        _hosts.RecordBacklogs();
         var hasLines = _members?.Find(_member.Id) is { } self && HostInventory.HasLines(self);
         if (_known.Leave(hasLines) is { } left) _goodbye = _sync.PublishAsync([left]);
         await StopServingAsync();

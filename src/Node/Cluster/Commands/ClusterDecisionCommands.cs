@@ -27,10 +27,12 @@ internal static class ClusterDecisionCommands
                 foreach (var host in await client.GetAsync<List<EnrolledHost>>(Path, cancel))
                 {
                     var state = host.IsRevoked ? new Cell("revoked", Tone.Bad) : "enrolled";
+                    // A pipe gets plain values, which scripts parse.
+                    var bound = host.IsLowerBound && client.Screen.Width is not null ? "≥ " : "";
                     table.Add(
                         host.Name, host.Id, state, $"{host.Since:u}", host.Status ?? "-",
-                        host.LastSeen is { } seen ? $"{seen:u}" : "-",
-                        host.BacklogBytes > 0 ? Readable.Bytes(host.BacklogBytes)
+                        host.LastSeen is { } seen ? $"{bound}{seen:u}" : "-",
+                        host.BacklogBytes > 0 ? bound + Readable.Bytes(host.BacklogBytes)
                             : host.HasUndeliveredData ? "other data" : "-");
                 }
 

@@ -5,9 +5,10 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <param name="Status">alive, stopped, missing, retired or unknown. Null from a writer of release 0.2.</param>
 /// <param name="BacklogBytes">Compressed, at its last report.</param>
 /// <param name="HasUndeliveredData">It has a backlog, or it left dead letters, held lines or lag behind.</param>
+/// <param name="IsLowerBound">Applies to the time when it was last seen, and to the backlog.</param>
 internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
-    DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false);
+    DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false, bool IsLowerBound = false);
 
 /// <param name="Matched">Hosts that match the filter, on all pages.</param>
 internal sealed record HostPage(IReadOnlyList<EnrolledHost> Hosts, int Offset, int Matched);

@@ -10,16 +10,22 @@ namespace Weir.Node.Cluster.Writers;
 /// those of others, and brings them back at a start.</summary>
 /// <remarks>Decisions are in force without it. When its database fails it stops, is started again, and stores what it
 /// has missed.</remarks>
-internal sealed class DecisionJournal(string id, Decisions decisions, JournalHealth health) : UntypedPersistentActor
+internal sealed class DecisionJournal(string id, Decisions decisions, JournalHealth health)
+    : UntypedPersistentActor, IWithTimers
 {
-    /// <summary>Events between two snapshots, and so about the most that a start replays.</summary>
+    /// <summary>Decisions between two snapshots, and so about the most that a start replays.</summary>
     public const int SnapshotEvery = 10_000;
 
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(15);
 
+    /// <summary>The backlog reports of one round arrive one by one.</summary>
+    private static readonly TimeSpan GatherFor = TimeSpan.FromSeconds(1);
+
     private readonly IActorRef _self = Context.Self;
     private readonly Dictionary<string, ClusterDecision> _stored = [];
+    private readonly Dictionary<string, ClusterDecision> _reports = []; // by subject; they wait for a shared event
+    private long _reportsSinceSnapshot;
     private long _snapshotAt; // the sequence number of the last attempt
     private long _keptAt; // and of the last snapshot that is stored
     private int _pending; // events that are being written
@@ -28,6 +34,10 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     public sealed record Flush : INoSerializationVerificationNeeded;
 
     private sealed record Queued(Flush Flush) : INoSerializationVerificationNeeded;
+
+    private sealed record StoreReports : INoSerializationVerificationNeeded;
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public override string PersistenceId => id;
 
@@ -43,6 +53,10 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
             case ClusterDecision decision:
                 if (IsNews(decision)) _stored[Decisions.SubjectOf(decision)] = decision;
                 decisions.Merge(decision);
+                break;
+            case ClusterDecisions reports:
+                _reportsSinceSnapshot += reports.Decisions.Count;
+                foreach (var decision in reports.Decisions) OnRecover(decision);
                 break;
             case SnapshotOffer { Snapshot: ClusterDecisions snapshot } offer:
                 _keptAt = _snapshotAt = offer.Metadata.SequenceNr;
@@ -64,13 +78,10 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
         switch (message)
         {
             case ClusterDecision decision when IsNews(decision):
-                _stored[Decisions.SubjectOf(decision)] = decision;
-                _pending++;
-                PersistAsync(decision, _ =>
-                {
-                    health.NoteStored();
-                    if (--_pending == 0) SnapshotIfDue();
-                });
+                Store(decision);
+                break;
+            case StoreReports:
+                WriteReports();
                 break;
             case SaveSnapshotSuccess saved:
                 DeleteUpTo(_keptAt);
@@ -83,6 +94,7 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
                 break;
             case Queued(var flush):
                 var asker = Sender;
+                WriteReports();
                 DeferAsync(flush, _ => asker.Tell(flush));
                 break;
             default: Unhandled(message); break;
@@ -106,9 +118,48 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
         base.PostStop();
     }
 
+    private void Store(ClusterDecision decision)
+    {
+        var subject = Decisions.SubjectOf(decision);
+        var isReport = BacklogReports.IsUpdate(decision, _stored.GetValueOrDefault(subject));
+        _stored[subject] = decision;
+        if (!isReport)
+        {
+            Write(decision);
+            return;
+        }
+
+        // An outage changes the backlogs of all hosts at once.
+        _reports[subject] = decision;
+        if (!Timers.IsTimerActive(nameof(StoreReports))) ScheduleReports(GatherFor);
+    }
+
+    private void WriteReports()
+    {
+        if (_reports.Count == 0) return;
+        Write(new ClusterDecisions { Decisions = { _reports.Values } });
+        _reportsSinceSnapshot += _reports.Count;
+        _reports.Clear();
+        ScheduleReports(BacklogReports.StoreEvery);
+    }
+
+    private void ScheduleReports(TimeSpan delay) =>
+        Timers.StartSingleTimer(nameof(StoreReports), new StoreReports(), delay);
+
+    private void Write(object journalEvent)
+    {
+        _pending++;
+        PersistAsync(journalEvent, _ =>
+        {
+            health.NoteStored();
+            if (--_pending == 0) SnapshotIfDue();
+        });
+    }
+
     private void SnapshotIfDue()
     {
-        if (LastSequenceNr - _snapshotAt < SnapshotEvery) return;
+        if (LastSequenceNr - _snapshotAt + _reportsSinceSnapshot < SnapshotEvery) return;
+        _reportsSinceSnapshot = 0;
         _snapshotAt = LastSequenceNr;
         RemoveExpired();
         SaveSnapshot(new ClusterDecisions { Decisions = { _stored.Values } });

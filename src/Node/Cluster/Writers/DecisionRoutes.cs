@@ -58,7 +58,8 @@ internal sealed class DecisionRoutes(
         var since = decision.Enrolled is { JoinedAtMs: > 0 } record ? record.JoinedAtMs : decision.AtMs;
         return new EnrolledHost(
             host.Id, host.Name, decision.Revoked is not null, DateTimeOffset.FromUnixTimeMilliseconds(since),
-            HostInventory.GetName(host.Status), host.LastSeen, host.BacklogBytes, host.HasUndeliveredData);
+            HostInventory.GetName(host.Status), host.LastSeen, host.BacklogBytes, host.HasUndeliveredData,
+            host.IsLowerBound);
     }
 
     private List<EnrolledHost> FindHosts(string wanted) => DescribeInOrder(Records.Where(record =>

@@ -24,6 +24,9 @@ internal sealed record InventoryHost(
     /// <summary>The <see cref="LostWriter"/> is a copy of this one, and is named by its address.</summary>
     public bool IsBehindCopy { get; init; }
 
+    /// <summary>No writer saw it go, so it may have been seen later, and with a larger backlog.</summary>
+    public bool IsLowerBound { get; init; }
+
     public bool IsWriter { get; init; }
 
     /// <summary>Null if its release does not say.</summary>

@@ -11,7 +11,7 @@ internal sealed class HostProblems : IProblemKind
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => Problem.Create(
         GetKind(host).Create(host.IsBehindCopy ? "" : host.LostWriter ?? "")
             .With("copy", host.IsBehindCopy ? host.LostWriter : null).With("address", facts.FindWriterAddress(host.Id))
-            .WithPositive("backlog", host.BacklogBytes).With("id", host.Id)
+            .WithPositive("backlog", host.BacklogBytes).With("id", host.Id).With("is_lower_bound", host.IsLowerBound)
             .WithPositive("dead_letters", host.Remainder?.DeadLetters ?? 0)
             .WithPositive("held_lines", host.Remainder?.HeldLines ?? 0)
             .WithPositive("lag", host.Remainder?.LagSeconds ?? 0),

@@ -8,8 +8,9 @@ using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The status of every enrolled host. Changes of status are decisions, so every writer stores them; reports
-/// in between are not. A host that this writer hears is alive, whatever its record says. Any thread.</summary>
+/// <summary>The status of every enrolled host. Changes of status are decisions, so every writer stores them. Of the
+/// reports in between, only overdue data is stored. A host that this writer hears is alive, whatever its record says.
+/// Any thread.</summary>
 internal sealed class HostInventory : IHostInventory
 {
     private const int KeepingUpMsMax = 5000;
@@ -130,12 +131,14 @@ internal sealed class HostInventory : IHostInventory
             return new(record.Id, record.Name, HostStatus.Alive, live.LastSeen + live.Age, SumBacklog(live));
         DateTimeOffset? seen =
             record.LastSeenMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(record.LastSeenMs) : null;
+        var isLowerBound = member is null && record.Status == HostStatus.Alive;
         if (FindLostWriter(record, member) is { } writer)
         {
-            var backlog = member is null ? 0 : SumBacklog(member);
+            var backlog = member is null ? record.BacklogBytes : SumBacklog(member);
             return new(record.Id, record.Name, HostStatus.Unknown, member?.LastSeen ?? seen, backlog)
             {
                 LostWriter = writer, IsBehindCopy = FindCopy() is not null, Tenants = record.GrantedTenants,
+                IsLowerBound = isLowerBound,
             };
         }
 
@@ -147,7 +150,7 @@ internal sealed class HostInventory : IHostInventory
         return new(record.Id, record.Name, status, seen, record.BacklogBytes)
         {
             Remainder = record.Remainder, HasStore = record.HasHasStore ? record.HasStore : null,
-            Tenants = record.GrantedTenants,
+            Tenants = record.GrantedTenants, IsLowerBound = isLowerBound,
         };
     }
 
@@ -178,13 +181,14 @@ internal sealed class HostInventory : IHostInventory
 
             var status = member.IsLive ? HostStatus.Alive
                 : member.Condition == MemberCondition.Left ? HostStatus.Stopped : HostStatus.Missing;
+            var reported = member.IsLive ? BacklogReports.SumOverdue(member.State) : SumBacklog(member);
             var record = new HostRecord(before)
             {
                 Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
                 LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(), KeyFingerprint = member.State.KeyFingerprint,
-                BacklogBytes = Math.Max(last?.BacklogBytes ?? (member.IsLive ? 0 : SumBacklog(member)), 0),
+                BacklogBytes = Math.Max(last?.BacklogBytes ?? reported, 0),
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
-                Remainder = member.IsLive ? null : HostRemainders.Find(member.State, last),
+                Remainder = HostRemainders.Find(member.State, last),
             };
             record.ClearHasStore();
             if (member.State.HasHasStore) record.HasStore = member.State.HasStore;
@@ -193,6 +197,29 @@ internal sealed class HostInventory : IHostInventory
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
             if (IsNews(record, before, isLastWord: last is not null)) Decide(record, decision);
             else if (before.Status is HostStatus.Stopped or HostStatus.Retired) _members?.Dismiss(member.Id);
+        }
+    }
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await Task.Delay(BacklogReports.StoreEvery, _time, cancel);
+            RecordBacklogs();
+        }
+    }
+
+    /// <summary>Updates the records of the running hosts whose overdue data has appeared, changed or cleared.</summary>
+    public void RecordBacklogs()
+    {
+        foreach (var member in _members?.All ?? [])
+        {
+            if (member.Condition != MemberCondition.Alive) continue;
+            lock (_gate)
+            {
+                var updated = BacklogReports.Update(_decisions.Find($"host/{member.Id}"), member);
+                if (updated is not null) _decisions.Merge(updated);
+            }
         }
     }
 
@@ -242,10 +269,9 @@ internal sealed class HostInventory : IHostInventory
     }
 
     /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
-    private static long SumBacklog(Member member) => member.State.Lanes
+    private static long SumBacklog(Member member) => BacklogReports.Sum(member.State.Lanes
         .Where(lane => member.Condition != MemberCondition.Left || !LaneStates.IsHealthy(LaneStates.Parse(lane.State))
-            || lane.OldestAgeMs > KeepingUpMsMax)
-        .Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
+            || lane.OldestAgeMs > KeepingUpMsMax));
 
     /// <summary>Only a host that is not expected back, and that left no data behind, retires by itself.</summary>
     private bool IsRetiring(HostRecord record, HostStatus status) =>

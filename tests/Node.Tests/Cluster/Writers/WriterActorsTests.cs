@@ -105,14 +105,31 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         await RecoveredAsync(restarted.Health);
         Assert.Equal(
             first.Decisions.All.OrderBy(Decisions.SubjectOf), restarted.Decisions.All.OrderBy(Decisions.SubjectOf));
+    }
 
-        long Query(string selection)
+    [Fact]
+    public async Task The_backlog_reports_of_many_hosts_share_an_event_and_come_back()
+    {
+        const int Hosts = 50;
+        var first = Start("one");
+        await RecoveredAsync(first.Health);
+
+        for (var i = 0; i < 2 * Hosts; i++)
         {
-            using var database = new SqliteConnection($"Data Source={_folder}/one/cluster/decisions.db");
-            database.Open();
-            using var command = new SqliteCommand($"select {selection}", database);
-            return (long)command.ExecuteScalar()!;
+            first.Decisions.Decide(new ClusterDecision
+            {
+                Enrolled = new() { Id = $"{i % Hosts}", Status = HostStatus.Alive, BacklogBytes = i / Hosts },
+            });
         }
+
+        await AwaitAssertAsync(() => Assert.True(Query("count(*) from journal") > Hosts), Signals.Patience);
+        await first.Journal.Ask(new DecisionJournal.Flush(), Signals.Patience);
+        var restarted = Start("one");
+        await RecoveredAsync(restarted.Health);
+
+        // On a busy machine, the timer can part the round.
+        Assert.InRange(Query("count(*) from journal"), Hosts + 1, Hosts + 2);
+        Assert.Equal(Hosts, restarted.Decisions.All.Sum(decision => decision.Enrolled.BacklogBytes));
     }
 
     [Fact]
@@ -178,6 +195,14 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     {
         await health.Tried.WaitAsync(Signals.Patience);
         await AwaitAssertAsync(() => Assert.Null(health.Trouble), Signals.Patience);
+    }
+
+    private long Query(string selection)
+    {
+        using var database = new SqliteConnection($"Data Source={_folder}/one/cluster/decisions.db");
+        database.Open();
+        using var command = new SqliteCommand($"select {selection}", database);
+        return (long)command.ExecuteScalar()!;
     }
 
     private Writer Start(string name)

@@ -307,7 +307,7 @@ public sealed class HostInventoryTests
         return writer;
     }
 
-    private sealed class Writer
+    internal sealed class Writer
     {
         private const long HostStartedAt = 1;
 
@@ -341,14 +341,14 @@ public sealed class HostInventoryTests
 
         public void Hear(
             long backlog = 0, string role = NodeSelf.Agent, long deadLetters = 0, long readLagMs = 0,
-            Fault? fault = null)
+            Fault? fault = null, long ageMs = 0)
         {
             var state = new NodeState
             {
                 Name = "web-1", Roles = { role }, Ledger = Ledger, ReadLagMs = readLagMs,
-                Lanes = { new Protocol.Cluster.LaneState { State = "retrying", BacklogBytes = backlog } },
                 Spool = new SpoolState { IsHealthy = true, DeadLetters = deadLetters },
             };
+            state.Lanes.Add([new() { State = "retrying", BacklogBytes = backlog, OldestAgeMs = ageMs }]);
             if (fault is not null) state.Faults.Add(FaultMessages.Write(fault, "loki.source.file.app"));
             _members.Take(new NodeMessage { From = "h", StartedAtMs = HostStartedAt, State = state }, 100);
         }

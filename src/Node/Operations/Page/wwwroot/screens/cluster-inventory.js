@@ -7,7 +7,7 @@ import { Pager } from './cluster-pager.js';
 
 /**
  * @typedef {{ id: string, name: string, status: string, is_revoked: boolean, last_seen: string | null,
- *   backlog_bytes: number, has_undelivered_data?: boolean }} Host
+ *   backlog_bytes: number, has_undelivered_data?: boolean, is_lower_bound?: boolean }} Host
  */
 
 const pageSize = 25;
@@ -26,6 +26,16 @@ export function stateOf({ status, is_revoked: isRevoked, backlog_bytes: backlog,
   return ['plain', 'Unknown'];
 }
 
+/** @param {Host} host */
+function describeLastSeen({ status, last_seen: lastSeen, is_lower_bound: isLowerBound }) {
+  if (status === 'alive') return 'now';
+  return lastSeen ? `${ago(lastSeen)}${isLowerBound ? ' or later' : ''}` : '–';
+}
+
+/** @param {Host} host */
+const describeBacklog = ({ backlog_bytes: backlog, is_lower_bound: isLowerBound }) =>
+  (backlog > 0 ? `${bytes(backlog)}${isLowerBound ? ' or more' : ''}` : '–');
+
 /** @type {[string, (host: Host) => unknown, string?][]} */
 const columns = [
   ['Host', host => html`<b>${host.name}</b><small>${host.id}</small>`, 'wide'],
@@ -33,8 +43,8 @@ const columns = [
     const [mood, text] = stateOf(host);
     return html`<${State} mood=${mood}>${text}<//>`;
   }],
-  ['Last seen', host => (host.status === 'alive' ? 'now' : host.last_seen ? ago(host.last_seen) : '–'), 'number'],
-  ['Backlog', host => (host.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–'), 'number'],
+  ['Last seen', describeLastSeen, 'number'],
+  ['Backlog', describeBacklog, 'number'],
 ];
 
 /** @param {Host} host */

@@ -1,0 +1,60 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Decides what the record of a running host says about its undelivered data. If the host dies together with
+/// its writers, nothing else is known of that data.</summary>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal static class BacklogReports
+{
+    public static readonly TimeSpan StoreEvery = TimeSpan.FromSeconds(15);
+
+    /// <summary>Younger data is in transit, which a healthy fleet always has.</summary>
+    private const int TransitMsMax = 30_000;
+
+    /// <summary>In an outage, every report of every host has a new size. Smaller changes than this are not stored.
+    /// </summary>
+    private const double ChangeMin = 0.1;
+
+    /// <returns>The whole backlog if some of it is overdue; otherwise 0.</returns>
+    public static long SumOverdue(NodeState state) =>
+        state.Lanes.Any(lane => lane.BacklogBytes > 0 && lane.OldestAgeMs > TransitMsMax) ? Sum(state.Lanes) : 0;
+
+    public static long Sum(IEnumerable<LaneState> lanes) =>
+        lanes.Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
+
+    /// <returns>The record with the host's latest report; null if it needs no update.</returns>
+    public static ClusterDecision? Update(ClusterDecision? stored, Member host)
+    {
+        if (stored?.Enrolled is not { Status: HostStatus.Alive } before) return null;
+        if (before.StartedAtMs != host.StartedAt.ToUnixTimeMilliseconds()) return null;
+
+        var backlog = SumOverdue(host.State);
+        var remainder = HostRemainders.Find(host.State, last: null);
+        var isChanged = Differs(before.BacklogBytes, backlog)
+            || Differs(before.Remainder?.DeadLetters ?? 0, remainder?.DeadLetters ?? 0)
+            || Differs(before.Remainder?.LagSeconds ?? 0, remainder?.LagSeconds ?? 0);
+        if (!isChanged) return null;
+
+        var record = new HostRecord(before)
+        {
+            BacklogBytes = backlog, Remainder = remainder, LastSeenMs = host.LastSeen.ToUnixTimeMilliseconds(),
+        };
+        // One millisecond later, so that it loses against a goodbye that another writer has recorded meanwhile.
+        return new ClusterDecision { AtMs = stored.AtMs + 1, Enrolled = record };
+    }
+
+    /// <summary>Whether a decision differs from the stored one only as a result of <see cref="Update"/> does.</summary>
+    public static bool IsUpdate(ClusterDecision decision, ClusterDecision? stored)
+    {
+        if (decision.Enrolled is not { Status: HostStatus.Alive } record || stored?.Enrolled is null) return false;
+        return record.Equals(new HostRecord(stored.Enrolled)
+        {
+            BacklogBytes = record.BacklogBytes, Remainder = record.Remainder, LastSeenMs = record.LastSeenMs,
+        });
+    }
+
+    private static bool Differs(long stored, long reported) => Math.Abs(reported - stored) > stored * ChangeMin;
+}
