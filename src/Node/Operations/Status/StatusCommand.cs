@@ -61,10 +61,10 @@ internal static class StatusCommand
 
     private static async Task<int> CheckAsync(AdminClient client, bool errorsOnly, CancellationToken cancel)
     {
-        var overview = await client.GetOverviewAsync(cancel);
+        var check = new StatusCheck(errorsOnly ? ProblemLevel.Error : ProblemLevel.Warning, TimeProvider.System);
+        var overview = await check.ReadAsync(client.GetOverviewAsync, cancel);
         ProblemText.Print(overview, client.Screen);
-        return overview.Level >= (errorsOnly ? ProblemLevel.Error : ProblemLevel.Warning)
-            ? ExitCodes.Failed : ExitCodes.Done;
+        return check.GetExitCode(overview);
     }
 
     private static async Task<int> PrintTreeAsync(AdminClient client, CancellationToken cancel)

@@ -25,6 +25,10 @@ public sealed record ClusterOverview(
     /// <summary>Rates and backlog by signal. Null from a node of 0.3.0.</summary>
     public IReadOnlyList<SignalTraffic>? Signals { get; init; }
 
+    /// <summary>The writer has just started, and has not heard from all nodes that it last knew as alive. Problems
+    /// may be missing.</summary>
+    public bool IsSettling { get; init; }
+
     /// <summary>Before identical problems are merged and the list is cut.</summary>
     internal IReadOnlyList<Problem> AllProblems { get; init; } = [];
 
@@ -67,6 +71,7 @@ public sealed record ClusterOverview(
                 : new CountedLines(lines.Since, lines.Until, lines.AddUp()) { Signals = lines.Signals },
             Signals = SignalTraffic.Sum(facts, waiting),
             AllProblems = problems,
+            IsSettling = facts.IsSettling,
             Notes = Present(
             [
                 .. StormAdvice.FindNotes(facts, problems), .. ComponentProblems.FindNotes(facts),
