@@ -22,6 +22,10 @@ internal sealed class NotificationRelay(
     private static readonly TimeSpan PostWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Transit = TimeSpan.FromSeconds(1);
 
+    /// <summary>A writer whose receiver has not answered by then asks for the time that a direct message gets.
+    /// </summary>
+    private static readonly TimeSpan ExtendAfter = TimeSpan.FromSeconds(3);
+
     /// <summary>A command waits for 100 s.</summary>
     private static readonly TimeSpan TestWithin = TimeSpan.FromSeconds(90);
 
@@ -75,7 +79,7 @@ internal sealed class NotificationRelay(
         var answer = new RelayAnswer();
         try
         {
-            if (Interlocked.Increment(ref _served) <= ServedMax) answer = await ServeAsync(message, cancel);
+            if (Interlocked.Increment(ref _served) <= ServedMax) answer = await ServeAsync(writer, message, cancel);
         }
         catch (OperationCanceledException)
         {
@@ -88,8 +92,9 @@ internal sealed class NotificationRelay(
         }
     }
 
-    private async Task<RelayAnswer> ServeAsync(RelayMessage request, CancellationToken cancel)
+    private async Task<RelayAnswer> ServeAsync(string writer, RelayMessage request, CancellationToken cancel)
     {
+        if (request.HasExtend) return new RelayAnswer { IsDone = TryExtend(request.Extend) };
         if (request.Test) return new RelayAnswer { IsDone = true, Tested = { await TestHereAsync(cancel) } };
         var receiver = getSettings().Receivers.Find(own => own.Identity == request.Receiver);
         if (receiver is null) return new RelayAnswer();
@@ -106,12 +111,31 @@ internal sealed class NotificationRelay(
         var message = new Notification(post.Alerts, post.ExternalUrl, post.NowMs) { IsFiring = post.IsFiring };
         using var late = new CancellationTokenSource(PostWithin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancel);
-        var (failure, retryAfter) = await client.SendAsync(receiver, message, either.Token);
+        var extended = new Deadline(time, IReceiverClient.SendWithin);
+        var sending = client.SendAsync(receiver, message, either.Token);
+        await Task.WhenAny(sending, Task.Delay(ExtendAfter, time, cancel));
+        if (!sending.IsCompleted)
+        {
+            // Without the evaluator's consent, a late message could overtake those that it sends on another path.
+            var extension = new RelayMessage { Extend = request.Id };
+            var consent = await AskAsync(writer, extension, PostWithin - ExtendAfter, cancel);
+            var left = extended.Left;
+            if (consent is not null && left > TimeSpan.Zero) late.CancelAfter(left);
+        }
+
+        var (failure, retryAfter) = await sending;
         return new RelayAnswer
         {
             IsDone = true, Failure = failure is null ? null : FaultMessages.Write(failure),
             RetryAfterMs = (long)retryAfter.TotalMilliseconds,
         };
+    }
+
+    private bool TryExtend(ulong id)
+    {
+        if (!_pending.TryGetValue(id, out var pending)) return false;
+        pending.IsExtended = true;
+        return true;
     }
 
     private async Task<RelayAnswer?> AskAsync(
@@ -122,6 +146,8 @@ internal sealed class NotificationRelay(
         try
         {
             if (await send(writer, request)) await pending.Answered.WaitAsync(within + Transit, time, cancel);
+            if (pending.Answer is null && pending.IsExtended)
+                await pending.Answered.WaitAsync(IReceiverClient.SendWithin - PostWithin, time, cancel);
             return pending.Answer?.IsDone == true ? pending.Answer : null;
         }
         finally
@@ -135,5 +161,7 @@ internal sealed class NotificationRelay(
         public Signal Answered { get; } = new();
 
         public RelayAnswer? Answer { get; set; }
+
+        public bool IsExtended { get; set; }
     }
 }

@@ -45,6 +45,9 @@ internal sealed class ReceiverNetwork
 
     public List<(int Writer, Notification Message)> Arrived { get; } = [];
 
+    /// <summary>How long the receiver takes to answer a message that has arrived.</summary>
+    public TimeSpan ResponseTime { get; set; }
+
     public List<RelayMessage> Exchanged { get; } = [];
 
     private bool Send(int from, int to, RelayMessage message)
@@ -70,6 +73,7 @@ internal sealed class ReceiverNetwork
             var error = await OpenAsync(IReceiverClient.SendWithin, cancel);
             if (error is not null) return new(AlertFaults.ReceiverFailing.Create(receiver.Name).With("error", error));
             network.Arrived.Add((writer, message));
+            await Task.Delay(network.ResponseTime, network._time, cancel);
             return default;
         }
 

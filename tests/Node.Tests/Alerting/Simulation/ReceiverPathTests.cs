@@ -72,6 +72,21 @@ public sealed class ReceiverPathTests(ITestOutputHelper output)
         Assert.DoesNotContain("hook-secret", string.Concat(network.Exchanged), StringComparison.Ordinal);
     });
 
+    [Theory]
+    [InlineData(4)]
+    [InlineData(12)]
+    [InlineData(29)]
+    public void A_slow_receiver_gets_a_relayed_message_once(int seconds) => Play(1, async (fleet, network, tick) =>
+    {
+        network.Egress[0] = PathBreak.Refuses;
+        network.ResponseTime = TimeSpan.FromSeconds(seconds);
+
+        fleet.Write(0, ["error"]);
+        for (var second = 0; second < 200; second++) await tick();
+
+        Assert.Equal([true, false], network.Arrived.Select(sent => sent.Message.IsFiring));
+    });
+
     private static IEnumerable<Change> ListArrived(ReceiverNetwork network) =>
         network.Arrived.Select(sent => new Change(sent.Message.Tenant, sent.Message.IsFiring));
 
