@@ -1,5 +1,6 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -10,6 +11,9 @@ namespace Weir.Routing.Cluster.Overview;
 /// <summary>Finds lanes that do not deliver, or whose endpoint refuses entries.</summary>
 internal sealed class LaneProblems : IProblemKind
 {
+    /// <summary>A lower budget would also demote ordinary labels, such as the level.</summary>
+    private const int HostBudgetMin = 10;
+
     /// <summary>A failure that lasts is an error; every restart of an endpoint is one of moments.</summary>
     private static readonly TimeSpan RetriesMax = TimeSpan.FromMinutes(1);
 
@@ -92,7 +96,21 @@ internal sealed class LaneProblems : IProblemKind
     /// </summary>
     private static Fault AddGuardFacts(Fault fault, ClusterFacts facts, LaneView lane, bool hasWriters) => fault
         .With("has_writers", hasWriters || facts.HasBroker).With("needs_alloy", facts.RunsPromtailFile(lane.Node))
-        .With("keeps_labels", facts.HasBroker);
+        .With("keeps_labels", facts.HasBroker).WithPositive("budget", ShareBudget(facts, lane));
+
+    /// <summary>Loki counts the streams of all hosts together, so they have to share the guard's default budget.
+    /// </summary>
+    /// <returns>0 unless several hosts send for the lane's tenant.</returns>
+    private static int ShareBudget(ClusterFacts facts, LaneView lane)
+    {
+        var writers = facts.Shown.Where(member => member.IsWriter).Select(member => member.Id);
+        // With RabbitMQ, the lanes of the agents lead to the broker.
+        var hosts = facts.Lanes
+            .Where(other => other.Id == lane.Id
+                || (other.Destination == lane.Destination && other.Key.Tenant == lane.Key.Tenant))
+            .Select(other => other.Node).Except(writers).Count();
+        return hosts > 1 ? Math.Max(new CardinalityOptions().ValuesMax / hosts, HostBudgetMin) : 0;
+    }
 
     private static string DescribeImpact(LaneView lane, long backlogBytes, TimeSpan oldest)
     {

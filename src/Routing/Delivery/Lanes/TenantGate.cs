@@ -128,7 +128,11 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
         var wait = TimeSpan.FromMilliseconds(Math.Ceiling((needed - _tokens) / rate * 1000));
         if (wait > WaitMax) wait = WaitMax;
         if (wait < ShownAfter) return new PushTurn(wait, LaneState.Throttled);
-        var limit = $"limited to {_limits.RateBytes} bytes per second by tenant_limits, shared by {_sharers} writers";
-        return new(wait, LaneState.Throttled, EndpointFaults.RateLimited.Create().With(LaneErrors.Answer, limit));
+        var isCapped = Decided is not null;
+        var origin = isCapped ? "`weir cluster limit`" : "tenant_limits";
+        var limit = $"limited to {_limits.RateBytes} bytes per second by {origin}, shared by {_sharers} writers";
+        var fault = EndpointFaults.RateLimited.Create().With(LaneErrors.Answer, limit)
+            .With("capped_tenant", isCapped ? PushedAs : null);
+        return new(wait, LaneState.Throttled, fault);
     }
 }

@@ -113,9 +113,11 @@ internal static class EndpointFaults
 
     public static readonly FaultKind RateLimited = new("endpoint.rate_limited", FaultLevel.Warning)
     {
-        Meaning = "A rate limit of the endpoint, or `tenant_limits`, has delayed the lane by more than a minute.",
+        Meaning = "A rate limit of the endpoint, `tenant_limits` or `weir cluster limit` has delayed the lane by more "
+            + "than a minute.",
         Cause = "rate limited: {answer}",
-        Remedy = "raise this tenant's rate limit, or send less with {own_filter}",
+        Remedy = "[[{capped_tenant:unless}raise this tenant's rate limit]][[remove the limit with `weir cluster limit "
+            + "{capped_tenant} 0`]], or send less with {own_filter}",
         Runbook = Late,
     };
 

@@ -66,7 +66,10 @@ internal static class RejectionFaults
         Cause = Rejected,
         Remedy = "labels create too many streams: [[{needs_alloy:if}" + FaultText.Convert + "]]"
             + "[[add {own_guard} { action = \"demote\" } to loki.write]]"
-            + "[[{own_guard:if}{has_writers:if} on the hosts, and reload them]]"
+            + "[[{own_guard:if}{has_writers:if} on the hosts]]"
+            + "[[{own_guard:if}; each host counts only its own values, so add the line max_values_per_label = {budget} "
+            + "to the guard (more if a host has more values of a label that your queries select by)]]"
+            + "[[{own_guard:if}{has_writers:if}, and reload the hosts]]"
             + "[[{own_guard:if}{has_writers:unless}, and run `weir reload`]]"
             + "[[{own_guard:unless}remove resource attributes with many values in an otelcol.processor.transform]]; "
             + "[[{own_guard:if}{keeps_labels:unless}wait about 30 minutes, until Loki has freed the idle streams]]"

@@ -114,6 +114,52 @@ public sealed class FleetOverviewTests
         Assert.Equal(("clock", cause), (problem.Subject, problem.Cause));
     }
 
+    [Theory]
+    [InlineData(1, "")]
+    [InlineData(3, "33")]
+    [InlineData(50, "10")]
+    public void At_the_stream_limit_the_hosts_of_the_tenant_share_the_budget_of_a_label(int hosts, string budget)
+    {
+        Member[] members = [Node("writer"), Node("other"), .. Enumerable.Range(0, hosts).Select(i => Node($"h{i}"))];
+        members[0].State.Roles.Add(NodeSelf.Writer);
+        foreach (var member in members)
+        {
+            member.State.Lanes.Add(new LaneState
+            {
+                Destination = "loki.write.default", Endpoint = "loki", Tenant = member.Id == "other" ? "ads" : "shop",
+            });
+        }
+
+        members[^1].State.Lanes[0].RefusedLately = 1;
+        members[^1].State.Lanes[0].Fault = new FaultState { Code = "rejected.stream_limit" };
+
+        var problem = Assert.Single(Of(members).Problems);
+
+        Assert.Equal(budget, problem.Fault!["budget"]);
+        Assert.Equal(hosts > 1, problem.Remedy.Contains($"max_values_per_label = {budget}", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("shop", "weir cluster limit shop 0")]
+    [InlineData("a b", "weir cluster limit 'a b' 0")]
+    public void The_remedy_for_a_limit_of_an_operator_removes_that_limit(string tenant, string command)
+    {
+        var gate = new TenantGate(new ManualTime(), () => 1) { PushedAs = tenant, Decided = new(1, 10, 0) };
+        gate.Enter(10);
+        var (_, _, fault) = gate.Enter(10);
+        var writer = Node("writer");
+        writer.State.Lanes.Add(new LaneState
+        {
+            Destination = "loki.write.default", Endpoint = "loki", State = "throttled", BacklogFragments = 1,
+            OldestAgeMs = 600_000, Fault = LaneErrors.Write(fault!), LastError = LaneErrors.GetText(fault!),
+        });
+
+        var problem = Assert.Single(Of(writer).Problems);
+
+        Assert.Contains(command, problem.Commands!);
+        Assert.DoesNotContain("tenant_limits", problem.Cause, StringComparison.Ordinal);
+    }
+
     private static ClusterOverview Of(params Member[] members) =>
         ClusterOverview.Of(members[0].Id, members, new LanePauses(new ManualTime()), Now, null);
 
