@@ -1,6 +1,6 @@
 // Asks the node's API.
 import { useEffect, useRef, useState } from './preact.js';
-import { getToken, isTokenAssigned, root } from './session.js';
+import { getToken, hasClusterToken, isTokenAssigned, root } from './session.js';
 import { setStale } from './stale.js';
 
 // Milliseconds. A broken connection can stay silent instead of failing.
@@ -13,6 +13,14 @@ export class Refusal extends Error {
   constructor(status, text) {
     super(text);
     this.status = status;
+  }
+}
+
+/** The user is signed in to the fleet, but the route belongs to one node. */
+class NodeTokenNeeded extends Refusal {
+  constructor() {
+    super(403, 'This screen needs the token of this node, because an operator token covers only the screens of the '
+      + `fleet.${isTokenAssigned ? '' : ' To enter that token, sign out.'}`);
   }
 }
 
@@ -42,19 +50,22 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
     throw new Refusal(0, 'The node is unreachable. It may be stopped, or the network is down. Retrying.');
   }
   if (answer.ok) return answer;
-  throw await readRefusal(answer);
+  throw await readRefusal(answer, path);
 }
 
 /**
  * Weir explains a refusal in text. A proxy sends a page, a redirect to its login, or nothing.
  * @param {Response} answer
+ * @param {string} path
  */
-async function readRefusal(answer) {
+async function readRefusal(answer, path) {
   const { status, headers } = answer;
   const isPage = headers.get('Content-Type')?.startsWith('text/html');
   const message = isPage ? '' : (await answer.text()).trim();
   const isGenerated = headers.get('X-Weir-Token-Source') === 'generated';
   if (isGenerated || (message && headers.get('WWW-Authenticate')?.endsWith(' realm="weir"'))) {
+    // Every node of a fleet passes this route to a writer, so a challenge there means that the token opens nothing.
+    if (hasClusterToken() && path !== '/api/v1/tokens/self') return new NodeTokenNeeded();
     if (!isTokenAssigned) dispatchEvent(new CustomEvent('weir-locked', { detail: { message, isGenerated } }));
     return new Refusal(401, message);
   }
@@ -101,6 +112,7 @@ export function useAnswer(path, seconds = 3, read = get) {
       setStale(stop, next.failure ? answeredAt : 0);
       setState(before => ({ data: before.path === path ? before.data : null, ...next }));
       clearTimeout(timer);
+      if (next.failure instanceof NodeTokenNeeded) return; // the node would log each further attempt
       const pause = Math.max(seconds * 1000, next.failure ? 0 : took * 10);
       dueAt = Date.now() + pause;
       timer = setTimeout(refresh, pause);
