@@ -45,10 +45,13 @@ sed -i 's/^Version: .*/&+next/' "$work/next/DEBIAN/control"
 dpkg-deb --root-owner-group -Znone -b "$work/next" "$files/weir-next.deb" > /dev/null
 rm -rf "$work/next"
 
-# Its own network, so that no port of this machine is in the way. Like a real host, it may read the clock's state.
-boot() {
+make_disk() {
   mkdir "$work"/{upper,overlay}
   mount -t overlay overlay -o "lowerdir=$work/files:$root,upperdir=$work/upper,workdir=$work/overlay,volatile" "$work/root"
+}
+
+# Its own network, so that no port of this machine is in the way. Like a real host, it may read the clock's state.
+boot() {
   systemd-nspawn -q -D "$work/root" -M "weir-test-$$" --register=no --keep-unit --private-network --link-journal=no \
     ${RUNTIME:+"--bind-ro=$RUNTIME:/usr/share/dotnet"} --system-call-filter="adjtimex clock_adjtime" -b \
     < /dev/null > "$work/boot.log" 2>&1 &
@@ -66,11 +69,23 @@ boot() {
 
 inside() { nsenter -t "$init" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin ROUNDS="${ROUNDS:-3}" "$@"; }
 
+# A trial that calls reboot() exits with 75, and runs again after the next boot.
+run_trial() {
+  local boots=0 code=75
+  while [ $code = 75 ]; do
+    if [ $boots != 0 ]; then kill -RTMIN+4 "$init" && wait "$booted"; fi
+    boot
+    boots=$((boots + 1)) code=0
+    inside env BOOT=$boots python3 "/root/$1.py" || code=$?
+  done
+  return $code
+}
+
 status=0
 for trial in ${TRIALS:-$trials}; do
   began=$SECONDS
-  boot
-  inside python3 "/root/$trial.py" || status=1
+  make_disk
+  run_trial "$trial" || status=1
   shut_down
   echo "$trial took $((SECONDS - began)) s"
 done

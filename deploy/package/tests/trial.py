@@ -11,6 +11,7 @@ import urllib.request
 
 PATIENCE = 60  # seconds
 PAGE = 5000  # lines of an answer
+BOOT = int(os.environ.get("BOOT", "1"))  # 2 after the first reboot()
 
 failures = []
 
@@ -34,6 +35,26 @@ def run(*command):
         print(done.stdout)
         check(" ".join(command), False, f"exit code {done.returncode}")
     return done.stdout
+
+
+def attempt(*command):
+    """Returns the exit code and the output of a command that may fail."""
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    return done.returncode, done.stdout
+
+
+def check_refusal(name, part, *command):
+    """Expects a command to fail, and to print this text. Returns its output."""
+    code, said = attempt(*command)
+    is_refused = code != 0 and part in said
+    check(name, is_refused, "" if is_refused else said)
+    return said
+
+
+def follow_remedies(said):
+    """Runs the `sudo …` commands in a message."""
+    for command in dict.fromkeys(re.findall(r"`(sudo [^`]+)`", said)):
+        run("sh", "-c", command.replace("sudo ", ""))
 
 
 def write(path, text):
@@ -87,6 +108,11 @@ def census(name, expected, node, job):
     found = numbers()
     lost, doubled = expected - len(found), sum(found.values()) - len(found)
     check(name, lost == doubled == 0, f"{expected} lines, {lost} lost, {doubled} doubled")
+
+
+def reboot():
+    """Ends the script. Unless a check has failed, test.sh reboots the container and runs the script again."""
+    sys.exit(1 if failures else 75)
 
 
 def end():
