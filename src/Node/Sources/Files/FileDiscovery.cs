@@ -20,10 +20,14 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     /// <inheritdoc cref="GlobScanner.Stalled"/>
     public int Stalled => _scanner.Stalled;
 
+    /// <summary>The component's paths, if it can have others than those of the last scan.</summary>
+    public IEnumerable<string>? Followed { private get; set; }
+
     /// <summary>Names the globs that hang. Any thread.</summary>
     public IReadOnlyList<Fault> FindFaults() => [.. _wanted.SelectMany(glob => glob.FindFaults())];
 
-    /// <summary>A glob that hangs keeps the files of its last scan.</summary>
+    /// <summary>A glob that hangs keeps the files of its last scan. Until its first scan returns, a new glob keeps
+    /// the earlier targets that it matches.</summary>
     public async Task<FileMatches> ScanAsync(
         IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, TimeSpan ignoreOlderThan,
         LogFileSystem fileSystem, CancellationToken cancel)
@@ -34,10 +38,12 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
         _gap = await _scanner.ScanAsync(_wanted, glob => glob.Scan(youngerThan, fileSystem), cancel);
         if (_globs.Count > _wanted.Length) RemoveUnwanted();
         var matches = new FileMatches();
+        var earlier = Followed ?? _last?.Matches.Targets.Select(target => target[FileMatcher.PathLabel]);
         foreach (var (pattern, glob) in patterns.Zip(globs))
         {
-            if (glob.Result is { } result) matches.Add(pattern, result);
-            else matches.IsIncomplete = true;
+            var result = glob.Result;
+            matches.IsIncomplete |= result is null;
+            matches.Add(pattern, result ?? glob.Inherit(earlier ?? []));
         }
 
         if (_last is { } last && ReferenceEquals(last.Patterns, patterns))
@@ -83,7 +89,9 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
         var wanted = _wanted.ToHashSet();
         foreach (var (query, glob) in _globs)
         {
-            if (wanted.Contains(glob) || !_scanner.GetScan(glob).IsCompleted) continue;
+            if (wanted.Contains(glob)) continue;
+            glob.ForgetFiles();
+            if (!_scanner.GetScan(glob).IsCompleted) continue;
             _globs.Remove(query);
             glob.Dispose();
         }

@@ -168,6 +168,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var wanted = _assigned.Slots;
         _targets.AreMatched = options.FileMatch.Enabled;
         _targets.Set(_assigned.Paths);
+        _discovery.Followed = _assigned.Paths;
         Folders.Clear();
         Alloy.Label(Id, () => wanted.Select(one => KeyValuePair.Create(
             FileKeys.ReaderOf(one.Key.Path, one.Key.Slot),

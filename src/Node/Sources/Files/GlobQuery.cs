@@ -38,6 +38,23 @@ internal sealed record GlobQuery(string Path, string Exclude)
         bool IsOld(string file) =>
             youngerThan > 0 && fileSystem.TryStat(file, out var facts, out _) && facts.Modified < youngerThan;
     }
+
+    /// <summary>Chooses the matching paths among known ones, without I/O.</summary>
+    public GlobResult Filter(IEnumerable<string> paths)
+    {
+        if (Path.Length == 0) return new GlobResult();
+        try
+        {
+            var glob = GlobPattern.Parse(Path);
+            var exclude = Exclude.Length > 0 ? GlobPattern.ParseExclusion(Exclude) : null;
+            var files = paths.Where(path => glob.Matches(path) && exclude?.Matches(path) != true);
+            return new GlobResult { Glob = glob, Files = [.. files.Distinct().Order(StringComparer.Ordinal)] };
+        }
+        catch (GlobException)
+        {
+            return new GlobResult(); // its scan reports the error
+        }
+    }
 }
 
 /// <summary>One glob's part of <see cref="FileMatches"/>.</summary>

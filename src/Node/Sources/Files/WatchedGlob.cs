@@ -12,6 +12,7 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
     private readonly HangWatch _hangs = new(time);
     private volatile GlobResult? _result;
+    private GlobResult? _inherited; // only the component's loop uses it
     private long _scannedAt;
     private bool _isPostponed;
 
@@ -27,6 +28,17 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     public TimeSpan Duration { get; private set; }
 
     public IReadOnlyList<Fault> FindFaults() => _hangs.FindFaults(Path);
+
+    /// <summary>Stands in for the result until the first scan has returned.</summary>
+    /// <param name="paths">The files that were targets before this glob was configured.</param>
+    public GlobResult Inherit(IEnumerable<string> paths) => _inherited ??= query.Filter(paths);
+
+    /// <summary>It was removed while its scan hangs. If a reload restores it, its files are out of date.</summary>
+    public void ForgetFiles()
+    {
+        _result = null;
+        _inherited = null;
+    }
 
     /// <summary>Scans that hang have left no thread for it, so it is reported like them.</summary>
     public void Postpone()

@@ -87,6 +87,25 @@ public sealed class HungScanTests : IDisposable
         Assert.Empty(new GlobHealth(_time, TimeSpan.Zero).Review(matches, patterns, new([]), expectsFiles: true));
     }
 
+    [Fact]
+    public async Task A_changed_glob_keeps_the_files_that_it_matches_until_its_scan_returns()
+    {
+        foreach (var name in new[] { "nfs/a.log", "nfs/debug.log", "local/b.log" }) Create(name);
+        await ScanAsync("nfs", "local");
+        _mount.Outage = new();
+        var changed = FileSourceFixture.Target(
+            $"{_folder}/nfs/*", ("__path_exclude__", "**/debug.log"), ("job", "new"));
+
+        await ScanPatternsAsync([changed]);
+        var target = Assert.Single((await ScanPatternsAsync([changed])).Targets);
+
+        Assert.Equal(FileSourceFixture.Target($"{_folder}/nfs/a.log", ("job", "new")), target);
+        File.Delete($"{_folder}/nfs/a.log");
+        _mount.Outage.SetResult();
+        await _wake.WaitAsync(Minute).AsTask().WaitAsync(Signals.Patience);
+        Assert.Empty((await ScanPatternsAsync([changed])).Targets);
+    }
+
     private void Create(string name)
     {
         Directory.CreateDirectory(Path.GetDirectoryName($"{_folder}/{name}")!);
@@ -98,7 +117,13 @@ public sealed class HungScanTests : IDisposable
 
     private async Task<string[]> ScanAsync(params string[] folders)
     {
-        var scan = _discovery.ScanAsync(CreatePatterns(folders), TimeSpan.Zero, _mount, default);
+        var matches = await ScanPatternsAsync(CreatePatterns(folders));
+        return [.. matches.Targets.Select(target => Path.GetFileName(target["__path__"]))];
+    }
+
+    private async Task<FileMatches> ScanPatternsAsync(List<IReadOnlyDictionary<string, string>> patterns)
+    {
+        var scan = _discovery.ScanAsync(patterns, TimeSpan.Zero, _mount, default);
         await Signals.PollAsync("the scan", () =>
         {
             // Time passes only while the current thread hangs, so that a slow machine stalls no other glob.
@@ -106,7 +131,7 @@ public sealed class HungScanTests : IDisposable
                 _time.Advance(GlobScanner.StalledAfter);
             return scan.IsCompleted;
         });
-        return [.. (await scan).Targets.Select(target => Path.GetFileName(target["__path__"]))];
+        return await scan;
     }
 
     private sealed class HangingMount : LogFileSystem
