@@ -56,11 +56,11 @@ internal sealed class ReleasedNode : IAsyncDisposable
     {
         var node = new ReleasedNode(await LokiSink.StartAsync());
         node.Sink.MoodOf = moodOf;
+        // The lines have no dates, so the log counts as a copy only if it was modified before it was created.
+        var written = TimeProvider.System.GetUtcNow().UtcDateTime.AddSeconds(-0.5);
         await ZipFile.ExtractToDirectoryAsync(ArchiveOf(release), node._folder);
-        // A copy of a file is known by its bytes unless it is older, and an archive has rough times without a zone.
-        var later = File.GetLastWriteTimeUtc(node.LogFile).AddDays(1);
         await File.AppendAllLinesAsync(node.LogFile, LinesFrom(Lines));
-        File.SetLastWriteTimeUtc(node.LogFile, later);
+        File.SetLastWriteTimeUtc(node.LogFile, written);
         await node.StartAsync(program, WrittenAt.AddMinutes(10));
         return node;
     }

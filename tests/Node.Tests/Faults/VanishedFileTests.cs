@@ -141,6 +141,25 @@ public sealed class VanishedFileTests : InputTrial
         await ExpectProblemsAsync("loss.file_removed");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Provokes("file.copy_assumed")]
+    public async Task A_note_names_the_skip_in_a_fetched_log_without_dates(bool restarts)
+    {
+        await ReadFirstLineAsync();
+        if (restarts) await StopAsync();
+
+        await File.WriteAllTextAsync($"{Folder}/next", "first\nunread\n");
+        File.SetLastWriteTimeUtc($"{Folder}/next", File.GetLastWriteTimeUtc(LogPath));
+        File.Move($"{Folder}/next", LogPath, overwrite: true);
+        if (restarts) await StartAsync(Source + Pipeline());
+
+        await ExpectLineAsync("unread");
+        await ExpectOutcomeAsync("file.copy_assumed");
+        Assert.Equal(["first", "unread"], Lines);
+    }
+
     private async Task ReadFirstLineAsync()
     {
         Directory.CreateDirectory($"{Folder}/logs");
@@ -190,7 +209,7 @@ public sealed class VanishedFileTests : InputTrial
             Assert.Equal(["first", "unread"], Lines.Where(line => line.Length > 1));
             Assert.Single(Loki.Pushes.SelectMany(push => push.Entries).Select(entry => entry.Stream).Distinct());
         }
-        else if (outcome == "source.gap")
+        else if (outcome is "source.gap" or "file.copy_assumed")
         {
             await UntilAsync("the note", () => Faults.Any(fault => fault.Code == outcome && fault.Subject == LogPath));
             await StayHealthyAsync(Settled);

@@ -107,6 +107,8 @@ internal sealed class DeletedFiles(
             _forgotten++;
             var record = PathRecord.GetKey(component, path, slot);
             if (positions.Find(record) is not null) positions.Forget(record);
+            var points = ResumePoints.GetKey(component, path, slot);
+            if (positions.Find(points) is not null) positions.Forget(points);
         }
     }
 

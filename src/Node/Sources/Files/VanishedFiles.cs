@@ -48,7 +48,9 @@ internal sealed class VanishedFiles(
         foreach (var record in missing)
         {
             var reader = FileKeys.GetReader(record);
-            if (PathRecord.Parse(record) is { } stored && known[reader].Any(IsLeftOver))
+            var isNeeded = known[reader].Any(IsLeftOver);
+            if (isNeeded && record.Source == ResumePoints.GetKey(component, reader.Path, reader.Slot)) continue;
+            if (isNeeded && PathRecord.Parse(record) is { } stored)
                 vanished.Add(new FormerTarget(reader, stored.Labels));
             else positions.Forget(record.Source);
         }

@@ -193,6 +193,15 @@ internal static class FileFaults
         Remedy = "if it is a copy, add it to the targets, and name future copies like app.log.1",
     };
 
+    public static readonly FaultKind CopyAssumed = new("file.copy_assumed", FaultLevel.Note)
+    {
+        Meaning = "A file was replaced by one that starts with the same lines. Only its preserved modification time "
+            + "shows that it is a copy, as rsync makes them. The note lasts an hour.",
+        Cause = "{subject} was replaced by a copy, whose first {bytes:bytes} equal the old file and were skipped",
+        Remedy = "no action is needed for a fetched log; if a job prints these lines again in each run, put the time "
+            + "in its first line",
+    };
+
     public static readonly FaultKind RotatedUnreadable = new("file.rotated_unreadable", FaultLevel.Warning)
     {
         Meaning = "A file that was rotated before Weir could read it cannot be opened or decompressed. The warning "

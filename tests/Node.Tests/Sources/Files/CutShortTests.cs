@@ -28,22 +28,6 @@ public sealed class CutShortTests
         Assert.Equal(0, files.Counter("weir_source_file_truncations_total", "a.log"));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_file_that_loses_its_end_while_it_is_read_is_read_on_at_its_end(bool inotify)
-    {
-        await using var files = await ReadAsync(inotify);
-
-        var size = CutTo(files, 0.7);
-        await files.UntilDurableAsync("a.log", size);
-        files.Write("a.log", "\nnew\n");
-        await files.Receiver.UntilLineAsync("new");
-
-        Assert.Equal(Lines + 1, files.Receiver.Texts.Count(line => line.Length > 0));
-        Assert.Equal(1, files.Counter("weir_source_file_cut_short_total", "a.log"));
-    }
-
     [Fact]
     public async Task The_next_start_goes_on_after_the_new_end()
     {
@@ -82,7 +66,7 @@ public sealed class CutShortTests
     public async Task A_file_emptied_and_written_anew_under_the_same_heading_is_read_from_its_start(bool down)
     {
         var heading = string.Concat(Enumerable.Range(0, 40).Select(i => $"# heading {i} of every log of this kind\n"));
-        await using var files = await ReadAsync(inotify: true, heading);
+        await using var files = await ReadAsync(heading);
         if (down) await files.KillAsync();
 
         var anew = heading + string.Concat(Enumerable.Range(0, 60).Select(i => $"other {i}\n"));
@@ -121,9 +105,9 @@ public sealed class CutShortTests
         Assert.Equal("line 0 of a file", files.Receiver.Texts[1]);
     }
 
-    private static async Task<FileSourceFixture> ReadAsync(bool inotify = true, string heading = "")
+    private static async Task<FileSourceFixture> ReadAsync(string heading = "")
     {
-        var files = new FileSourceFixture(inotify);
+        var files = new FileSourceFixture();
         files.Write("a.log", heading + string.Concat(Enumerable.Range(0, Lines).Select(
             i => string.Create(CultureInfo.InvariantCulture, $"line {i} of a file\n"))));
         await files.StartAsync("a.log");
@@ -135,7 +119,9 @@ public sealed class CutShortTests
     private static long CutTo(FileSourceFixture files, double share)
     {
         using var file = new FileStream(files.PathOf("a.log"), FileMode.Open, FileAccess.Write);
+        var written = File.GetLastWriteTimeUtc(file.SafeFileHandle);
         file.SetLength((long)(file.Length * share));
+        File.SetLastWriteTimeUtc(file.SafeFileHandle, written); // a power failure is no write
         return file.Length;
     }
 }

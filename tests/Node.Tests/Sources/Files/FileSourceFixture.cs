@@ -73,6 +73,8 @@ public sealed class FileSourceFixture : IAsyncDisposable
         return target;
     }
 
+    public static string FormatTime(TimeSpan age = default) => $"{TimeProvider.System.GetUtcNow() - age:s}Z";
+
     public void Write(string name, string text) => File.AppendAllText(PathOf(name), text);
 
     /// <summary>Waits until the time that files get has moved on, at most some milliseconds.</summary>
@@ -91,9 +93,13 @@ public sealed class FileSourceFixture : IAsyncDisposable
     }
 
     /// <summary>As rsync does: writes a new file, and renames it over the old one.</summary>
-    public void Replace(string name, string text)
+    /// <param name="keepsTime">The new file was modified before it was created. A job's report was not.</param>
+    public void Replace(string name, string text, bool keepsTime = true)
     {
+        if (keepsTime) AwaitTick();
+        var written = TimeProvider.System.GetUtcNow().UtcDateTime;
         Rewrite(".partial", text);
+        if (keepsTime) File.SetLastWriteTimeUtc(PathOf(".partial"), written);
         File.Move(PathOf(".partial"), PathOf(name), overwrite: true);
     }
 
@@ -204,6 +210,16 @@ public sealed class FileSourceFixture : IAsyncDisposable
         () => Positions.Durable.Any(position =>
             position.Source.Key.StartsWith(PathOf(name) + "@", StringComparison.Ordinal) && position.Offset == offset),
         string.Create(CultureInfo.InvariantCulture, $"the durable position {offset} of {name}"));
+
+    /// <summary>Waits until the newest generation is durable at the end of the file, with its resume points.</summary>
+    public Task UntilPointsAsync(string name) => Signals.PollAsync("the resume points", () =>
+    {
+        var size = new FileInfo(PathOf(name)).Length;
+        var newest = Positions.List(Host.Id)
+            .MaxBy(position => FileKeys.TryParse(position.Source.Key, out _, out _, out var sequence) ? sequence : 0);
+        return newest?.Offset == size
+            && ResumePoints.Find(Positions, newest).Any(point => point.Offset > size - ResumePoints.StepBytes);
+    });
 
     /// <summary>Waits until the only file is shown as it should be; nobody tells of a change.</summary>
     public async Task UntilShownAsync(string what, Func<FileTailState, bool> holds)

@@ -1,3 +1,5 @@
+using Weir.Node.Sources.Files.Tailing;
+
 namespace Weir.Node.Tests.Sources.Files;
 
 /// <summary>A program with its log, a rotator, and neighbours that look alike; knows which lines must come.</summary>
@@ -31,7 +33,8 @@ internal sealed class FolderModel
         Directory.CreateDirectory(files.PathOf(_folder + "old"));
         Steps.Add($"{Target} to {_rotatedLog}, keeps times: {_keepsTimes}, shreds: {_shreds}");
         if (isLinked) File.CreateSymbolicLink(files.PathOf(Target), Log);
-        _banner = [.. Enumerable.Range(0, random.Next(3) * random.Next(30)).Select(i => $"plugin {i,40} is loaded")];
+        var date = FileSourceFixture.FormatTime();
+        _banner = [.. Enumerable.Range(0, random.Next(3) * random.Next(30)).Select(i => $"{date} plugin {i,29}")];
         foreach (var neighbour in Neighbours) files.Write(_folder + neighbour, Text(_banner));
         Begin();
     }
@@ -110,7 +113,31 @@ internal sealed class FolderModel
     public void ReplaceWithLongerCopy()
     {
         Replacements++;
-        _files.Replace(Log, _files.Read(Log) + NextLines([]));
+        _files.Replace(Log, _files.Read(Log) + NextLines([]), keepsTime: false);
+    }
+
+    /// <summary>A job replaces the log with a report without dates, which starts like its last report.</summary>
+    public void PrintReport(int errors)
+    {
+        string[] report = [.. Enumerable.Range(0, errors).Select(number => $"backup {number} is missing")];
+        _contentStart = Lines.Count;
+        Lines.AddRange(report);
+        if (_random.Next(2) == 0) File.Delete(_files.PathOf(Log));
+        _files.Replace(Log, Text(report), keepsTime: false);
+    }
+
+    public void AppendPastResumePoints()
+    {
+        while (new FileInfo(_files.PathOf(Log)).Length < 3 * ResumePoints.StepBytes) Append();
+    }
+
+    /// <summary>A power failure takes lines that were read, and the program writes on.</summary>
+    /// <returns>The old lines that are left.</returns>
+    public string[] LoseTail()
+    {
+        var left = _files.Read(Log).Split('\n')[..^_random.Next(2, 40)];
+        _files.Rewrite(Log, Text(left) + NextLines([]));
+        return left;
     }
 
     private void WriteNeighbours()
@@ -171,7 +198,8 @@ internal sealed class FolderModel
         string[] lines =
         [
             .. before,
-            .. Enumerable.Range(Lines.Count, count).Select(line => $"{new string('x', _random.Next(40))} {line}"),
+            .. Enumerable.Range(Lines.Count, count)
+                .Select(line => $"{FileSourceFixture.FormatTime()} {new string('x', _random.Next(40))} {line}"),
         ];
         Lines.AddRange(lines);
         return Text(lines);

@@ -66,9 +66,13 @@ internal sealed class FolderTrial : IAsyncDisposable
     {
         await _files.StartAsync(_model.Target);
         await CheckAsync(BlindSpot.None);
+        var reportRound = _random.Next(Rounds);
+        var powerFailureRound = _random.Next(Rounds);
         for (var round = 0; round < Rounds; round++)
         {
             _model.Steps.Add($"\n{round}:");
+            if (round == reportRound) await RepeatReportAsync();
+            if (round == powerFailureRound) await LoseTailAsync();
             await CheckAsync(await PlayRoundAsync());
         }
     }
@@ -96,7 +100,7 @@ internal sealed class FolderTrial : IAsyncDisposable
         if (isBlocked) await BlockAsync();
         if (isStopped) await StopAsync();
         // A closed file is only watched with inotify, and until Weir stops.
-        if (ClosesFiles && (isStopped || !_hasInotify)) _model.EndLateWrites();
+        if (ClosesFiles && !_hasInotify) _model.EndLateWrites();
         if (_random.Next(4) == 0 && _errorsLeft-- > 0)
         {
             _model.Steps.Add("error");
@@ -136,6 +140,43 @@ internal sealed class FolderTrial : IAsyncDisposable
         }
     }
 
+    private async Task RepeatReportAsync()
+    {
+        var errors = 0;
+        for (var run = 0; run < 3; run++)
+        {
+            var isStopped = run > 0 && _random.Next(2) == 0;
+            if (isStopped) await StopAsync();
+            errors += _random.Next(1, 10);
+            _model.Steps.Add("report");
+            _model.PrintReport(errors);
+            if (isStopped) await _files.StartAsync(_model.Target);
+            await CheckAsync(BlindSpot.None);
+        }
+
+        _model.Take(_model.Rename);
+        await CheckAsync(BlindSpot.None);
+    }
+
+    /// <summary>Only here may lines arrive twice: those between the last resume point and the cut.</summary>
+    private async Task LoseTailAsync()
+    {
+        _model.Take(_model.AppendPastResumePoints);
+        await CheckAsync(BlindSpot.None);
+        await _files.UntilPointsAsync(_model.Log);
+        await StopAsync();
+        _model.Steps.Add("power failure");
+        var left = _model.LoseTail();
+        await _files.StartAsync(_model.Target);
+        await _files.Receiver.UntilLineAsync(_model.Lines[^1]);
+
+        var repeated = _files.Receiver.Texts.TakeWhile(line => left.Contains(line)).ToList();
+        Assert.Equal(left.TakeLast(repeated.Count), repeated);
+        Assert.InRange(repeated.Sum(line => line.Length), 0, ResumePoints.StepBytes);
+        _arrivalsChecked += repeated.Count;
+        await CheckAsync(BlindSpot.None);
+    }
+
     /// <summary>Leaves a batch with the destination, and a backlog that the source has seen.</summary>
     private async Task BlockAsync()
     {
@@ -152,6 +193,7 @@ internal sealed class FolderTrial : IAsyncDisposable
     private async Task StopAsync()
     {
         _model.Steps.Add("stop");
+        if (ClosesFiles) _model.EndLateWrites();
         await _files.StopAsync();
         _durable.AddRange((await _files.KillAsync()).Select(line => line.Line));
     }

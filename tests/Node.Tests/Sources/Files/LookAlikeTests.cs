@@ -44,15 +44,17 @@ public sealed class LookAlikeTests
     [Fact]
     public async Task What_was_added_to_a_large_file_that_lost_its_end_is_read_with_few_lines_before_it()
     {
-        await using var files = await ReadAsync(Text("a line of a large file", 12_000));
+        var words = $"a line of {FileSourceFixture.FormatTime()}";
+        await using var files = await ReadAsync(Text(words, 12_000));
+        await files.UntilPointsAsync("a.log");
         await files.KillAsync();
 
-        files.Rewrite("a.log", Text("a line of a large file", 11_000) + "booted\n");
+        files.Rewrite("a.log", Text(words, 11_000) + "booted\n");
         await files.StartAsync("a.log");
         await files.Receiver.UntilLineAsync("booted");
 
         Assert.StartsWith("a line", files.Receiver.Texts[0], StringComparison.Ordinal);
-        Assert.InRange(files.Receiver.Texts.Sum(line => line.Length), 1, ReadPart.DoubtedBytes);
+        Assert.InRange(files.Receiver.Texts.Sum(line => line.Length), 1, ResumePoints.StepBytes);
     }
 
     [Fact]

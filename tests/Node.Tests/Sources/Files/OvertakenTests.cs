@@ -64,13 +64,14 @@ public sealed class OvertakenTests
         var read = new ReadPart(new SourcePosition(default, file.Size, ""), cursor.GetPlace(0, isDone: false));
 
         files.Rewrite("a.log", Banner + "second\n");
+        File.SetLastWriteTimeUtc(files.PathOf("a.log"), DateTime.UnixEpoch);
         beforeRead = () =>
         {
             beforeRead = null;
             files.Rewrite("a.log", Banner + "the third run\n");
         };
 
-        Assert.Equal(0, read.FindCut(file, TextFormat.Utf8));
+        Assert.False(LostTail.IsOnlyShorter(file, read, now: long.MaxValue));
     }
 
     [Fact]

@@ -18,6 +18,9 @@ internal enum ContentMatch : byte
 
     /// <summary>The file has everything up to the sought position, and possibly more.</summary>
     Complete,
+
+    /// <summary>The same, but it has replaced the sought file, and nothing shows that it is a copy.</summary>
+    Repeated,
 }
 
 /// <summary>The times that separate a path's unseen rotated files from those that were read or are too old.</summary>

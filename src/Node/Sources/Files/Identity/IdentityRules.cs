@@ -25,6 +25,9 @@ internal enum FileVerdict : byte
     /// <summary>A plain or compressed copy of the position's file. Reading resumes in it.</summary>
     Copy,
 
+    /// <summary>The next file at the path, which repeats the position's lines. It is read from its start.</summary>
+    Repeated,
+
     /// <summary>All of its lines are read from another file or by another target.</summary>
     Duplicate,
 
@@ -74,6 +77,7 @@ internal static class IdentityRules
         {
             ContentMatch.NotCompared => FileVerdict.NeedsContent,
             ContentMatch.Different => FileVerdict.Unrelated,
+            ContentMatch.Repeated => FileVerdict.Repeated,
             ContentMatch.Complete when !IsCopy(evidence, sought) =>
                 evidence.IsOtherTarget ? FileVerdict.Unrelated : FileVerdict.Doubtful,
             ContentMatch.Complete => evidence.IsOtherTarget ? FileVerdict.Duplicate : FileVerdict.Copy,

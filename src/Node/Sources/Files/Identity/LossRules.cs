@@ -27,6 +27,9 @@ internal enum FileRest : byte
     /// <summary>A copy that ends before the position, as copytruncate leaves of a busy file.</summary>
     ShortCopy,
 
+    /// <summary>Its successor starts with all that was read. If that is a copy, it has the rest too.</summary>
+    Repeated,
+
     /// <summary>The file or its archive is unreadable, but its time shows no write since the last read.</summary>
     Unchanged,
 
@@ -61,6 +64,7 @@ internal static class LossRules
         // copytruncate drops the lines between the copy and the truncation by design.
         if (file.Rest == FileRest.ShortCopy) return LossVerdict.Gap;
         if (file.HasGrown || file.HasNewerRotation) return LossVerdict.Loss;
+        if (file.Rest == FileRest.Repeated) return LossVerdict.Gap;
         return file.Fate switch
         {
             // A log that has a successor was in use. One that is gone with its target may have ended long ago.

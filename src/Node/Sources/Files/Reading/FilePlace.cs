@@ -136,7 +136,7 @@ internal readonly record struct FilePlace(
     }
 
     /// <summary>Compares the head and the marks that lie within a length.</summary>
-    private bool HasStart(IFileContent content, long length)
+    public bool HasStart(IFileContent content, long length)
     {
         Span<byte> bytes = stackalloc byte[HeadBytesMax];
         if (length >= Head.Length && !Same(content, bytes[..Head.Length], 0, Head)) return false;

@@ -20,6 +20,7 @@ internal sealed class FileCursor(OpenedFile file)
     private long _modified = file.Facts.Modified;
     private long _zerosEnd; // from the offset up to here are zero bytes: no need to look at them again
     private Fingerprint _head;
+    private FilePlace? _beforeCut;
 
     public OpenedFile File { get; private set; } = file;
 
@@ -41,6 +42,9 @@ internal sealed class FileCursor(OpenedFile file)
     /// <summary>The bytes before <see cref="Offset"/>, to be found there again at the next read.</summary>
     public ReadOnlySpan<byte> Tail => _tail.AsSpan(0, _tailLength);
 
+    /// <summary>A start has found that the file has lost the bytes before the offset.</summary>
+    public bool IsCut => _beforeCut is not null;
+
     private IFileContent Content => File.Content;
 
     public int Read(Span<byte> destination, long offset) => Content.Read(destination, offset);
@@ -49,12 +53,18 @@ internal sealed class FileCursor(OpenedFile file)
     public bool HasMore() => Content.Read(stackalloc byte[1], Offset) > 0;
 
     /// <summary>How the file is recognised after a restart.</summary>
-    public FilePlace GetPlace(long started, bool isDone) => new(File.Identity, File.Facts.Born, _modified, _head,
-        Fingerprint.Of(Tail), started, isDone, _marks.AsMemory(0, _markCount));
+    public FilePlace GetPlace(long started, bool isDone) => _beforeCut is not null
+        ? _beforeCut.Value with { Started = started, IsDone = isDone }
+        : new(File.Identity, File.Facts.Born, _modified, _head, Fingerprint.Of(Tail), started, isDone,
+            _marks.AsMemory(0, _markCount));
+
+    /// <summary>Keeps the stored checksums and time. Those of the file would make its new lines look read.</summary>
+    public void NoteCut(in FilePlace stored) => _beforeCut = stored;
 
     /// <summary>Goes on at <paramref name="offset"/>, whose surroundings are read from the file.</summary>
     public void Seek(long offset)
     {
+        _beforeCut = null;
         // In ascending order, so that an archive is decompressed once.
         Span<byte> head = stackalloc byte[(int)Math.Min(offset, FilePlace.HeadBytesMax)];
         _head = Fingerprint.Of(head[..Content.Read(head, 0)]);
@@ -89,6 +99,7 @@ internal sealed class FileCursor(OpenedFile file)
         File = copy;
         Offset = read.Offset;
         _zerosEnd = 0;
+        _beforeCut = null;
         _modified = moved._modified;
         _head = moved._head;
         _marks = moved._marks;
@@ -136,6 +147,7 @@ internal sealed class FileCursor(OpenedFile file)
         _tailLength = 0;
         _markCount = 0;
         _head = default;
+        _beforeCut = null;
         Format = null;
     }
 

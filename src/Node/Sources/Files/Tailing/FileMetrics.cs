@@ -31,7 +31,7 @@ internal sealed class FileMetrics
             registry.Counter("weir_source_file_decompression_errors_total",
                 "Times a compressed file was found damaged or incomplete.", Labels),
             registry.Counter("weir_source_file_cut_short_total",
-                "Times a file was partially truncated and reading resumed at its new end.", Labels),
+                "Times a file was partially truncated and reading resumed at or before the cut.", Labels),
         ];
         FilesActive = registry.Gauge("loki_source_file_files_active_total", "Number of active files.", "component_id")
             .With(component);

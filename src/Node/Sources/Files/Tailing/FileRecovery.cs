@@ -65,7 +65,7 @@ internal sealed class FileRecovery(
             var fate = hasNeighbours || IsMounted(one.Read) ? FileFate.Removed : FileFate.Unmounted;
             path.Review(Describe(one, fate), one.Read);
             // An empty folder may be a mount point, and the file may return.
-            if (hasNeighbours) MarkDone(one.Read);
+            if (hasNeighbours) one.Read.MarkDone(path.Setting.Positions);
         }
     }
 
@@ -149,6 +149,8 @@ internal sealed class FileRecovery(
         if (folder.TryOpenCopy(siblings, known.Read, file => IsAnothers(file, known)) is not { } copy) return false;
         Resume(copy, known);
         _found.Add((known, copy));
+        if (siblings.Exists(file => file.Path == path.Name && file.Facts.Identity == copy.Identity))
+            path.ReportSkip(folder.FindSkipEvidence(copy, known.Read), known.Read.Offset);
         return true;
     }
 
@@ -172,8 +174,14 @@ internal sealed class FileRecovery(
 
             if (folder.Identify(evidence, known.Read, out var opened) == wanted)
             {
-                Resume(opened!, known);
+                var resumed = Resume(opened!, known);
                 if (wanted == FileVerdict.Same) _found.Add((known, opened!));
+                else
+                {
+                    resumed.Cursor.NoteCut(known.Read.Place);
+                    if (GetEnd(known) > known.Read.Offset) resumed.NoteRead(isAtEnd: false);
+                }
+
                 return true;
             }
 
@@ -183,13 +191,14 @@ internal sealed class FileRecovery(
         return false;
     }
 
-    private void Resume(OpenedFile opened, Known known)
+    private Generation Resume(OpenedFile opened, Known known)
     {
         var file = files.Create(opened);
         files.Add(file); // first, so that it is closed after an error
         file.Recover(known.Read, known.Sequence);
         file.Seen = FindSighting(known);
         if (known.Read.Offset == 0 && !known.Read.IsAllOf(opened.Facts)) folder.TryFindOldFolder(known.Read);
+        return file;
     }
 
     /// <returns>Why the position is not given up yet; null: it is.</returns>
@@ -254,14 +263,10 @@ internal sealed class FileRecovery(
         if (evidence.Fate == FileFate.Truncated) path.Counters.Truncations.Increment();
         var verdict = path.Review(evidence, missing.Known.Read);
         if (verdict == LossVerdict.None) return;
-        if (verdict != LossVerdict.Doubt) MarkDone(missing.Known.Read);
+        if (verdict != LossVerdict.Doubt) missing.Known.Read.MarkDone(path.Setting.Positions);
         foreach (var file in missing.Verdicts[FileVerdict.Doubtful].Take(1))
             path.ReportDoubt(FileFaults.CopyUncertain.Create().With("rotated", file.Path));
     }
-
-    /// <summary>So that the next start does not report the file again.</summary>
-    private void MarkDone(in ReadPart read) => path.Setting.Positions
-        .Begin(read.Position with { Context = (read.Place with { IsDone = true }).Format() }).Release();
 
     private bool HasNeighbours()
     {

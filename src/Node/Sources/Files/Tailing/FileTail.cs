@@ -69,8 +69,11 @@ internal sealed class FileTail : IAsyncDisposable
     /// <summary>The faults that arise or end as time passes.</summary>
     public IReadOnlyList<Fault> FindTimedFaults()
     {
-        var (hangs, deleted) = (_path.Hangs.FindFaults(Path), _path.DeletedBytes);
-        return deleted > 0 ? [.. hangs, FileFaults.DeletedUnread.Create(Path).With("bytes", deleted)] : hangs;
+        var faults = _path.Hangs.FindFaults(Path);
+        var deleted = _path.DeletedBytes;
+        if (deleted > 0) faults = [.. faults, FileFaults.DeletedUnread.Create(Path).With("bytes", deleted)];
+        var skip = _path.SkipNote;
+        return skip is null ? faults : [.. faults, skip];
     }
 
     /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
@@ -201,6 +204,7 @@ internal sealed class FileTail : IAsyncDisposable
             _follower.ReopenIfAsked();
             _follower.FollowCopies();
             var outcome = await _reader.ReadAllAsync(cancel);
+            _recorder.UpdatePoints();
             _follower.ShowState();
             if (outcome is PassOutcome.Progressed or PassOutcome.Rearranged)
             {

@@ -65,6 +65,7 @@ internal sealed class LongerCopies(
         var isOpen = files.Contains(file);
         if (isOpen ? !IsDeleted(file) : file.IsGone) return true;
         var whole = isOpen ? DescribeWhole(file) : file.Read;
+        var skip = SkipEvidence.None;
         deleted.Rejected.IntersectWith(siblings.Select(sibling => sibling.Facts));
         foreach (var evidence in folder.Describe(siblings).OrderBy(evidence => evidence.File.IsCompressed))
         {
@@ -74,11 +75,11 @@ internal sealed class LongerCopies(
             // Compressors preserve the modification time, so this archive has nothing new.
             if (sibling.IsCompressed && IdentityRules.IsSameTime(sibling.Facts.Modified, whole.Place.Modified))
                 continue;
-            var verdict = folder.Identify(
-                evidence with { Sought = whole.Place }, copy => Compare(copy, file, whole), out var opened);
+            var verdict = folder.Identify(evidence with { Sought = whole.Place }, Examine, out var opened);
             if (verdict == FileVerdict.Copy)
             {
                 Continue(deleted, opened!, whole);
+                path.ReportSkip(skip, whole.Offset);
                 return true;
             }
 
@@ -90,6 +91,15 @@ internal sealed class LongerCopies(
         }
 
         return true;
+
+        // A rotated name shows that a file is a copy. At the path itself, it may be a job's next report.
+        ContentMatch Examine(OpenedFile copy)
+        {
+            var match = Compare(copy, file, whole);
+            if (match != ContentMatch.Complete || !atPath) return match;
+            skip = folder.FindSkipEvidence(copy, whole);
+            return skip == SkipEvidence.None ? ContentMatch.Repeated : match;
+        }
     }
 
     /// <summary>The unread bytes must be in the copy too, because they are read from there.</summary>

@@ -110,7 +110,9 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
             var isCandidate = isLongerCopy || file.Kinship is Kinship.Backup or Kinship.Rotated;
             if (!isCandidate || !IsWrittenSince(file, since)) return false;
             using var opened = TryOpen(file, out _, claims: false);
-            return opened is not null && seen.IsIn(opened);
+            if (opened is null || !seen.IsIn(opened)) return false;
+            return !isLongerCopy
+                || EqualBeginning.FindEvidence(opened, seen.Offset, read.Place, _setting.Format) != SkipEvidence.None;
         }
     }
 
@@ -120,7 +122,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         var copies = verdicts[FileVerdict.Duplicate];
         if (copies.Any(copy => _setting.Targets.Contains(copy.Path))) return FileRest.Found; // its own tail reads it
         if (copies.Any(copy => copy.IsCompressed)) return FileRest.Unchanged;
-        return copies.Any() ? FileRest.ShortCopy : FileRest.None;
+        if (copies.Any()) return FileRest.ShortCopy;
+        return verdicts.Contains(FileVerdict.Repeated) ? FileRest.Repeated : FileRest.None;
     }
 
     public List<Sibling> ListCurrent() =>
@@ -214,8 +217,15 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     }
 
     /// <summary>Decides what a file is to a position.</summary>
-    public FileVerdict Identify(in FileEvidence evidence, ReadPart read, out OpenedFile? opened) =>
-        Identify(evidence with { Sought = read.Place }, file => Compare(file, read), out opened);
+    public FileVerdict Identify(in FileEvidence evidence, ReadPart read, out OpenedFile? opened)
+    {
+        var isReplacement = evidence.File.Path == path.Name && !read.IsFrom(evidence.File.Facts);
+        return Identify(evidence with { Sought = read.Place }, file => Compare(file, read, isReplacement), out opened);
+    }
+
+    /// <param name="file">A new file at the path that starts with all that was read.</param>
+    public SkipEvidence FindSkipEvidence(OpenedFile file, in ReadPart read) =>
+        EqualBeginning.FindEvidence(file, read.Offset, read.Place, _setting.Format);
 
     /// <summary>Whether a file was read to its end, and has not been written anew since.</summary>
     public bool IsFinished(Sibling file) => files.Finished.PartsOf(file.Facts).Any(read => StillHas(file, read));
@@ -331,11 +341,16 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
             .Any(alike => alike.Any(file => file.Path != path.Name));
     }
 
-    private ContentMatch Compare(OpenedFile file, in ReadPart read)
+    private ContentMatch Compare(OpenedFile file, in ReadPart read, bool isReplacement)
     {
-        if (read.IsIn(file)) return ContentMatch.Complete;
+        if (read.IsIn(file))
+        {
+            var isRepeated = isReplacement && !file.IsCompressed && FindSkipEvidence(file, read) == SkipEvidence.None;
+            return isRepeated ? ContentMatch.Repeated : ContentMatch.Complete;
+        }
+
         var isPrefix = read.IsFrom(file.Facts)
-            ? read.FindCut(file, _setting.Format, path.UnixNow) > 0 : !file.IsCompressed && read.IsCopiedTo(file);
+            ? LostTail.FindResumeOffset(path, file, read) > 0 : !file.IsCompressed && read.IsCopiedTo(file);
         return isPrefix ? ContentMatch.Prefix : ContentMatch.Different;
     }
 

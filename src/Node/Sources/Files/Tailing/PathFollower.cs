@@ -254,7 +254,8 @@ internal sealed class PathFollower(
             HadUnread = file.HasBacklog || (file.Phase == ReadPhase.Resuming
                 && file.Cursor.Offset > path.Setting.Positions.Find(file.Key)?.Offset),
             HasGrown = file.File.Growth.HasSeenBytesAfter(read),
-            WasBusy = Math.Abs(file.File.Facts.Modified - read.Place.Modified) < BusyWithin,
+            // A power failure takes only lines that were written just before it.
+            WasBusy = file.Cursor.IsCut || Math.Abs(file.File.Facts.Modified - read.Place.Modified) < BusyWithin,
         };
         path.Review(evidence, read);
     }

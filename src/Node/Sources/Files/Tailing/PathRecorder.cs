@@ -17,6 +17,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     private string? _oldFolder;
     private long? _measuredAt; // null while the tail has caught up
     private bool _isForgotten;
+    private ResumePoints? _points;
 
     /// <summary>Call it when everything is read.</summary>
     public void NoteCaughtUp()
@@ -60,6 +61,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         }
 
         path.DeletedBytes = deleted;
+        UpdatePoints();
         if (isNew) Write(ends);
         else Update();
         return true;
@@ -69,6 +71,22 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     public void Update()
     {
         if (!path.Labels.Equals(_labels) || folder.OldFolder != _oldFolder) Write(_ends);
+    }
+
+    /// <summary>Stores the <see cref="ResumePoints"/> of the current file, if reading has passed a new one.</summary>
+    public void UpdatePoints()
+    {
+        var file = files.Current;
+        if (file is null || file.Phase != ReadPhase.Reading || file.IsGone || file.File.IsCompressed) return;
+        var known = _points?.Sequence == file.Sequence ? _points : null;
+        if (file.Cursor.Offset < (known?.End ?? 0) + ResumePoints.StepBytes) return;
+        var points = (known ?? new ResumePoints(file.Sequence, [])).Advance(file.File.Content, file.Cursor.Offset);
+        // A file that was rewritten since the last read has given checksums of lines that were never sent.
+        if (file.Seen?.IsIn(file.File) != true) return;
+        _points = points;
+        var row = new SourcePosition(path.PointsKey, points.End, points.Format());
+        if (known is null && path.Setting.Positions.Find(row.Source)?.Context == row.Context) return;
+        path.Setting.Positions.Begin(row).Release();
     }
 
     /// <summary>Call it at a stop, before the files are closed.</summary>
@@ -101,6 +119,8 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     {
         _isForgotten = true;
         path.Setting.Positions.Forget(path.RecordKey);
+        if (_points is not null || path.Setting.Positions.Find(path.PointsKey) is not null)
+            path.Setting.Positions.Forget(path.PointsKey);
     }
 
     /// <summary>The size of a file that was overwritten unnoticed says nothing about unread lines.</summary>

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -8,9 +9,6 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <seealso href="docs/decisions/0012-file-rotation.md"/>
 internal readonly record struct ReadPart(SourcePosition Position, FilePlace Place)
 {
-    /// <summary>So much is read again of a file that may have lost its end and may have new lines there.</summary>
-    public const int DoubtedBytes = 64 * 1024;
-
     public long Offset => Position.Offset;
 
     /// <returns>Null: there is no position, or it is not a file's.</returns>
@@ -35,30 +33,8 @@ internal readonly record struct ReadPart(SourcePosition Position, FilePlace Plac
         return (isPartlyCompared || file.Facts.Modified <= Place.Modified) && Place.BeginsAs(content, length, Offset);
     }
 
-    /// <summary>Where to go on in a file that is shorter than what was read, and begins alike.</summary>
-    /// <remarks>The sums say nothing of the bytes behind the last mark. Those were read if nobody has written since, or
-    /// if the file breaks off within a line. Else a program may have written it anew, or added to it.</remarks>
-    /// <param name="now">Unix nanoseconds. A position from the future cannot show that nobody has written.</param>
-    /// <returns>0: at its start, as in any other file.</returns>
-    public long FindCut(OpenedFile file, TextFormat configured, long now = long.MaxValue)
-    {
-        for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
-        {
-            var facts = file.Refresh();
-            var cut = FindCut(file.Content, facts, configured, now);
-            // Else the size is that of one content, and the bytes may be those of the next.
-            if (cut == 0 || file.Refresh() == facts) return cut;
-        }
-
-        return 0;
-    }
-
-    private long FindCut(IFileContent content, in FileFacts facts, TextFormat configured, long now)
-    {
-        if (!content.IsSeekable || !Place.BeginsAs(content, facts.Size, Offset)) return 0;
-        var format = configured.For(content);
-        var isUntouched = facts.Modified <= Place.Modified && Place.Modified - FilePlace.TimesMargin <= now;
-        if (isUntouched || format.LastLineStart(content, facts.Size) < facts.Size) return facts.Size;
-        return facts.Size > DoubtedBytes ? format.LastLineStart(content, facts.Size - DoubtedBytes) : 0;
-    }
+    /// <summary>Stores the position as done, so that the next start neither looks for the file nor reports it.
+    /// </summary>
+    public void MarkDone(ISourcePositions positions) =>
+        positions.Begin(Position with { Context = (Place with { IsDone = true }).Format() }).Release();
 }

@@ -49,16 +49,16 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
         file.Cursor.Seek(path.Setting.Format.For(content).LastLineStart(content, content.Length(file.File.Facts.Size)));
     }
 
-    /// <summary>Reads a file that lost its end on at its end: what it holds was read.</summary>
+    /// <summary>Resumes in a file that lost its end, after the lines that are known to be read.</summary>
     /// <returns>False: it did not lose its end, or is another file.</returns>
     public bool TryGoOnCut(Generation file, in ReadPart read)
     {
-        var from = read.FindCut(file.File, path.Setting.Format, path.UnixNow);
+        var from = LostTail.FindResumeOffset(path, file.File, read);
         if (from == 0) return false;
         file.Cursor.Seek(from);
         file.BeginReading();
         path.Counters.CutShort.Increment();
-        path.Warn("a file was partially truncated and is shorter than the read position; resuming at its new end",
+        path.Warn("a file was partially truncated; resuming after the lines that still match",
             new LogField("read_to", read.Offset), new LogField("size", file.File.Facts.Size),
             new LogField("from", from));
         return true;

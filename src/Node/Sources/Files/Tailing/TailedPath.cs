@@ -23,6 +23,7 @@ internal sealed class TailedPath
     private Fault? _obstacle;
     private Fault? _readError;
     private (Fault Fault, long At)? _doubt;
+    private volatile Skip? _skip;
     private long _passed, _unread, _deleted;
     private ClosedFile? _reopen;
 
@@ -46,6 +47,8 @@ internal sealed class TailedPath
     public (string Path, int Slot) Reader => (Name, _slot);
 
     public SourceKey RecordKey => PathRecord.GetKey(Setting.Component, Name, _slot);
+
+    public SourceKey PointsKey => ResumePoints.GetKey(Setting.Component, Name, _slot);
 
     public FileCounters Counters { get; }
 
@@ -76,6 +79,17 @@ internal sealed class TailedPath
 
     /// <summary>Why lines may be missing, and what to do. Null if there is no recent doubt.</summary>
     public Fault? Doubt => _doubt is var (fault, at) && !IsOver(Setting.Timings.DoubtHint, at) ? fault : null;
+
+    /// <summary>Names lines that were recently skipped on weak evidence. Null if there are none. Any thread.</summary>
+    public Fault? SkipNote
+    {
+        get
+        {
+            var skip = _skip;
+            if (skip is null || IsOver(Setting.Timings.DoubtHint, skip.At)) return null;
+            return FileFaults.CopyAssumed.Create(Name).With("bytes", skip.Bytes);
+        }
+    }
 
     /// <summary>The last search for its files failed, and has to be repeated.</summary>
     public bool HasObstacle => _obstacle is not null;
@@ -198,6 +212,21 @@ internal sealed class TailedPath
         ShowHint(doubt);
     }
 
+    /// <summary>The first bytes of a new file at the path are skipped, because the old file had them.</summary>
+    public void ReportSkip(SkipEvidence evidence, long bytes)
+    {
+        if (evidence != SkipEvidence.PreservedTime) return;
+        // The log outlasts a restart, but needs no line for every fetch.
+        if (SkipNote is null)
+        {
+            Setting.Events.Log.Write(LogSeverity.Info, Setting.Component,
+                "a file was replaced by a copy; skipping the lines that both have",
+                new LogField("path", Name), new LogField("bytes", bytes));
+        }
+
+        _skip = new Skip(bytes, Setting.Time.GetTimestamp());
+    }
+
     /// <summary>Reports what <see cref="LossRules"/> decides about a file that cannot be read on.</summary>
     /// <param name="read">Null if nothing was read from it.</param>
     public LossVerdict Review(in LossEvidence evidence, ReadPart? read = null)
@@ -236,6 +265,8 @@ internal sealed class TailedPath
 
     public void Warn(string text, params ReadOnlySpan<LogField> fields) => Setting.Events.Log.Write(
         LogSeverity.Warn, Setting.Component, text, [new LogField("path", Name), .. fields]);
+
+    private sealed record Skip(long Bytes, long At);
 }
 
 /// <summary>Where an operator wants a file read on.</summary>

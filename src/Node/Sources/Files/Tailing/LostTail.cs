@@ -1,0 +1,35 @@
+using Weir.Node.Sources.Files.Reading;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Tells a log that has lost its last lines, as in a power failure, from a file that was rewritten.</summary>
+/// <seealso href="docs/reference/files.md"/>
+internal static class LostTail
+{
+    /// <summary>Finds where to resume in a file that no longer has all that was read from it.</summary>
+    /// <returns>0: at its start, as in any other file.</returns>
+    public static long FindResumeOffset(TailedPath path, OpenedFile file, in ReadPart read)
+    {
+        if (file.IsCompressed) return 0;
+        if (IsOnlyShorter(file, read, path.UnixNow)) return file.Facts.Size;
+
+        var content = file.Content;
+        var matching = ResumePoints.Find(path.Setting.Positions, read.Position)
+            .TakeWhile(point => ResumePoint.Take(content, point.Offset) == point).LastOrDefault().Offset;
+        if (matching == 0 || !read.Place.HasStart(content, matching)) return 0;
+        var from = path.Setting.Format.For(content).LastLineStart(content, matching);
+        // The last bytes are new. A report may end there with the time of its run, which is no evidence.
+        var equalMax = Math.Min(read.Offset, file.Facts.Size) - FilePlace.TailBytesMax;
+        return EqualBeginning.IsLog(content, from, equalMax, read.Place.Modified, path.Setting.Format) ? from : 0;
+    }
+
+    /// <summary>Whether nothing was written since the last read, so that all remaining lines have been read.</summary>
+    /// <param name="now">Unix nanoseconds. A position from the future cannot show that nothing was written.</param>
+    public static bool IsOnlyShorter(OpenedFile file, in ReadPart read, long now)
+    {
+        var facts = file.Refresh();
+        if (facts.Modified > read.Place.Modified || read.Place.Modified - FilePlace.TimesMargin > now) return false;
+        // If the file changes meanwhile, the size is that of one content, and the bytes may be those of the next.
+        return read.Place.BeginsAs(file.Content, facts.Size, read.Offset) && file.Refresh() == facts;
+    }
+}
