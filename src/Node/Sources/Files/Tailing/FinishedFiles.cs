@@ -6,7 +6,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Remembers files that were read to their end, as long as they or their copies could be taken for new
 /// ones.</summary>
-internal sealed class FinishedFiles(ISourcePositions positions)
+internal sealed class FinishedFiles(ISourcePositions positions, FormerFiles former)
 {
     private readonly List<Finished> _files = [];
 
@@ -19,17 +19,22 @@ internal sealed class FinishedFiles(ISourcePositions positions)
     public IEnumerable<(long Sequence, ReadPart Read)> All => _files.Select(one => (one.Sequence, one.Read));
 
     /// <param name="isGone">Its file holds something else by now, or is no more.</param>
-    public void Add(in ReadPart read, long sequence, bool isGone) => _files.Add(new Finished(read, sequence, isGone));
+    public void Add(in ReadPart read, long sequence, bool isGone, bool isDeleted = false) =>
+        _files.Add(new Finished(read, sequence, isGone, isDeleted));
 
     /// <summary>The file is read on. Its position stays.</summary>
-    public void Remove(long sequence) => _files.RemoveAll(one => one.Sequence == sequence);
+    public void Remove(long sequence)
+    {
+        _files.RemoveAll(one => one.Sequence == sequence);
+        former.Remove(sequence);
+    }
 
     /// <summary>Their positions stay.</summary>
     public void Clear() => _files.Clear();
 
     /// <summary>What was read of an inode, and may still be in it.</summary>
     public IEnumerable<ReadPart> PartsOf(FileFacts file) =>
-        _files.Where(one => !one.IsGone && one.Read.IsFrom(file)).Select(one => one.Read);
+        _files.Where(one => !one.IsGone && one.Read.IsFrom(file)).Select(one => one.Read).Concat(former.PartsOf(file));
 
     public bool HasHeld(FileFacts file) => _files.Exists(one => one.Read.IsFrom(file));
 
@@ -56,10 +61,14 @@ internal sealed class FinishedFiles(ISourcePositions positions)
 
     private void Forget(Predicate<Finished> isOld)
     {
-        foreach (var one in _files)
-            if (isOld(one)) positions.Forget(one.Read.Position.Source);
+        foreach (var file in _files.FindAll(isOld))
+        {
+            if (file.IsGone || file.IsDeleted) positions.Forget(file.Read.Position.Source);
+            else former.Add(file.Read, file.Sequence);
+        }
+
         _files.RemoveAll(isOld);
     }
 
-    private readonly record struct Finished(ReadPart Read, long Sequence, bool IsGone);
+    private readonly record struct Finished(ReadPart Read, long Sequence, bool IsGone, bool IsDeleted);
 }

@@ -21,7 +21,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     private long _sequence;
     private long _started;
 
-    public FinishedFiles Finished { get; } = new(path.Setting.Positions);
+    public FinishedFiles Finished { get; } = new(path.Setting.Positions, new FormerFiles(path));
 
     public int Count => _files.Count;
 
@@ -286,7 +286,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
         if (!file.TryHandOver(path.Setting.Owners) || !file.TryFinish(out var read)) return false;
         if (!file.IsGone && !file.IsHandedOver && !file.File.IsCompressed) path.Setting.Closed.Add(path, file, read);
-        Finished.Add(read, file.Sequence, file.IsGone);
+        Finished.Add(read, file.Sequence, file.IsGone, isDeleted: file.File.Facts.Links == 0);
         return true;
     }
 

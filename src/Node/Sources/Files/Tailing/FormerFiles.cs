@@ -1,0 +1,54 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Keeps the positions of finished files that the path may name again, as it does when a rollback points a
+/// <c>current</c> link at an earlier release.</summary>
+internal sealed class FormerFiles(TailedPath path)
+{
+    /// <summary>Deploy tools keep five to ten releases by default. The limit applies to the newest files, and again to
+    /// those of earlier folders, so that rotations in the current release do not displace them.</summary>
+    public const int FilesMax = 16;
+
+    private readonly SortedList<long, ReadPart> _files = [];
+
+    public IEnumerable<ReadPart> PartsOf(FileFacts file) => _files.Values.Where(read => read.IsFrom(file));
+
+    /// <summary>Takes over a position that rotation no longer needs, and forgets it unless its file may return.
+    /// </summary>
+    public void Add(in ReadPart read, long sequence)
+    {
+        var positions = path.Setting.Positions;
+        // Without a creation time, a new file that reuses the inode would be taken for this one.
+        var isRecognisable = read.Offset > 0 && read.Place.Born != 0;
+        if (!isRecognisable || path.IsArchive || positions.Find(read.Position.Source) is null)
+        {
+            positions.Forget(read.Position.Source);
+            return;
+        }
+
+        _files[sequence] = read;
+        Prune();
+        if (_files.ContainsKey(sequence) && !read.Place.IsDone) read.MarkDone(positions);
+    }
+
+    /// <summary>The file is read on. Its position stays.</summary>
+    public void Remove(long sequence) => _files.Remove(sequence);
+
+    private static bool HasLink(string? name) =>
+        name is not null && (SymbolicLink.FindTarget(name) is not null || HasLink(Path.GetDirectoryName(name)));
+
+    private void Prune()
+    {
+        // In the middle of a deploy there may be no folder, which proves nothing.
+        var hasFolder = path.FileSystem.TryStat(Path.GetDirectoryName(path.Name) ?? "/", out var folder, out _);
+        var kept = _files.Keys.Where(sequence => !hasFolder || _files[sequence].Place.Born < folder.Born)
+            .TakeLast(FilesMax).ToHashSet();
+        if (hasFolder && HasLink(path.Name)) kept.UnionWith(_files.Keys.TakeLast(FilesMax));
+        foreach (var sequence in _files.Keys.Except(kept).ToList())
+        {
+            path.Setting.Positions.Forget(_files[sequence].Position.Source);
+            _files.Remove(sequence);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using Weir.Node.Sources.Files.Tailing;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Sources.Files;
+
+/// <summary>A deploy replaces the folder of a log, and a rollback restores it.</summary>
+public sealed class RollbackTests : IAsyncLifetime
+{
+    private const string Log = "current/a.log";
+
+    private DateTime _written = TimeProvider.System.GetUtcNow().UtcDateTime.AddDays(-10);
+    private string? _release;
+
+    private FileSourceFixture Files { get; } = new(inotify: false);
+
+    private List<ReadPart> Stored => [.. Files.Positions.Durable.Select(ReadPart.Of).OfType<ReadPart>()];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await Files.DisposeAsync();
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task The_log_of_an_earlier_release_resumes_at_its_position(bool isLink, bool restarts)
+    {
+        if (!restarts) Files.Timings = Files.Timings with { RenamedQuiet = TimeSpan.Zero };
+        await Files.StartAsync(Log);
+        foreach (var release in new[] { "1", "22", "333" }) await DeployAsync(release, isLink);
+        if (restarts)
+        {
+            await Files.KillAsync();
+            await Files.StartAsync(Log);
+        }
+
+        await Signals.PollAsync("the old logs", () => Stored.Count(read => !read.Place.IsDone) == 1);
+        Switch("1", isLink);
+        Files.Write(Log, "back\n");
+        await Files.Receiver.UntilLineAsync("back");
+
+        Assert.Equal(["back"], Files.Receiver.Texts.Skip(restarts ? 0 : 3));
+    }
+
+    [Fact]
+    public async Task The_positions_of_earlier_releases_are_limited()
+    {
+        Files.Timings = Files.Timings with { RenamedQuiet = TimeSpan.Zero };
+        await Files.StartAsync(Log);
+
+        for (var length = 1; length < FormerFiles.FilesMax + 4; length++)
+            await DeployAsync(new string('x', length), isLink: true);
+
+        await Signals.PollAsync("the limit", () => Stored.Count == FormerFiles.FilesMax + 1);
+    }
+
+    /// <summary>Each log has its own length, and has been quiet for an hour at the next deploy.</summary>
+    private async Task DeployAsync(string release, bool isLink)
+    {
+        Files.AwaitTick();
+        Directory.CreateDirectory(Files.PathOf(release));
+        Files.Write($"{release}/a.log", $"{release}\n");
+        _written = _written.AddHours(1);
+        File.SetLastWriteTimeUtc(Files.PathOf($"{release}/a.log"), _written);
+        Switch(release, isLink);
+        await Files.UntilDurableAsync(Log, release.Length + 1);
+    }
+
+    private void Switch(string release, bool isLink)
+    {
+        var current = Files.PathOf("current");
+        if (isLink)
+        {
+            File.Delete(current);
+            Directory.CreateSymbolicLink(current, release);
+            return;
+        }
+
+        if (_release is not null) Directory.Move(current, Files.PathOf(_release));
+        Directory.Move(Files.PathOf(release), current);
+        _release = release;
+    }
+}
