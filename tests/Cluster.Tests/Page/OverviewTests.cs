@@ -74,7 +74,7 @@ public sealed class OverviewTests : SinkTrial
         Assert.Equal(["Overview", "Logs", "Errors", "Services", "Alerts", "Tail"], links);
 
         await _page.Locator(".services").GetByText("cron.service", new() { Exact = true }).ClickAsync();
-        await Expect(_page.Locator(".onset .origin")).ToHaveTextAsync(["cron.service"]);
+        await Expect(_page.Locator(".found .origin")).ToHaveTextAsync(["cron.service"]);
         await _page.GotoAsync($"{_address}#/cluster");
         await Expect(_page.Locator("aside [aria-current]")).ToHaveTextAsync("Cluster");
         await ShowProjectsAsync();
@@ -96,7 +96,7 @@ public sealed class OverviewTests : SinkTrial
         await Expect(_page.Locator(".services td.name")).ToHaveCountAsync(2);
         await _page.Locator(".runs button").ClickAsync();
         await Expect(_page.Locator(".services td.name")).ToHaveCountAsync(4);
-        await AssertUsableAsync();
+        await Usability.AssertAsync(_page);
         await _page.UnrouteAsync(Route);
 
         JsonNode Copy(string project, string name, string trouble = "")
@@ -172,14 +172,14 @@ public sealed class OverviewTests : SinkTrial
         await Expect(_page.GetByLabel("Host findings").GetByText("mailer")).ToBeInViewportAsync(new() { Ratio = 1 });
         foreach (var service in Failing)
             await Expect(errors.Locator(".name", new() { HasText = service })).ToBeInViewportAsync(new() { Ratio = 1 });
-        await AssertUsableAsync();
+        await Usability.AssertAsync(_page);
 
         await errors.Locator(".name", new() { HasText = "billing" }).ClickAsync();
         await Expect(_page.Locator(".kinds li")).ToHaveCountAsync(1);
-        await AssertUsableAsync();
+        await Usability.AssertAsync(_page);
         await _page.Locator(".kinds a").ClickAsync();
         await Expect(_page.Locator(".kind pre")).ToContainTextAsync(new Regex(@"(?s)<img src=x>.*Main\.java:9"));
-        await AssertUsableAsync();
+        await Usability.AssertAsync(_page);
     }
 
     private async Task FollowKindAsync()
@@ -207,22 +207,11 @@ public sealed class OverviewTests : SinkTrial
 
         await _page.GotoAsync($"{_address}#/logs/errors");
         await Expect(_page.Locator("details.silenced li")).ToContainTextAsync("cart");
-        await AssertUsableAsync();
+        await Usability.AssertAsync(_page);
 
         await _page.GotoAsync($"{_address}#/flow");
         await Expect(_page.GetByLabel("Failing services")).ToContainTextAsync("billing");
         await Expect(_page.GetByLabel("Failing services")).Not.ToContainTextAsync("cart");
-    }
-
-    /// <summary>Accessible, no wider than the window, and with no markup from a log line.</summary>
-    private async Task AssertUsableAsync()
-    {
-        using var axe = new StreamReader(typeof(OverviewTests).Assembly.GetManifestResourceStream("axe.min.js")!);
-        if (!await _page.EvaluateAsync<bool>("'axe' in window")) await _page.EvaluateAsync(await axe.ReadToEndAsync());
-        Assert.Equal("", await _page.EvaluateAsync<string>(
-            "async () => (await axe.run()).violations.map(fault => `${fault.id}: ${fault.nodes[0].html}`).join()"));
-        Assert.True(await _page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"));
-        await Expect(_page.Locator("main img")).ToHaveCountAsync(0);
     }
 
     private async Task OpenAsync(Chromium browser, int width, int height)

@@ -48,13 +48,13 @@ public sealed class StructuredLineTests : SinkTrial
         await ParseCutLinesAsync();
 
         await _page.GotoAsync($"{_address}#/services/web");
-        await Expect(_page.Locator(".onset")).ToContainTextAsync("exited with code 137");
-        await Expect(_page.Locator(".onset")).ToContainTextAsync("cart saved");
+        await Expect(_page.Locator(".service-page .found")).ToContainTextAsync("exited with code 137");
+        await Expect(_page.Locator(".service-page .found")).ToContainTextAsync("cart saved");
         await _page.Keyboard.PressAsync("Control+k");
         await _page.GetByLabel("Service or container").FillAsync("warm");
-        await Expect(_page.GetByRole(AriaRole.Option)).ToHaveCountAsync(1);
+        await Expect(_page.GetByLabel("Matches").GetByRole(AriaRole.Option)).ToHaveCountAsync(1);
         await _page.Keyboard.PressAsync("Enter");
-        await Expect(_page.Locator(".onset")).ToContainTextAsync("crashed with code 0");
+        await Expect(_page.Locator(".service-page .found")).ToContainTextAsync("crashed with code 0");
     }
 
     private async Task ShowMarkersAsync()

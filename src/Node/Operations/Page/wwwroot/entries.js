@@ -7,7 +7,7 @@ const openMax = 2000; // entries of a tail that may still get lines
 const levels = ['unknown', 'trace', 'debug', 'info', 'warn', 'error', 'critical', 'fatal'];
 
 /** @param {Line & { destination?: string }} line */
-const entryKeyOf = line => `${line.node} ${line.tenant} ${line.destination} ${line.entry}`;
+export const entryKeyOf = line => `${line.node} ${line.tenant} ${line.destination} ${line.entry}`;
 
 /**
  * Groups lines by their entry, and remembers recent entries, because a tail may deliver one in several parts.
@@ -40,6 +40,10 @@ export function createJoiner() {
  * @returns {Line[]} its stored lines, top down
  */
 export const linesOf = ({ rest = [], ...first }) => [first, ...rest];
+
+/** @type {(entries: Line[]) => Line[]} their matching lines, both newest first */
+export const listMatches = entries =>
+  entries.flatMap(entry => linesOf(entry).reverse()).filter(line => !line.is_context);
 
 /** @param {Line} entry */
 export const textOfEntry = entry => linesOf(entry).map(line => line.line).join('\n');

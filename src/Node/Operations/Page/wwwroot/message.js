@@ -109,8 +109,9 @@ function excerpt(text, marks, { lead, length }, exception) {
 export const marked = (text, marks) => paint(runsOf(text), marks, [0, Infinity]);
 
 /**
- * @param {{ line: { line: string, exception?: string }, frames?: { line: string }[], marks?: RegExp | null,
- *   room?: Room, isExpanded?: boolean, toggle?: () => void }} props `frames` are the following lines of the entry
+ * @param {{ line: { line: string, exception?: string, marker?: { mood: string } }, frames?: { line: string }[],
+ *   marks?: RegExp | null, room?: Room, isExpanded?: boolean, toggle?: () => void }} props
+ *   `frames` are the following lines of the entry
  */
 export function Message({ line, frames = [], marks = null, room = singleRow, isExpanded = false, toggle }) {
   const runs = useMemo(
@@ -125,7 +126,7 @@ export function Message({ line, frames = [], marks = null, room = singleRow, isE
     event.stopPropagation();
     toggle();
   };
-  const mood = eventOf(line)?.mood;
+  const mood = (line.marker ?? eventOf(line))?.mood;
   return html`
     <code class=${mood && `event ${mood}`}>${isExpanded ? paint(runs, marks, [0, text.length])
       : spans.map((span, at) => [at > 0 && html`<span class="soft"> … </span>`, paint(runs, marks, span)])}</code>

@@ -153,6 +153,9 @@ function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer },
         <p class="why">${findings.length === 0 && 'No findings about disks, memory, containers or probes. '}
           ${!answer.sends_host_findings && html`Findings are only shown here. To be notified, add <code>host</code> to
             ${' '}<code>WEIR_NOTIFY_ON</code>, or <code>host_checks { }</code> to the <code>alerting</code> block.`}
+          ${answer.sends_host_findings && answer.withholds_unit_findings && html`Findings about systemd units are only
+            ${' '}shown here. To be notified, add <code>units</code> to <code>WEIR_NOTIFY_ON</code>, or
+            ${' '}<code>units = true</code> to the <code>host_checks</code> block.`}
         </p>`}
       ${unchecked.length > 0 && html`
         <details class="why"><summary>Not checked: ${count(total)}</summary>

@@ -5,6 +5,7 @@ import { exactly, many, nanoseconds } from '../format.js';
 import { nameOf } from '../lines.js';
 import { Failure, href } from '../parts.js';
 import { html, useState } from '../preact.js';
+import { scopeOf, usePrefixes } from '../scopes.js';
 import { Cells } from './logs-list.js';
 import { idOf, parametersOf } from './logs-model.js';
 
@@ -54,7 +55,7 @@ export const useOnset = search => useAnswer(
 function condense(entries) {
   const messages = new Map();
   for (const entry of entries) {
-    const source = `${nameOf(entry)} ${entry.labels.filename}`;
+    const source = `${scopeOf(entry)}/${nameOf(entry)} ${entry.labels.filename}`;
     const key = `${source} ${entry.line.slice(0, 500).replace(/[\w.-]+/g, word => (/\d/.test(word) ? '' : word))}`;
     if (!messages.has(key)) messages.set(key, { entry, source, repeats: 0 });
     messages.get(key).repeats++;
@@ -68,6 +69,7 @@ function condense(entries) {
 /** @param {{ onset: Onset, isEarliest: boolean }} props `isEarliest`: no entry is stored before the range */
 export function FirstOccurrence({ onset: { first, before, searched }, isEarliest }) {
   const [expanded, setExpanded] = useState(/** @type {Line | null} */ (null));
+  const prefixOf = usePrefixes([first, ...before]);
   const time = nanoseconds(first.timestamp);
   return html`
     <div class="onset" tabindex="-1">
@@ -80,7 +82,7 @@ export function FirstOccurrence({ onset: { first, before, searched }, isEarliest
         <li key=${row} class=${`row ${entry === first ? 'active' : repeats > 1 ? 'routine' : ''}`}
           data-expanded=${entry === expanded}>
           <${Cells} line=${entry} marks=${null} showsNode=${searched.nodes > 1} isExpanded=${entry === expanded}
-            toggle=${() => setExpanded(entry === expanded ? null : entry)} />
+            prefix=${prefixOf(entry)} toggle=${() => setExpanded(entry === expanded ? null : entry)} />
           ${repeats > 1 && html`<small title=${`${repeats} similar entries`}>×${repeats}</small>`}</li>`)}</ol>
     </div>`;
 }

@@ -8,8 +8,9 @@ import { isNested, textOf } from '../json.js';
 import { marked } from '../message.js';
 import { Empty, Failure, Labels, Waiting, href } from '../parts.js';
 import { html, useRef } from '../preact.js';
+import { usePrefixes } from '../scopes.js';
 import { FirstOccurrence, linkToMoment, useOnset } from './errors-first.js';
-import { errorsPathOf, wantedErrorsOf } from './errors-model.js';
+import { errorsPathOf, wantedErrorsOf, withinScope } from './errors-model.js';
 import { SilenceButton } from './errors-silence.js';
 import { Change } from './errors.js';
 import { placeOf } from './logs-line.js';
@@ -41,13 +42,14 @@ function unfold(entry) {
   return [head, ...traces.map(([name, value]) => `${name}:\n${value}`)].join('\n\n');
 }
 
-/** @param {{ kind: Kind, since: string }} props */
-function Facts({ kind, since }) {
+/** @param {{ kind: Kind, prefix: string, since: string }} props */
+function Facts({ kind, prefix, since }) {
   const hosts = kind.hosts ?? [];
   const range = /^\d+[a-z]+$/.test(since) ? ` in the last ${since}` : since && ' in the range';
   return html`
     <dl class="facts">
-      <div><dt>Service</dt><dd>${showControls(kind.service)}${kind.tenant && `, tenant ${kind.tenant}`}</dd></div>
+      <div><dt>Service</dt>
+        <dd>${prefix}${showControls(kind.service)}${kind.tenant && `, tenant ${kind.tenant}`}</dd></div>
       <div><dt>Entries${range}</dt><dd>${count(kind.count)} <${Trend} trend=${kind.trend} /></dd></div>
       <div><dt>Last seen</dt><dd title=${exactly(kind.last_ms)}>${ago(kind.last_ms)}</dd></div>
       <div><dt>First stored</dt><dd title=${exactly(kind.first_ms)}>
@@ -59,10 +61,11 @@ function Facts({ kind, since }) {
     </dl>`;
 }
 
-/** @param {{ kind: Kind, wanted: import('./logs-model.js').Wanted }} props */
-function Details({ kind, wanted: { since, until, node } }) {
+/** @param {{ kind: Kind, prefix: string, wanted: import('./logs-model.js').Wanted }} props */
+function Details({ kind, prefix, wanted: { since, until, node } }) {
   const { entry } = kind;
-  const search = { filter: `error_kind=${kind.id}`, tenant: kind.tenant, node, ...kind.count > 0 && { since, until } };
+  const filter = withinScope(`error_kind=${kind.id}`, kind);
+  const search = { filter, tenant: kind.tenant, node, ...kind.count > 0 && { since, until } };
   const text = entry && unfold(entry);
   const { data: onset, failure } = useOnset(search);
   const opened = onset && { order: 'oldest', line: idOf(onset.first), ...placeOf(onset.first) };
@@ -76,7 +79,7 @@ function Details({ kind, wanted: { since, until, node } }) {
     <article class="kind" ref=${article}>
       <h2><${Change} change=${kind.written_ms ? 'old' : kind.change} />${showControls(kind.title)}</h2>
       ${kind.deploy && html`<p class="deploy">${showControls(kind.deploy)}</p>`}
-      <${Facts} kind=${kind} since=${since} />
+      <${Facts} kind=${kind} prefix=${prefix} since=${since} />
       <p class="tools">
         <a class="button" href=${`${href('logs')}?${parametersOf(search)}`}>Show all entries</a>
         ${onset && html`
@@ -103,12 +106,16 @@ export function ErrorKind({ id, query }) {
   const filter = isLogQl(wanted.filter) ? '' : wanted.filter; // LogQL cannot be combined with a kind
   /** @type {{ data?: import('./errors-model.js').KindList, failure?: Error }} */
   const { data, failure } = useOnce(errorsPathOf({ ...wanted, filter, id }));
+  const kinds = data?.errors ?? [];
+  const prefixOf = usePrefixes(kinds);
+  const ofScope = kinds.filter(kind => kind.scope === query.get('scope'));
   return html`
     <div class="logs errors">
       <${LogsTabs} query=${query} current="Errors" />
       <p class="why"><a href=${`${href('logs', 'errors')}?${query}`}>← All errors</a></p>
       ${data ? html`<${Failure} failure=${partialOf(data.basis)} />` : html`<${Waiting} failure=${failure} />`}
-      ${data?.errors.map(kind => html`<${Details} key=${kind.tenant} kind=${kind} wanted=${wanted} />`)}
+      ${(ofScope.length > 0 ? ofScope : kinds).map(kind => html`
+        <${Details} key=${`${kind.tenant} ${kind.scope}`} kind=${kind} prefix=${prefixOf(kind)} wanted=${wanted} />`)}
       ${data?.errors.length === 0 && html`
         <${Empty} title="No stored entry has this kind">
           Its entries may have left the store, or come from a node that keeps none. ${data.basis.notes.join(' ')}<//>`}

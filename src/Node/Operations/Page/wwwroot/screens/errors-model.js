@@ -6,7 +6,7 @@ import { parametersOf, wantedOf } from './logs-model.js';
  * @typedef {{ id: string, service: string, tenant: string, title: string, level: string, count: number,
  *   previous_count: number, trend: number[], first_ms: number, last_ms: number, change: string, silence?: string,
  *   began_ms?: number, written_ms?: number, host?: string, file?: string, hosts?: { name: string, count: number }[],
- *   entry?: import('./logs-model.js').Line, deploy?: string }} Kind
+ *   entry?: import('./logs-model.js').Line, deploy?: string, scope?: string, scope_filter?: string }} Kind
  * @typedef {{ errors: Kind[], count: number, kinds: number, from_ms: number, step_ms: number,
  *   stored_from_ms: number | null, unstored_nodes?: number,
  *   basis: import('./patterns-model.js').Basis }} KindList
@@ -29,5 +29,8 @@ export const errorsPathOf = parameters =>
  * @param {Kind} kind
  * @param {Record<string, string>} search the parameters of the list that the link is in
  */
-export const linkToKind = ({ id, tenant }, search) =>
-  `${href('logs', 'errors', id)}?${parametersOf({ ...search, tenant: tenant || search.tenant })}`;
+export const linkToKind = ({ id, tenant, scope }, search) =>
+  `${href('logs', 'errors', id)}?${parametersOf({ ...search, tenant: tenant || search.tenant, scope })}`;
+
+/** @type {(term: string, kind: Kind) => string} */
+export const withinScope = (term, kind) => `${term} ${kind.scope_filter ?? ''}`.trim();

@@ -3,6 +3,7 @@ import { showControls } from '../ansi.js';
 import { ago, count, many, moment } from '../format.js';
 import { Empty, Failure, Prose, href } from '../parts.js';
 import { html, useState } from '../preact.js';
+import { usePrefixes } from '../scopes.js';
 import { errorsPathOf, linkToKind, wantedErrorsOf } from './errors-model.js';
 import { useVocabulary } from './logs-filter.js';
 import { parametersOf } from './logs-model.js';
@@ -27,10 +28,10 @@ export const Place = ({ kind: { host, file } }) => file && html`
 export const AfterDeploy = ({ kind: { deploy } }) => deploy && html`
   <small class="deploy">${showControls(deploy)}</small>`;
 
-/** @param {{ kind: import('./errors-model.js').Kind, link: string }} props */
-const Row = ({ kind, link }) => html`
+/** @param {{ kind: import('./errors-model.js').Kind, prefix: string, link: string }} props */
+const Row = ({ kind, prefix, link }) => html`
   <li>
-    <b class="service">${showControls(kind.service)}${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
+    <b class="service">${prefix}${showControls(kind.service)}${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
     <span class="what"><${Change} change=${kind.written_ms ? 'old' : kind.change} />
       <a href=${link}>${showControls(kind.title)}</a>
       <${Place} kind=${kind} /><${AfterDeploy} kind=${kind} /></span>
@@ -41,10 +42,13 @@ const Row = ({ kind, link }) => html`
   </li>`;
 
 /** @param {{ label: string, kinds: import('./errors-model.js').Kind[], query: URLSearchParams }} props */
-export const Kinds = ({ label, kinds, query }) => kinds.length > 0 && html`
-  <ol class="kinds" aria-label=${label}>${kinds.map(kind => html`
-    <${Row} key=${`${kind.tenant} ${kind.id}`} kind=${kind}
-      link=${linkToKind(kind, Object.fromEntries(query))} />`)}</ol>`;
+export function Kinds({ label, kinds, query }) {
+  const prefixOf = usePrefixes(kinds);
+  return kinds.length > 0 && html`
+    <ol class="kinds" aria-label=${label}>${kinds.map(kind => html`
+      <${Row} key=${`${kind.tenant} ${kind.scope} ${kind.id}`} kind=${kind} prefix=${prefixOf(kind)}
+        link=${linkToKind(kind, Object.fromEntries(query))} />`)}</ol>`;
+}
 
 /** @param {import('./errors-model.js').KindList} list */
 function describe({ errors, count: entries, kinds, basis }) {

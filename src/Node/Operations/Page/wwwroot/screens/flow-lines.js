@@ -4,6 +4,7 @@ import { createJoiner } from '../entries.js';
 import { moment, nanoseconds } from '../format.js';
 import { Message, originOf, prepend, tailOf } from '../lines.js';
 import { html, useEffect, useState } from '../preact.js';
+import { usePrefixes } from '../scopes.js';
 
 const linesShown = 5;
 const linesPerLook = 40;
@@ -60,6 +61,7 @@ export function useLastLines() {
 }
 
 export function LastLines({ lines }) {
+  const prefixOf = usePrefixes(lines);
   return html`
     <section aria-labelledby="lines">
       <h2 id="lines">Latest lines</h2>
@@ -67,7 +69,7 @@ export function LastLines({ lines }) {
         <ol class="lines">${lines.map(line => html`
           <li key=${line.timestamp + line.line}>
             <time>${moment(nanoseconds(line.timestamp))}</time>
-            <b>${originOf(line)}</b>
+            <b>${prefixOf(line)}${originOf(line)}</b>
             <${Message} line=${line} />
           </li>`)}</ol>`}
     </section>`;

@@ -5,23 +5,31 @@ import { ago, count, many, moment } from '../format.js';
 import { href } from '../parts.js';
 import { html } from '../preact.js';
 import { linkToLines } from './alerts.js';
-import { linkToKind } from './errors-model.js';
+import { linkToKind, withinScope } from './errors-model.js';
 import { AfterDeploy, Change, Place } from './errors.js';
 import { errorRange, isCritical } from './flow-verdict.js';
 import { parametersOf } from './logs-model.js';
+import { idOfService } from './services-table.js';
 
 /**
  * @typedef {import('./alerts.js').Alert} Alert
  * @typedef {import('./flow-verdict.js').Service} Service
+ * @typedef {import('./services-table.js').Service} ListedService
  */
 
 // So many fit on the first screen of a phone.
 const alertsShown = 3;
 const servicesShown = 10;
 
+/** @type {(service: Service, label: string) => string} */
+function selectService({ name, kinds: [worst] }, label) {
+  const term = termOf(label, worst.service);
+  return name === worst.service ? term : withinScope(term, worst);
+}
+
 /** @param {Service} [service] */
 const linkToErrors = service => `${href('logs', 'errors')}?${
-  parametersOf({ filter: service && termOf('service', service.name), tenant: service?.tenant, since: errorRange })}`;
+  parametersOf({ filter: service && selectService(service, 'service'), tenant: service?.tenant, since: errorRange })}`;
 
 /** @param {Alert} alert */
 function describeAlert({ annotations: { summary = '' }, labels, check }) {
@@ -29,14 +37,23 @@ function describeAlert({ annotations: { summary = '' }, labels, check }) {
   return showControls(summary.includes(place) ? summary : [place, summary].filter(Boolean).join(': '));
 }
 
-/** @param {{ title: string, alerts: Alert[], link: string }} props */
-const AlertRows = ({ title, alerts, link }) => alerts.length > 0 && html`
+/** @type {(alert: Alert, services: ListedService[]) => unknown} a finding links to the log of its service */
+function showSummary(alert, services) {
+  const { service: name, project = '' } = alert.labels;
+  const service = services.find(({ findings }) =>
+    findings.some(finding => finding.service === name && finding.project === project));
+  const text = describeAlert(alert);
+  return service ? html`<a href=${href('services', idOfService(service))}>${text}</a>` : text;
+}
+
+/** @param {{ title: string, alerts: Alert[], link: string, services?: ListedService[] }} props */
+const AlertRows = ({ title, alerts, link, services = [] }) => alerts.length > 0 && html`
   <section class="symptoms" aria-label=${title}>
     <h2>${title}${alerts.length > alertsShown && html`<a href=${link}>All ${count(alerts.length)}</a>`}</h2>
     <ol>${alerts.slice(0, alertsShown).map(alert => html`
       <li key=${alert.id} class=${`alert${isCritical(alert) ? '' : ' warning'}${alert.check ? ' of-host' : ''}`}>
         <a class="name" href=${(!alert.check && alert.search) || link}>${showControls(alert.name)}</a>
-        <span class="what" title=${describeAlert(alert)}>${describeAlert(alert)}</span>
+        <span class="what" title=${describeAlert(alert)}>${showSummary(alert, services)}</span>
         <small><a href=${linkToLines(alert)} title=${`The lines around ${moment(alert.since)}`}>
           ${ago(alert.since)}</a></small>
         ${alert.check && alert.example && html`
@@ -55,16 +72,20 @@ const shortenTitle = title => showControls(title.replace(/^(?:[a-z]\w*\.)+(?=[A-
  * All lines of a service, from a minute before its worst kind began.
  * @param {Service} service
  */
-const linkToOnset = ({ name, tenant, kinds: [worst] }) => `${href('logs')}?${parametersOf({
-  filter: worst.file ? termOf('filename', worst.file) : termOf(name.endsWith('.service') ? 'unit' : 'service', name),
-  tenant, since: new Date(worst.began_ms - 60_000).toISOString(), order: 'oldest',
-})}`;
+function linkToOnset(service) {
+  const [worst] = service.kinds;
+  const label = service.name.endsWith('.service') ? 'unit' : 'service';
+  return `${href('logs')}?${parametersOf({
+    filter: worst.file ? termOf('filename', worst.file) : selectService(service, label),
+    tenant: service.tenant, since: new Date(worst.began_ms - 60_000).toISOString(), order: 'oldest',
+  })}`;
+}
 
 /** @param {{ service: Service }} props */
 function ServiceRow({ service }) {
   const [worst, ...others] = service.kinds;
   const unit = others.length > 1 ? ' kinds' : ' kind';
-  const last = Math.max(...service.kinds.map(kind => kind.last_ms));
+  const last = worst.last_ms; // beside this kind's title, another kind's time would mislead
   return html`
     <li>
       <a class="name" href=${linkToErrors(service)} title=${service.tenant && `Tenant ${service.tenant}`}>
@@ -88,10 +109,10 @@ const ServiceLinks = ({ text, services }) => services.length > 0 && html`
       && html` and <a href=${linkToErrors()}>${services.length - servicesShown} more</a>`}
   </p>`;
 
-/** @param {import('./flow-verdict.js').Symptoms} props */
-export const Symptoms = ({ alerts, findings, failing, others }) => html`
+/** @param {import('./flow-verdict.js').Symptoms & { services?: ListedService[] }} props */
+export const Symptoms = ({ alerts, findings, failing, others, services }) => html`
   <${AlertRows} title="Firing alerts" alerts=${alerts} link=${href('alerts')} />
-  <${AlertRows} title="Host findings" alerts=${findings} link=${href('alerts', 'hosts')} />
+  <${AlertRows} title="Host findings" alerts=${findings} link=${href('alerts', 'hosts')} services=${services} />
   ${failing.length > 0 && html`
     <section class="symptoms" aria-label="Failing services">
       <h2>Errors in the last hour<a href=${linkToErrors()}>All errors</a></h2>

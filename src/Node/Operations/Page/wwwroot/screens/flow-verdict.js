@@ -2,8 +2,9 @@
 import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
 import { many } from '../format.js';
+import { createPrefixes } from '../scopes.js';
 import { errorsPathOf } from './errors-model.js';
-import { idOfService, notBack } from './services-table.js';
+import { describePlatforms, idOfService, notBack } from './services-table.js';
 
 /**
  * @typedef {import('./alerts.js').Alert} Alert
@@ -29,6 +30,8 @@ const phrases = {
   down: ['is down', 'services are down'],
   absent: ['has not come back', 'services have not come back'],
   crashes: ['keeps crashing', 'containers keep crashing'],
+  unit_crashes: ['keeps crashing', 'units keep crashing'],
+  unit_failed: ['has failed', 'units have failed'],
   memory: ['ran out of memory', 'processes ran out of memory'],
   hang: ['does not respond', 'file systems do not respond'],
   disk: ['is nearly full', 'disks are nearly full'],
@@ -48,16 +51,18 @@ export const isCritical = alert => alert.labels.severity !== 'warning' && alert.
 /**
  * @param {Kind[]} kinds
  * @param {Set<Kind>} unusual
+ * @param {(kind: Kind) => string} prefixOf
  * @returns {Service[]} the most errors first
  */
-function groupByService(kinds, unusual) {
+function groupByService(kinds, unusual, prefixOf) {
   /** @type {Map<string, Service>} */
   const services = new Map();
   const sorted = kinds.toSorted((one, other) =>
     Number(unusual.has(other)) - Number(unusual.has(one)) || other.count - one.count);
   for (const kind of sorted) {
-    const key = `${kind.tenant} ${kind.service}`;
-    if (!services.has(key)) services.set(key, { name: kind.service, tenant: kind.tenant, count: 0, kinds: [] });
+    const name = prefixOf(kind) + kind.service;
+    const key = `${kind.tenant} ${name}`;
+    if (!services.has(key)) services.set(key, { name, tenant: kind.tenant, count: 0, kinds: [] });
     services.get(key).count += kind.count;
     services.get(key).kinds.push(kind);
   }
@@ -139,6 +144,15 @@ const listAbsent = services => services
   .map(idOfService);
 
 /**
+ * A finding comes after a delay, and never for a unit that had failed before Weir first saw it.
+ * @param {import('./services-table.js').Service[]} services
+ */
+function describeTroubled(services) {
+  const troubled = services.filter(service => service.trouble).length;
+  return troubled > 0 ? `${many(troubled, 'service is', 'services are')} in trouble: see below.` : '';
+}
+
+/**
  * @param {{ code: string }[]} problems alerts that are named after their codes would repeat them
  * @param {Answer} listing of the services
  * @returns {Symptoms}
@@ -158,18 +172,20 @@ export function useSymptoms(problems, listing) {
   /** @type {Kind[]} */
   const kinds = listKinds(sample.data ?? errors.data).filter(kind => !kind.silence && !kind.written_ms);
   const unusual = new Set(kinds.filter(kind => isSampled(kind) || isUnusual(kind, errors.data)));
-  const services = groupByService(kinds, unusual);
+  const listed = listing.data?.services ?? [];
+  const services = groupByService(kinds, unusual, createPrefixes(kinds, listed));
   const failing = services.filter(service => unusual.has(service.kinds[0]));
   const urgencyOf = (/** @type {Alert} */ finding) => Object.keys(phrases).indexOf(finding.check);
   return {
     alerts: firing.filter(alert => !alert.check),
     findings: firing.filter(alert => alert.check && !isOutdated(alert, firing))
       .sort((one, other) => urgencyOf(one) - urgencyOf(other)),
-    absent: listAbsent(listing.data?.services ?? []),
+    absent: listAbsent(listed),
     failing,
     others: services.filter(service => !failing.includes(service)),
     doubts: listDoubts(alerts, errors, listing),
-    checked: describeChecked(alerts.data, errors.data),
+    checked: [describeChecked(alerts.data, errors.data), describeTroubled(listed), describePlatforms(listing.data)]
+      .filter(Boolean).join(' '),
     isLoading: [alerts, errors, listing].some(({ data, failure }) => !data && !failure),
   };
 }

@@ -120,7 +120,7 @@ export function Flow() {
       refresh();
       refreshCluster();
     }} />`}
-    <div class="findings"><${Symptoms} ...${symptoms} /></div>
+    <div class="findings"><${Symptoms} ...${symptoms} services=${services.data?.services} /></div>
     <${Store} namesNode=${Boolean(cluster) && isFleet(cluster)} />
     <${Notes} notes=${overview?.notes} />
     <${ServicesSection} ...${services} />

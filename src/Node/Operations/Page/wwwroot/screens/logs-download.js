@@ -1,7 +1,9 @@
 // Downloads all matches of a search, page by page, and says so when the file is incomplete.
 import { stripAnsi } from '../ansi.js';
 import { get } from '../api.js';
+import { createJoiner, entryKeyOf, linesOf, listMatches } from '../entries.js';
 import { many, nanoseconds } from '../format.js';
+import { nameOf } from '../lines.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 import { linesMax, parametersOf } from './logs-model.js';
 
@@ -19,8 +21,16 @@ const fileBytesMax = 256 * 1024 * 1024;
 const cellOf = text =>
   `"${stripAnsi(text).replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@])/g, "$1'").replaceAll('"', '""')}"`;
 
+/** @param {Line} entry */
+function formatEntry(entry) {
+  const head = [nanoseconds(entry.timestamp).toISOString(), entry.node_name, entry.source || nameOf(entry)];
+  const lines = linesOf(entry).map(({ line, cut_bytes: cut }) => (cut > 0 ? `${line} [${cut} more bytes]` : line));
+  return stripAnsi(`${head.filter(Boolean).join(' ')}: ${lines.join('\n')}`);
+}
+
 /** @type {Record<string, { head: string, rowOf: (line: Line) => string }>} */
 const formats = {
+  log: { head: '', rowOf: formatEntry },
   jsonl: { head: '', rowOf: line => JSON.stringify(line) },
   csv: {
     head: '\ufefftime,node,service,level,state,line\n', // Excel needs the BOM to read UTF-8
@@ -53,6 +63,34 @@ async function* readPages(wanted, gaps, signal) {
 }
 
 /**
+ * Likewise for the whole entries of the matches.
+ * @param {Wanted} wanted
+ * @param {Set<string>} gaps
+ * @param {AbortSignal} signal
+ */
+async function* readEntryPages(wanted, gaps, signal) {
+  let previous = new Set();
+  for (let { until } = wanted; ;) {
+    /** @type {import('./logs-model.js').Lines} */
+    const answer = await get(
+      `/api/v1/logs?${parametersOf({ ...wanted, until, limit: linesMax, entries: 'true' })}`, { signal });
+    answer.searched.missing.forEach(reason => gaps.add(reason));
+    const entries = createJoiner()(answer.lines);
+    yield entries.filter(entry => !previous.has(entryKeyOf(entry)));
+    if (!answer.has_more) return;
+    if (!answer.last_match) {
+      gaps.add('the search ended early');
+      return;
+    }
+    // The last instant may have more matches, so it is searched again, unless that brings the same page.
+    previous = new Set(entries.map(entryKeyOf));
+    const next = `${BigInt(answer.last_match) + 1n}`.padStart(19, '0');
+    if (next === until) gaps.add('too many lines have the same timestamp');
+    until = next === until ? answer.last_match.padStart(19, '0') : next;
+  }
+}
+
+/**
  * @param {BlobPart[]} parts
  * @param {string} name
  */
@@ -65,10 +103,10 @@ function save(parts, name) {
 }
 
 /**
- * @param {{ wanted: Wanted, followed: Line[] | null }} props `followed` lines are saved as they are, for a node that
- *   does not store them
+ * @param {{ wanted: Wanted, followed: Line[] | null, service?: string }} props `followed` entries are saved as they
+ *   are, for a node that does not store them. The page of a `service` offers only text
  */
-export function Downloads({ wanted, followed }) {
+export function Downloads({ wanted, followed, service }) {
   const [status, setStatus] = useState('');
   const stop = useRef(new AbortController());
   useEffect(() => () => stop.current.abort(), []);
@@ -78,25 +116,29 @@ export function Downloads({ wanted, followed }) {
     const { signal } = stop.current = new AbortController();
     const [parts, gaps] = [[], new Set()];
     let [lines, bytes] = [0, 0];
+    const readMatches = () => (followed ? [listMatches(followed)] : readPages(wanted, gaps, signal));
+    const readEntries = () => (followed ? [followed] : readEntryPages(wanted, gaps, signal));
     try {
       setStatus('Downloading …');
-      for await (const page of followed ? [followed] : readPages(wanted, gaps, signal)) {
+      for await (const page of kind === 'log' ? readEntries() : readMatches()) {
         if (bytes > fileBytesMax) {
           gaps.add('the limit is 256 MiB, so choose a shorter time range');
           break;
         }
         parts.unshift(new Blob([page.toReversed().map(line => `${formats[kind].rowOf(line)}\n`).join('')]));
-        [lines, bytes] = [lines + page.length, bytes + parts[0].size];
+        [lines, bytes] = [lines + page.flatMap(linesOf).length, bytes + parts[0].size];
         setStatus(`Downloading … ${many(lines, 'line')}`);
       }
-      save([formats[kind].head, ...parts], `logs.${kind}`);
+      save([formats[kind].head, ...parts], `${service?.replaceAll('/', '-') ?? 'logs'}.${kind}`);
       setStatus(`Saved ${many(lines, 'line')}${gaps.size > 0 ? `. Incomplete: ${[...gaps].join('; ')}` : ''}`);
     } catch (failure) {
       if (!signal.aborted) setStatus(`The download failed: ${failure.message}`);
     }
   };
   return html`
-    <button type="button" class="link" onClick=${() => download('jsonl')}>Download JSON</button>
-    <button type="button" class="link" onClick=${() => download('csv')}>Download CSV</button>
+    <button type="button" class="link" onClick=${() => download('log')}>Download text</button>
+    ${!service && html`
+      <button type="button" class="link" onClick=${() => download('jsonl')}>Download JSON</button>
+      <button type="button" class="link" onClick=${() => download('csv')}>Download CSV</button>`}
     ${status && html`<span role="status">${status}</span>`}`;
 }

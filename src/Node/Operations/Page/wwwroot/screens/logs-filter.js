@@ -55,9 +55,10 @@ export function useVocabulary({ since, until, node, tenant }, loaded) {
 
 /**
  * A combobox. Enter searches for the typed text unless the arrow keys have chosen a completion.
- * @param {{ value: string, set: (value: string) => void, known: ReturnType<typeof useVocabulary> }} props
+ * @param {{ value: string, set: (value: string) => void, known: ReturnType<typeof useVocabulary>,
+ *   placeholder?: string }} props
  */
-export function FilterField({ value, set, known }) {
+export function FilterField({ value, set, known, placeholder = examples }) {
   const input = useRef();
   const [caret, setCaret] = useState(-1); // -1: the list is closed
   const [active, setActive] = useState(-1);
@@ -109,7 +110,7 @@ export function FilterField({ value, set, known }) {
       <input class="text" ref=${input} value=${value} role="combobox" aria-label="Filter" aria-keyshortcuts="/"
         aria-autocomplete="list" aria-expanded=${isOpen} aria-controls=${isOpen ? 'completions' : undefined}
         aria-activedescendant=${completions[active] && `completion-${active}`} spellcheck="false" autocomplete="off"
-        autocapitalize="off" placeholder=${examples} onKeyDown=${onKey} onBlur=${() => openAt(-1)}
+        autocapitalize="off" placeholder=${placeholder} onKeyDown=${onKey} onBlur=${() => openAt(-1)}
         onFocus=${known.load} onInput=${({ target }) => {
           set(target.value);
           openAt(target.selectionStart);

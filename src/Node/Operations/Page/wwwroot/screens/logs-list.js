@@ -4,6 +4,7 @@ import { nanoseconds } from '../format.js';
 import { fileAndHostOf, moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
 import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
+import { scopeOf, usePrefixes } from '../scopes.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
 import { useWindow } from './logs-rows.js';
@@ -26,6 +27,9 @@ function timeOf(line) {
   return `${time.toDateString() === new Date().toDateString() ? '' : `${day.format(time)} `}${clock.format(time)}`;
 }
 
+/** @param {Line} line */
+const fullNameOf = line => `${scopeOf(line)}/${nameOf(line)}`;
+
 /**
  * @param {Line[]} lines
  * @returns {Set<string>} the names that are only a job, or have more than one container or file among the lines
@@ -33,7 +37,7 @@ function timeOf(line) {
 function findAmbiguous(lines) {
   const [sources, ambiguous] = [new Map(), new Set()];
   for (const line of lines.filter(one => one.source)) {
-    const name = nameOf(line);
+    const name = fullNameOf(line);
     if ((sources.get(name) ?? line.source) !== line.source || fileAndHostOf(line).length > 0) ambiguous.add(name);
     sources.set(name, line.source);
   }
@@ -52,18 +56,18 @@ function shortenSource(source, name) {
 }
 
 /**
- * @param {{ line: Line, showsNode?: boolean, showsSource?: boolean, columns?: string[] }
+ * @param {{ line: Line, showsNode?: boolean, showsSource?: boolean, prefix?: string, columns?: string[] }
  *   & Parameters<typeof Message>[0]} props
  */
-export function Cells({ line, showsNode, showsSource, columns = [], ...message }) {
+export function Cells({ line, showsNode, showsSource, prefix = '', columns = [], ...message }) {
   const [file, host] = fileAndHostOf(line);
   const name = file ? showControls(file) : nameOf(line);
   const node = host ?? (showsNode && (line.node_name ?? line.labels.host));
   const details = [showsSource && shortenSource(line.source ?? '', name), node].filter(one => one && one !== name);
   return html`
     <time>${timeOf(line)}</time>
-    <span class="origin" title=${[nameOf(line), line.source, line.node_name].filter(Boolean).join(' · ')}>
-      <b>${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
+    <span class="origin" title=${[prefix + nameOf(line), line.source, line.node_name].filter(Boolean).join(' · ')}>
+      <b>${!file && prefix}${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
     <${ColumnCells} line=${line} names=${columns} />
     <${Message} line=${line} frames=${line.rest} ...${message} />
@@ -72,16 +76,20 @@ export function Cells({ line, showsNode, showsSource, columns = [], ...message }
 
 /**
  * @param {{ lines: Line[], marks: RegExp | null, opened: string, open: (line: Line | null) => void,
- *   loadMore: () => void, wraps: boolean, showsNode: boolean, isOldestFirst: boolean,
+ *   loadMore: () => void, wraps: boolean, showsNode: boolean, isOldestFirst: boolean, isOneService: boolean,
  *   columns: import('./logs-columns.js').Columns }} props `opened` is the id of the line shown below
  */
-export function LineList({ lines, marks, opened, open, loadMore, wraps, showsNode, isOldestFirst, columns }) {
+export function LineList({
+  lines, marks, opened, open, loadMore, wraps, showsNode, isOldestFirst, isOneService, columns,
+}) {
   const box = useRef();
   const [moved, setMoved] = useState(''); // the id of the row that the keys are on
   const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
   const { first, end, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
   const active = indexOf(lines, moved || opened);
   const ambiguous = useMemo(() => findAmbiguous(lines), [lines]);
+  const prefixOf = usePrefixes(isOneService ? [] : lines);
+  const isDetailed = showsNode || ambiguous.size > 0 || lines.some(prefixOf);
   const activeNow = useRef();
   activeNow.current = active;
   /** @type {(line: Line, isOn: boolean) => void} */
@@ -121,14 +129,14 @@ export function LineList({ lines, marks, opened, open, loadMore, wraps, showsNod
       aria-label=${`Lines, ${isOldestFirst ? 'oldest' : 'newest'} first`}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
       onScroll=${onScroll}>
-      <div class=${[wraps && 'wrapped', (showsNode || ambiguous.size > 0) && 'detailed'].filter(Boolean).join(' ')}
+      <div class=${[wraps && 'wrapped', isDetailed && 'detailed'].filter(Boolean).join(' ')}
         style=${{ padding }}>
         ${lines.slice(first, end).map((line, offset) => html`
           <div key=${first + offset} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
             aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
             <${Cells} line=${line} marks=${marks} showsNode=${showsNode} columns=${columns.names}
-              showsSource=${ambiguous.has(nameOf(line))}
+              showsSource=${ambiguous.has(fullNameOf(line))} prefix=${prefixOf(line)}
               room=${wraps ? wrappedRoom() : singleRow} isExpanded=${expanded.includes(line)}
               toggle=${() => expand(line, !expanded.includes(line))} />
           </div>`)}

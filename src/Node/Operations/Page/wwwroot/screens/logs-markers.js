@@ -1,6 +1,7 @@
 // Puts container events between the lines of a search, although they do not match its filter.
 import { useEvents } from '../container-events.js';
 import { useMemo } from '../preact.js';
+import { scopeOf } from '../scopes.js';
 import { merge } from './logs-model.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
@@ -13,7 +14,7 @@ const adjacentMax = 3; // so that a crash loop does not bury the matches
 const secondsOf = line => Number(line.timestamp) / 1e9;
 
 /** @param {Line} line */
-const originOf = line => `${line.node} ${line.tenant} ${line.service}`;
+const originOf = line => `${line.node} ${line.tenant} ${scopeOf(line)}/${line.service}`;
 
 /**
  * @param {Line[]} lines newest first, as is the result

@@ -8,7 +8,7 @@ import { useEffect, useRef, useState } from '../preact.js';
  * @typedef {{ timestamp: string, line: string, labels: Record<string, string>, fields?: Record<string, string>,
  *   node: string, node_name?: string, tenant: string, state?: string, level: string, service: string,
  *   cut_bytes?: number, source?: string, entry?: string, is_context?: boolean, exception?: string,
- *   rest?: Line[] }} Line
+ *   rest?: Line[], marker?: { mood: string, isDeploy?: boolean } }} Line with `marker`, it is an event and not stored
  * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[], history?: string[],
  *   nodes_without_sources?: number }} Reach
  * @typedef {{ lines: Line[], has_more: boolean, searched: Reach, last_match?: string }} Lines
@@ -195,7 +195,7 @@ const covers = ({ searched, hasMore, lastMatch }, gap) => searched.stores === se
   && searched.missing.length === 0 && (!hasMore || Number(lastMatch) / 1e6 < gap.from);
 
 /** @param {Line[]} entries */
-const isFull = entries => entries.length >= linesMax
+export const isFull = entries => entries.length >= linesMax
   || entries.reduce((lines, entry) => lines + entry.rest.length + 1, 0) >= storedLinesMax;
 
 /**

@@ -1,24 +1,30 @@
 // The table of services, as `weir services` prints it.
 import { showControls } from '../ansi.js';
 import { termOf } from '../filter.js';
-import { bytes, count, duration, many, moment } from '../format.js';
-import { Prose, State, Table, href } from '../parts.js';
+import { ago, bytes, count, duration, many, moment } from '../format.js';
+import { Prose, State, Table, capital, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 
 /**
  * A figure that is null is unknown.
  * @typedef {{ name: string, host: string, image: string, state: string, trouble: string, uptime_seconds: number | null,
  *   restarts: number | null, exit_code: string, exit_reason: string, exit_age_seconds: number | null,
- *   cpu_seconds: number | null, memory_bytes: number | null, start_error?: string, logs_command?: string }} Container
+ *   cpu_seconds: number | null, memory_bytes: number | null, start_error?: string, logs_command?: string,
+ *   platform?: string, cause?: string, remedy?: string }} Container an instance on any platform
+ * @typedef {{ kind: string, at_ms: number, host: string, instance: string, exit_code: string }} ServiceEvent
+ * @typedef {{ name: string, checked_count: number, unchecked_hosts: string[] }} Platform
  * @typedef {{ first_ms: number, change: string, host_count: number, hosts: string[] }} Deploy
- * @typedef {{ check: string, host: string, severity?: string, summary: string, remedy: string, example: string }} Finding
+ * @typedef {{ check: string, host: string, severity?: string, summary: string, remedy: string, example: string,
+ *   service: string, project: string }} Finding
  * @typedef {{ name: string, state: string, trouble: string, host_count: number, hosts: string[],
  *   container_count: number, running_count: number, container_names: string[], lines_per_minute: number | null,
  *   bytes_per_day: number | null, errors: number | null, has_more_errors: boolean, backlog_lines: number | null,
  *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
  *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id?: string, project?: string,
- *   filter?: string[], deploys?: Deploy[], is_finished_run?: boolean }} Service
- * @typedef {{ services: Service[], more: number, missing: string[], notes: string[] }} ServiceList
+ *   filter?: string[], deploys?: Deploy[], is_finished_run?: boolean, events?: ServiceEvent[],
+ *   failed_run?: ServiceEvent }} Service
+ * @typedef {{ services: Service[], more: number, missing: string[], notes: string[], platforms?: Platform[] }}
+ *   ServiceList
  */
 
 export const servicesPath = '/api/v1/services/status';
@@ -30,6 +36,41 @@ const missingShown = 5;
 const hour = 3_600_000;
 
 export const notBack = 'has_not_come_back';
+
+const platformNames = new Map([['containers', 'containers'], ['systemd', 'systemd units']]);
+
+/** @param {Container} instance */
+export const isUnit = instance => instance.platform === 'systemd';
+
+/** @param {ServiceEvent} run */
+export const describeFailedRun = run => `last run failed with exit code ${run.exit_code}, ${ago(run.at_ms)}`;
+
+/**
+ * Gives no all-clear for a platform that was not checked.
+ * @param {ServiceList | null} list
+ * @returns {string} empty if the list does not say, as from a node before 0.9.0
+ */
+export function describePlatforms(list) {
+  if (!list?.platforms) return '';
+  const checked = [];
+  const unchecked = [];
+  for (const id of new Set([...platformNames.keys(), ...list.platforms.map(platform => platform.name)])) {
+    const name = platformNames.get(id) ?? id;
+    const platform = list.platforms.find(known => known.name === id);
+    if (!platform?.checked_count) {
+      unchecked.push(name);
+      continue;
+    }
+    const hosts = platform.unchecked_hosts;
+    const isFleet = platform.checked_count + hosts.length > 1;
+    checked.push(isFleet ? `${name} on ${many(platform.checked_count, 'host')}` : name);
+    if (hosts.length > 0) unchecked.push(`${name} on ${hosts[0]}${hosts.length > 1 ? ' and others' : ''}`);
+  }
+  return [
+    checked.length > 0 && `Checked: ${checked.join(', ')}.`,
+    unchecked.length > 0 && `Not checked: ${unchecked.join(', ')}.`,
+  ].filter(Boolean).join(' ');
+}
 
 /** @type {(service: Service) => string} a writer of 0.7.0 has only names */
 export const idOfService = service => service.id ?? service.name;
@@ -47,7 +88,7 @@ export function ServiceState({ state, trouble, running_count: running, container
   const calm = ['running', 'logging'].includes(state) ? 'well' : 'plain';
   const part = running > 0 && running < all ? ` ${running}/${all}` : '';
   return html`<${State} mood=${trouble ? 'wrong' : calm}>
-    ${state}${part}${trouble && `, ${trouble.replaceAll('_', ' ')}`}<//>`;
+    ${state}${part}${trouble && trouble !== state && `, ${trouble.replaceAll('_', ' ')}`}<//>`;
 }
 
 /**
@@ -109,8 +150,10 @@ export function ServiceTable({ rows, service, above }) {
     ['Backlog', showBacklog, 'number'],
     ['Last line', row => showKnown(row.last_line_age_seconds, age => `${duration(Math.max(1, age))} ago`), 'number'],
   ];
+  const below = (/** @type {Service} */ row) => row.failed_run && html`
+    <p class="why late">${showControls(capital(describeFailedRun(row.failed_run)))}</p>`;
   return html`<div class="service-table"><${Table} label=${service ? 'Hosts' : 'Services'} columns=${columns}
-    rows=${rows} keyOf=${idOfService} above=${above} isShort /></div>`;
+    rows=${rows} keyOf=${idOfService} above=${above} below=${below} isShort /></div>`;
 }
 
 /**
@@ -121,7 +164,8 @@ export function ProjectTable({ services, limit }) {
   const [showsRuns, setShowsRuns] = useState(false);
   const runs = services.filter(service => service.is_finished_run);
   const canFold = runs.length > 1 && runs.length < services.length;
-  const shown = services.filter(service => !canFold || !service.is_finished_run).slice(0, limit);
+  const shown = services.filter(service => !canFold || !service.is_finished_run)
+    .filter((service, index) => index < limit || service.failed_run);
   if (canFold && showsRuns) shown.push(...runs.slice(0, limit));
   const projects = [...new Set(shown.map(service => service.project))];
   const groups = projects.map(project => shown.filter(service => service.project === project));
@@ -136,11 +180,12 @@ export function ProjectTable({ services, limit }) {
 }
 
 /** @param {{ list: ServiceList }} props */
-export const Coverage = ({ list: { missing, notes } }) => html`
+export const Coverage = ({ list, list: { missing, notes } }) => html`
   ${missing.length > 0 && html`
     <p class="why wrong" title=${missing.join('\n')}>The list is partial: ${missing.slice(0, missingShown).join('; ')}
       ${missing.length > missingShown && '; and more'}.</p>`}
-  ${notes.map(note => html`<p class="why" key=${note}><${Prose} text=${note} /></p>`)}`;
+  ${notes.map(note => html`<p class="why" key=${note}><${Prose} text=${note} /></p>`)}
+  ${list.platforms && html`<p class="why platforms">${describePlatforms(list)}</p>`}`;
 
 /**
  * The first services, on the first screen.

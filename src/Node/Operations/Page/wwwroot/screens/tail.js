@@ -7,6 +7,7 @@ import { Gaps, Message, moodOfLevel, originOf, prepend, useTail } from '../lines
 import { marked } from '../message.js';
 import { Failure, Labels, Title, href } from '../parts.js';
 import { html, useState } from '../preact.js';
+import { usePrefixes } from '../scopes.js';
 
 const linesMax = 400;
 const linesPerSecond = 300; // more than anybody reads
@@ -17,14 +18,14 @@ let lastId = 0;
 const whyOf = ({ destination, labels: { filename } }) =>
   `${href('xray')}?${new URLSearchParams({ destination, ...filename && { filename } })}`;
 
-function Line({ line, cluster, ...filtering }) {
+function Line({ line, prefix, cluster, ...filtering }) {
   const [isOpen, setOpen] = useState(false);
   const level = line.level === 'unknown' ? '' : line.level;
   const cutBytes = isOpen ? countCutBytes(line) : 0;
   return html`
     <details class=${`line ${moodOfLevel(level)}`} onToggle=${event => setOpen(event.target.open)}>
       <summary>
-        <time>${moment(nanoseconds(line.timestamp))}</time><b>${originOf(line)}</b>
+        <time>${moment(nanoseconds(line.timestamp))}</time><b>${prefix}${originOf(line)}</b>
         <span class="level">${level}</span><${Message} line=${line} />
         ${line.rest.length > 0 && html`<span class="fold">${many(line.rest.length + 1, 'line')}</span>`}
       </summary>
@@ -53,6 +54,7 @@ export function Tail({ query, cluster }) {
     for (const line of fresh) line.id ??= ++lastId;
     setLines(before => prepend(before, fresh.slice(-linesMax), linesMax));
   }, { entries: true });
+  const prefixOf = usePrefixes(lines);
   const setFilter = filter => {
     setLines([]);
     setFrozen(false);
@@ -82,5 +84,6 @@ export function Tail({ query, cluster }) {
     ${lines.length === 0 && !failure && html`
       <p class="waiting">${isFrozen ? 'Frozen.' : 'Waiting for the next line …'}</p>`}
     <div class="tail">${lines.map(line => html`
-      <${Line} key=${line.id} line=${line} cluster=${cluster} filter=${selector} setFilter=${setFilter} />`)}</div>`;
+      <${Line} key=${line.id} line=${line} prefix=${prefixOf(line)} cluster=${cluster}
+        filter=${selector} setFilter=${setFilter} />`)}</div>`;
 }

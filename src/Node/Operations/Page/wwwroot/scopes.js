@@ -1,0 +1,45 @@
+// Tells services of the same name apart by their scope, such as a Compose project.
+import { showControls } from './ansi.js';
+import { useAnswer } from './api.js';
+import { useMemo } from './preact.js';
+
+/** @typedef {{ service: string, scope?: string, labels?: Record<string, string> }} Scoped a line or a kind of error */
+
+const listEvery = 600; // seconds
+const composeContainer = /^\/?(\w[\w.-]*?)-(?:\d+|run-[0-9a-f]+)$/;
+
+/**
+ * The same rule as in ServiceScope.cs.
+ * @param {Scoped} item
+ * @returns {string} empty for none
+ */
+export function scopeOf({ service, scope, labels = {} }) {
+  const named = scope ?? labels.compose_project ?? labels.com_docker_compose_project ?? labels.project;
+  if (named) return named;
+  const stem = composeContainer.exec(labels.container ?? '')?.[1] ?? '';
+  return stem.endsWith(`-${service}`) ? stem.slice(0, -service.length - 1) : '';
+}
+
+/**
+ * @param {Scoped[]} items
+ * @param {{ name: string, project?: string }[]} services
+ * @returns {(item: Scoped) => string} gives "SCOPE/" if several scopes use the name, and otherwise nothing
+ */
+export function createPrefixes(items, services) {
+  /** @type {Map<string, Set<string>>} */
+  const scopes = new Map();
+  for (const item of [...items, ...services.map(({ name, project }) => ({ service: name, scope: project }))]) {
+    const scope = scopeOf(item);
+    if (scope) scopes.set(item.service, (scopes.get(item.service) ?? new Set()).add(scope));
+  }
+  return item => (scopes.get(item.service)?.size > 1 && scopeOf(item) ? `${showControls(scopeOf(item))}/` : '');
+}
+
+/**
+ * Asks for the list of services too, because a namesake need not be among the items.
+ * @param {Scoped[]} items
+ */
+export function usePrefixes(items) {
+  const { data } = useAnswer(items.some(scopeOf) ? '/api/v1/services/status?brief=true' : null, listEvery);
+  return useMemo(() => createPrefixes(items, data?.services ?? []), [items, data]);
+}

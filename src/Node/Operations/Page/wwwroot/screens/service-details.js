@@ -1,0 +1,114 @@
+// The Details tab of a service: its findings, charts, instances and deploys.
+import { showControls } from '../ansi.js';
+import { ago, bytes, count, duration, many, moment } from '../format.js';
+import { Remedy, Table, capital } from '../parts.js';
+import { html, useMemo, useRef } from '../preact.js';
+import { ServiceState, ServiceTable, isUnit, notBack, showKnown } from './services-table.js';
+
+/**
+ * @typedef {import('./services-table.js').Container} Container
+ * @typedef {import('./services-table.js').Service} Service
+ */
+
+const partsShown = 20; // hosts, instances and findings
+const stopChecks = ['down', 'unit_failed'];
+
+/** @param {Container} container */
+const keyOf = ({ host, name }) => `${host} ${name}`;
+
+/**
+ * The API has the CPU time since a container's start, so a load takes two answers.
+ * @param {Container[]} containers
+ * @returns {Map<string, number | null>} in percent of one core
+ */
+function useLoads(containers) {
+  const previous = useRef(new Map());
+  return useMemo(() => {
+    const before = previous.current;
+    previous.current = new Map(containers.map(container => [keyOf(container), container]));
+    return new Map(containers.map(now => {
+      const earlier = before.get(keyOf(now));
+      const isComparable = earlier?.cpu_seconds > 0 && now.cpu_seconds >= earlier.cpu_seconds
+        && now.uptime_seconds > earlier.uptime_seconds;
+      return [keyOf(now), isComparable
+        ? 100 * (now.cpu_seconds - earlier.cpu_seconds) / (now.uptime_seconds - earlier.uptime_seconds) : null];
+    }));
+  }, [containers]);
+}
+
+/** @param {Container} container */
+const describeExit = ({ exit_reason: reason, exit_code: code, exit_age_seconds: age }) => [
+  reason.replaceAll('_', ' '), code && `code ${code}`, age !== null && `${duration(age)} ago`,
+].filter(Boolean).join(', ') || '–';
+
+/** @param {{ all: unknown[] }} props */
+const Rest = ({ all }) => all.length > partsShown && html`
+  <p class="why">and ${count(all.length - partsShown)} more: <code>weir services NAME</code> lists them.</p>`;
+
+/** @type {(container: Container, findings: Service['findings']) => unknown} what no finding says already */
+function advise({ name, host, trouble, cause, remedy, start_error: error, logs_command: command }, findings) {
+  if (findings.some(finding => stopChecks.includes(finding.check) && finding.host === host)) return null;
+  const reason = error || cause;
+  if (reason || remedy) {
+    return html`
+      ${reason && html`<p class=${trouble ? 'why wrong' : 'why'}>${showControls(capital(reason))}</p>`}
+      ${remedy && html`<p class="why"><${Remedy} text=${showControls(remedy)} /></p>`}`;
+  }
+  if (trouble === notBack)
+    return html`<p class="why">Run <code>docker start ${showControls(name)}</code>, or remove the container.</p>`;
+  return command && html`
+    <p class="why">Weir has no recent lines of it. Run <code>${showControls(command)}</code>.</p>`;
+}
+
+/** @param {{ deploys: import('./services-table.js').Deploy[] }} props */
+const Deploys = ({ deploys }) => html`
+  <section aria-labelledby="deploys"><h2 id="deploys">Deploys</h2>
+    <ol class="deploys">${deploys.map(({ first_ms: time, change, hosts, host_count: hostCount }) => html`
+      <li key=${time}><span>${showControls(capital(change))}</span>
+        <small title=${hosts.join(', ')}>
+          ${hostCount === 1 ? hosts[0] : many(hostCount, 'host')} · ${moment(time)}, ${ago(time)}</small></li>`)}</ol>
+  </section>`;
+
+/** @param {Service} props */
+function Instances({ containers, findings }) {
+  const loads = useLoads(containers);
+  const areUnits = containers.every(isUnit);
+  const title = areUnits ? 'Units' : 'Containers';
+  /** @type {(row: Container, value: number | null, format: (value: number) => string) => unknown} */
+  const whileUp = (row, value, format) => (['running', 'paused'].includes(row.state) ? showKnown(value, format) : '–');
+  /** @type {([string, (row: Container) => unknown, string?] | false)[]} */
+  const columns = [
+    [areUnits ? 'Unit' : 'Container', row => html`
+      <b>${showControls(row.name)}</b><small>${showControls(`${row.image} on ${row.host}`)}</small>`, 'name'],
+    ['State', row => html`<${ServiceState} ...${row} />`, 'condition'],
+    !areUnits && ['Uptime', row => whileUp(row, row.uptime_seconds, duration), 'number'],
+    !areUnits && ['CPU', row => whileUp(row, loads.get(keyOf(row)), load => `${load.toFixed(1)} %`), 'number'],
+    !areUnits && ['Memory', row => whileUp(row, row.memory_bytes, bytes), 'number'],
+    ['Restarts', row => showKnown(row.restarts, count), 'number'],
+    ['Last exit', describeExit, 'exit'],
+  ];
+  return html`
+    <section class="service-table" aria-labelledby="containers"><h2 id="containers">${title}</h2>
+      <${Table} label=${title} columns=${columns} rows=${containers.slice(0, partsShown)} keyOf=${keyOf} isShort
+        below=${(/** @type {Container} */ row) => advise(row, findings)} />
+      <${Rest} all=${containers} />
+    </section>`;
+}
+
+/** @param {{ service: Service }} props */
+export function ServiceDetails({ service }) {
+  const { findings, by_host: hosts, containers, deploys } = service;
+  // Only the total has the errors in a writer's store.
+  const rows = hosts.length === 1 ? [{ ...service, name: hosts[0].name }]
+    : [{ ...service, name: 'All hosts' }, ...hosts.slice(0, partsShown)];
+  return html`
+    ${findings.length > 0 && html`
+      <ol class="problems" aria-label="Findings">${findings.slice(0, partsShown).map(finding => html`
+        <li key=${finding.summary}><b>${showControls(finding.summary)}</b>
+          ${finding.example && html`<p><code>${showControls(finding.example)}</code></p>`}
+          <p class="remedy"><${Remedy} text=${showControls(finding.remedy)} /></p></li>`)}</ol>`}
+    <${ServiceTable} rows=${rows} service=${service} />
+    <${Rest} all=${hosts} />
+    ${containers.length > 0 && html`<${Instances} ...${service} />`}
+    ${deploys?.length > 0 && html`<${Deploys} deploys=${deploys} />`}`;
+}
