@@ -21,6 +21,7 @@ export function useWindow(box, rows, isPinned) {
     for (const line of rows) state.offsets.push(state.offsets.at(-1) + (state.heights.get(line) ?? heightMin));
   };
   const findAnchor = () => {
+    if (!box.current) return; // a scroll event can arrive after a new search has removed the list
     const index = Math.max(0, state.offsets.findIndex(offset => offset > box.current.scrollTop) - 1);
     const hasMoved = rows[index] !== state.anchor;
     [state.anchor, state.anchorTop] = [rows[index], state.offsets[index]];
