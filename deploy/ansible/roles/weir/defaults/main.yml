@@ -3,6 +3,7 @@
 weir_package: "{{ lookup('ansible.builtin.pipe', 'ls -t ' ~ (playbook_dir ~ '/../../artifacts') | quote ~ '/weir_*_' ~ {'aarch64': 'arm64'}.get(ansible_facts.architecture, 'amd64') ~ '.deb | head -n 1') }}"
 weir_writer_package: "{{ weir_package | regex_replace('(^|/)weir_([^/]*)$', '\\1weir-writer_\\2') }}"
 weir_configs: "{{ playbook_dir }}/configs"
+weir_config_diff: false
 weir_options: []
 weir_environment: {}
 # Off while another program's configuration is taken over.

@@ -11,12 +11,15 @@
     src: "{{ weir_package }}"
     dest: "/var/cache/{{ weir_package | basename }}"
     mode: "0644"
+  register: weir_copied
 
+# In check mode, a new package has not been copied.
 - name: Install it
   ansible.builtin.apt:
     deb: "/var/cache/{{ weir_package | basename }}"
     # A new Weir starts below: with the package's configuration it would keep the journal's first lines to itself.
     policy_rc_d: "{{ omit if '/usr/bin/weir' in weir_found.stdout_lines else 101 }}"
+  when: weir_is_installed | bool and not (ansible_check_mode and weir_copied is changed)
 
 # A portable build has no such package, and needs none.
 - name: Add the build for writers
@@ -27,10 +30,12 @@
         src: "{{ weir_writer_package }}"
         dest: "/var/cache/{{ weir_writer_package | basename }}"
         mode: "0644"
+      register: weir_writer_copied
 
     - name: Install the package for writers
       ansible.builtin.apt:
         deb: "/var/cache/{{ weir_writer_package | basename }}"
+      when: weir_is_installed | bool and not (ansible_check_mode and weir_writer_copied is changed)
 
 - name: Copy the alert rules
   ansible.builtin.copy:
@@ -42,16 +47,9 @@
   loop: "{{ weir_alert_rule_files }}"
   when: weir_evaluates_alerts | bool
 
-- name: Write the configuration, if it has no mistake
-  ansible.builtin.template:
-    src: "{{ lookup('ansible.builtin.first_found', [weir_configs ~ '/' ~ inventory_hostname ~ '.alloy.j2', weir_configs ~ '/' ~ ('writers' if inventory_hostname in weir_writers else 'default') ~ '.alloy.j2', weir_configs ~ '/default.alloy.j2']) }}"
-    dest: /etc/weir/config.alloy
-    group: weir
-    mode: "0640"
-    validate: weir validate %s
-  environment: "{{ weir_environment }}"
+- name: Configure it
+  ansible.builtin.import_tasks: configuration.yml
   when: weir_manages_config
-  notify: Reload weir
 
 - name: Write options and secrets
   ansible.builtin.template:
@@ -59,6 +57,7 @@
     dest: /etc/weir/environment
     mode: "0600"
   no_log: true
+  diff: false
   notify: Restart weir
 
 - name: Start it now and at each boot
@@ -67,7 +66,7 @@
     state: started
     enabled: true
   loop: [weir.socket, weir.service]
-  when: weir_start and 'weir.conf' not in weir_found.stdout
+  when: weir_is_installed | bool and weir_start and 'weir.conf' not in weir_found.stdout
 
 - name: Make it a member of the fleet
   ansible.builtin.include_tasks: fleet.yml
