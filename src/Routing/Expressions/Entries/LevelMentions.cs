@@ -31,13 +31,17 @@ internal static class LevelMentions
         Failure = 16,
         Statement = 32,
         Clause = 64,
+
+        /// <summary>Part of a phrase with which a program reports its own threshold.</summary>
+        Logging = 128,
     }
 
-    /// <summary>SQL quotes its strings, unlike a logger that appends its fields to a query.</summary>
+    /// <summary>SQL quotes its strings, unlike a logger that appends its fields to a query. A query that is the
+    /// value of an earlier field has ended.</summary>
     /// <param name="sign">The text between the key and its value.</param>
     public static bool IsInQuery(ReadOnlySpan<byte> before, ReadOnlySpan<byte> sign) =>
         sign.Contains((byte)'=') && sign[^1] is (byte)'\'' or (byte)'"'
-        && (before.IndexOf("WHERE "u8) >= 0 || FindCues(before).HasFlag(Cue.Statement | Cue.Clause));
+        && (TrimPairs(before).IndexOf("WHERE "u8) >= 0 || FindCues(before).HasFlag(Cue.Statement | Cue.Clause));
 
     /// <summary>A printed object, a call or a command of cron: <c>Alarm(id=7, severity='critical')</c>.</summary>
     public static bool IsInCall(ReadOnlySpan<byte> before)
@@ -74,6 +78,51 @@ internal static class LevelMentions
         if (isFailure && lead.EndsWith(" to"u8)) return false; // "no server to connect to"
         var last = Classify(lead[(lead.LastIndexOfAny(WordEnds) + 1)..]);
         return last.HasFlag(Cue.Connective) || (isDirect && last.HasFlag(Cue.Qualifier) && !isFailure);
+    }
+
+    /// <summary>A command that a shell traces, or that a CI job prints: <c>+ export LEVEL=error</c>.</summary>
+    public static bool IsInShellCommand(ReadOnlySpan<byte> before)
+    {
+        var message = TrimHeader(before);
+        var isTraced = message is [(byte)'+', ..] && message.TrimStart((byte)'+') is [(byte)' ', ..];
+        return isTraced || message.StartsWith("$ "u8) || before.TrimStart((byte)' ').SequenceEqual("export "u8);
+    }
+
+    /// <summary>The whole message reports a threshold: <c>Logging initialized (level: error)</c>.</summary>
+    public static bool IsThreshold(ReadOnlySpan<byte> before, ReadOnlySpan<byte> sign, ReadOnlySpan<byte> after)
+    {
+        if (!sign.Contains((byte)':') || after.TrimEnd(" \"').\r"u8).Length > 0) return false;
+        var message = TrimHeader(before).TrimEnd(" ,("u8);
+        foreach (var word in message.Split((byte)' '))
+            if (!Classify(message[word]).HasFlag(Cue.Logging)) return false;
+        return true;
+    }
+
+    /// <summary>Braces in the middle of a sentence: <c>Routing alerts {severity=critical} to the pager</c>.</summary>
+    public static bool IsInSelector(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    {
+        var lead = before[..(before.LastIndexOf((byte)'{') + 1)];
+        var end = after.IndexOf("} "u8);
+        if (end < 0 || lead is not [.., >= (byte)'a' and <= (byte)'z', (byte)' ', (byte)'{']) return false;
+        var next = after[(end + 2)..];
+        var goesOn = next.StartsWith("to "u8) || next.StartsWith("from "u8) || next.StartsWith("via "u8);
+        return goesOn && !FindCues(lead).HasFlag(Cue.Failure);
+    }
+
+    /// <summary>Removes a prefix such as <c>web shop[1]:</c> or <c>api-1 |</c>, and a timestamp.</summary>
+    private static ReadOnlySpan<byte> TrimHeader(ReadOnlySpan<byte> text)
+    {
+        var end = Math.Max(text.IndexOf("]: "u8) + 1, text.IndexOf("| "u8));
+        if (end > 0) text = text[(end + 1)..];
+        text = text.TrimStart((byte)' ');
+        while (text is [>= (byte)'0' and <= (byte)'9', ..])
+        {
+            var word = text[..(text.IndexOf((byte)' ') + 1)];
+            if (!word.ContainsAny("-/:"u8)) break;
+            text = text[word.Length..];
+        }
+
+        return text;
     }
 
     private static bool IsOption(ReadOnlySpan<byte> text) =>
@@ -123,7 +172,9 @@ internal static class LevelMentions
             "and" or "or" or "is" or "are" or "was" or "were" or "has" or "have" => Cue.Connective | Cue.Continuation,
             "with" or "without" or "using" or "at" or "to" or "for" or "of" or "by" or "as" or "if" or "unless"
                 or "the" or "its" or "uses" or "matching" or "setting" or "below" or "above" => Cue.Connective,
-            "log" or "logging" or "logger" or "default" or "minimum" or "min" or "maximum" or "max" or "current"
+            "log" or "logging" or "logger" => Cue.Qualifier | Cue.Logging,
+            "syslog" or "debug" or "console" or "output" or "initialized" or "initialised" or "enabled" => Cue.Logging,
+            "default" or "minimum" or "min" or "maximum" or "max" or "current"
                 or "effective" or "new" or "highest" or "verbosity" or "battery" or "threat" or "risk" or "alert"
                 or "alarm" or "incident" or "use" or "pass" or "try" or "marked" or "tagged" => Cue.Qualifier,
             "env" => Cue.Qualifier | Cue.Listing,

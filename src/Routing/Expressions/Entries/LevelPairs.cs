@@ -64,6 +64,8 @@ internal static class LevelPairs
         // Log4j appends the fields of a record as {key=value}.
         if (depth > 0 && !sign.SequenceEqual("="u8)) return IsRecord(before, after);
         if (HasKey(after, "msg"u8)) return true;
+        if (LevelMentions.IsInShellCommand(before) || LevelMentions.IsThreshold(before, sign, after)) return false;
+        if (depth > 0 && LevelMentions.IsInSelector(before, after)) return false;
         return !LevelMentions.IsIntroduced(before) && !LevelMentions.IsContinued(after);
     }
 
@@ -74,8 +76,12 @@ internal static class LevelPairs
         var prefix = before[..before.IndexOf((byte)'{')].TrimEnd((byte)' ');
         var followsWord = prefix.TrimEnd((byte)':') is [.., var last] && char.IsAsciiLetterLower((char)last);
         if (!followsWord || HasKey(after, "msg"u8)) return true;
-        return new LineHeader(prefix).HasTime && IsBesideMessage(before, after);
+        return (IsLoggerName(prefix) || new LineHeader(prefix).HasTime) && IsBesideMessage(before, after);
     }
+
+    /// <summary><c>shop.api</c>, but not the name of an event such as <c>ticket.created</c>.</summary>
+    private static bool IsLoggerName(ReadOnlySpan<byte> text) =>
+        text.Contains((byte)'.') && !text.ContainsAny(" :"u8) && !text.EndsWith("ed"u8);
 
     private static bool IsBesideMessage(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {

@@ -97,6 +97,7 @@ internal ref struct LineHeader
         var after = rest[word.Length..];
         if (!_hasPair && word.Contains((byte)'='))
         {
+            if (LevelMentions.IsInShellCommand(_line[..^rest.Length])) return End(null);
             _hasPair = true;
             var record = LogRecord.ReadLogfmt(rest);
             if (record.IsFound) return EndAt(record);
