@@ -70,7 +70,9 @@ internal static partial class ProblemText
     /// <param name="mayOverflow">A command that is longer than a line stays whole too.</param>
     public static IEnumerable<string> Wrap(string text, int? width, bool mayOverflow = false)
     {
-        while (width is { } most && text.Length > most)
+        // An indent can use up the whole width of a narrow terminal.
+        var most = Math.Max(width ?? int.MaxValue, 1);
+        while (text.Length > most)
         {
             var end = text.LastIndexOf(' ', most);
             if (end <= 0) end = most;

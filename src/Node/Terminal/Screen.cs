@@ -21,7 +21,14 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>Empties a terminal and begins at its top.</summary>
     public const string Clear = "\e[H\e[2J";
 
-    private const int WidthMin = 20;
+    private const int WidthMin = 20, HeightMin = 6;
+    private const int DefaultWidth = 80, DefaultHeight = 24;
+
+    /// <summary>A prefix that leaves less room for its text gets a line of its own.</summary>
+    private const int TextWidthMin = 12;
+
+    /// <summary>The size of the process's terminal.</summary>
+    public static (int Width, int Height) TerminalSize => ChooseSize(Console.WindowWidth, Console.WindowHeight);
 
     /// <summary>No line may exceed the width, as in a full-screen view. Otherwise the terminal wraps it.</summary>
     public bool IsFixedWidth { get; init; }
@@ -33,9 +40,13 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     public static Screen Of(TextWriter output)
     {
         if (output != Console.Out || Console.IsOutputRedirected) return new Screen(output, null, HasColour: false);
-        return new Screen(
-            output, Math.Max(Console.WindowWidth, WidthMin), MayColour(Environment.GetEnvironmentVariable));
+        return new Screen(output, TerminalSize.Width, MayColour(Environment.GetEnvironmentVariable));
     }
+
+    /// <summary>A terminal without a window, as under <c>docker exec -t</c> in a script, reports a size of 0.</summary>
+    public static (int Width, int Height) ChooseSize(int columns, int rows) => (
+        columns > 0 ? Math.Max(columns, WidthMin) : DefaultWidth,
+        rows > 0 ? Math.Max(rows, HeightMin) : DefaultHeight);
 
     /// <summary>https://no-color.org: any value but none switches colours off.</summary>
     public static bool MayColour(Func<string, string?> environment) =>
@@ -67,6 +78,12 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <param name="prefix">Begins the first line. The others are indented by its length.</param>
     public void WriteWrapped(string text, Tone tone = Tone.Plain, string prefix = "")
     {
+        if (Width - prefix.Length < TextWidthMin && !string.IsNullOrWhiteSpace(prefix))
+        {
+            WriteLine(prefix.TrimEnd(), tone);
+            prefix = "    ";
+        }
+
         foreach (var line in ProblemText.Wrap(Readable.Line(text), Width - prefix.Length, !IsFixedWidth))
         {
             WriteLine(prefix + line, tone);

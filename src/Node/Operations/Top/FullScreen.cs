@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using Weir.Node.Terminal;
 using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Operations.Top;
@@ -44,8 +45,7 @@ internal sealed class FullScreen : IDisposable
         }) { IsBackground = true, Name = "keys" }.Start();
     }
 
-    public static (int Width, int Height) Size =>
-        (Math.Max(Console.WindowWidth, 20), Math.Max(Console.WindowHeight, 6));
+    public static (int Width, int Height) Size => Screen.TerminalSize;
 
     public bool TryReadKey(out ConsoleKeyInfo key) => _keys.Reader.TryRead(out key);
 
