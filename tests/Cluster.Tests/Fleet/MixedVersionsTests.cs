@@ -35,9 +35,10 @@ public sealed class MixedVersionsTests
 
         var address = (await fleet.StartWriter("w1").AddressAsync()).Authority;
         await DeliverAsync(); // writers of both
+        // All four nodes answer. The two writers have no sources, so only the agents lack a copy.
         await Eventually.SeeAsync(
             "a search that all nodes answer", () => WeirCommand.RunAsync(["logs", "word0", "--addr", address]),
-            found => found is (1, _, var errors) && errors.Contains(" of 4 nodes keep", StringComparison.Ordinal));
+            found => found is (1, _, var errors) && errors.Contains(": 2 of 4 nodes keep", StringComparison.Ordinal));
 
         Assert.Equal(0, await oldWriter.StopAsync());
         await DeliverAsync(); // a new writer, agents of both

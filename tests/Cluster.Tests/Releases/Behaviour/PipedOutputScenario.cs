@@ -13,8 +13,8 @@ internal static class PipedOutputScenario
     /// <summary>Their cells depend on the moment of the command, so only their headers are compared.</summary>
     private static readonly string[] TimedColumns =
     [
-        "nodes/last seen", "nodes/read lag", "nodes/health", "lanes/lag", "lanes/rate", "lanes/next attempt",
-        "tenants/rate", "services/state", "services/lines/min", "services/bytes/day", "services/backlog",
+        "nodes/last seen", "nodes/read lag", "lanes/lag", "lanes/rate", "lanes/next attempt",
+        "tenants/rate", "services/lines/min", "services/bytes/day", "services/backlog",
         "services/last line",
     ];
 
@@ -31,6 +31,8 @@ internal static class PipedOutputScenario
         await file.WriteAsync(["INFO served"]);
         await SeeAsync(first, "ledger", "\"delivered\":{\"lines\":1");
         await SeeLanesAsync(first, "idle");
+        await SeeCellsAsync(first, "services", "state", "logging");
+        await SeeCellsAsync(first, "nodes", "health", "ok", "ok");
         await ObserveAsync(first, "healthy", Commands);
 
         sink.MoodOf = _ => SinkMood.Refuse;
@@ -39,6 +41,7 @@ internal static class PipedOutputScenario
         sink.MoodOf = _ => SinkMood.Throttle;
         await file.WriteAsync(["INFO waiting"]);
         await SeeLanesAsync(first, "throttled");
+        await SeeCellsAsync(first, "nodes", "health", "N unhealthy", "N unhealthy");
         await ObserveAsync(first, "failing", Commands);
 
         var token = await first.RunClusterAsync("token", "--writer");
@@ -61,6 +64,20 @@ internal static class PipedOutputScenario
             ' ', (await node.GetAsync("api/v1/cluster"))["lanes"]!.AsArray().Select(lane => $"{lane!["state"]}")),
         states => states == $"{state} {state}");
 
+    /// <summary>Components report their health, and services their rates, some seconds after a change.</summary>
+    private static Task<string> SeeCellsAsync(ComparedNode node, string command, string column, params string[] cells)
+    {
+        var wanted = string.Join(", ", cells);
+        return Eventually.SeeAsync($"{wanted} in {command}/{column}", async () =>
+        {
+            var (_, output, _) = await node.AskAsync(command);
+            var lines = FindTable(output);
+            var header = FindCells(lines.FirstOrDefault("")).Find(cell => cell.Value == column);
+            if (header is null) return output;
+            return string.Join(", ", lines.Skip(1).Select(line => ReadCell(command, line, header)));
+        }, seen => seen == wanted);
+    }
+
     /// <summary>Reads the first table of each command. Amounts and times vary, so only their place counts.</summary>
     private static async Task ObserveAsync(ComparedNode node, string state, string[] commands)
     {
@@ -68,8 +85,7 @@ internal static class PipedOutputScenario
         {
             var (exitCode, output, _) = await node.AskAsync(command);
             node.Observe($"{state}/{command}/exit", exitCode);
-            var lines = output.Split('\n').SkipWhile(line => FindCells(line).Count < 3)
-                .TakeWhile(line => FindCells(line).Count >= 3).ToList();
+            var lines = FindTable(output);
             var headers = FindCells(lines.FirstOrDefault(""));
             // Lanes come in the order of random node ids.
             var rows = lines.Skip(1).Select(line => headers.Select(header => ReadCell(command, line, header)).ToList())
@@ -84,6 +100,9 @@ internal static class PipedOutputScenario
             }
         }
     }
+
+    private static List<string> FindTable(string output) => output.Split('\n')
+        .SkipWhile(line => FindCells(line).Count < 3).TakeWhile(line => FindCells(line).Count >= 3).ToList();
 
     private static List<Match> FindCells(string line) => Regex.Matches(line, @"\S+( \S+)*").ToList();
 
