@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
@@ -38,6 +39,9 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
     /// takes some seconds.</summary>
     public const int AttemptsMax = 6;
 
+    /// <summary>A longer pause between two segments counts as a stop of the node.</summary>
+    private const long SegmentPauseMsMax = 60_000;
+
     // By fragment: how many reads failed. Empty on a healthy disk.
     private readonly ConcurrentDictionary<long, int> _failures = new();
     private readonly Lock _reading = new();
@@ -55,6 +59,14 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         FROM (SELECT min(fragment) AS first FROM owed WHERE lane = ?1),
             (SELECT max(fragment) AS last FROM owed WHERE lane = ?1)
         JOIN fragments ON id = first
+        """);
+
+    // A lane's first fragment after an id, and its last one in the same segment.
+    private readonly SqliteStatement _segmentSpan = database.Prepare(
+        """
+        SELECT newest.id, oldest.stored_at, newest.stored_at FROM fragments AS oldest, fragments AS newest
+        WHERE oldest.id = (SELECT min(fragment) FROM owed WHERE lane = ?1 AND fragment > ?2)
+            AND newest.id = (SELECT max(fragment) FROM owed WHERE lane = ?1 AND fragment <= (oldest.id | 0xFFFFFFFF))
         """);
 
     private readonly SqliteStatement _positions =
@@ -115,6 +127,31 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
             var span = (_span.Long(0), _span.Long(1), oldestAt);
             _span.Reset();
             return span;
+        }
+    }
+
+    /// <inheritdoc cref="LaneBacklog.InputTime"/>
+    /// <remarks>Every start opens a new segment, so a stop always lies between two segments.</remarks>
+    public TimeSpan? MeasureInputTime(SpoolLane lane)
+    {
+        if (FragmentKinds.Of(lane.Key.Destination) != FragmentKind.OtlpTraces) return null;
+        var totalMs = 0L;
+        var lastId = 0L;
+        var lastAt = 0L;
+        lock (_reading)
+        {
+            while (true)
+            {
+                _segmentSpan.Bind(1, lane.Id);
+                _segmentSpan.Bind(2, lastId);
+                if (!_segmentSpan.Step()) return TimeSpan.FromMilliseconds(totalMs);
+                var firstAt = _segmentSpan.Long(1);
+                if (lastId > 0) totalMs += Math.Clamp(firstAt - lastAt, 0, SegmentPauseMsMax);
+                lastId = _segmentSpan.Long(0);
+                lastAt = _segmentSpan.Long(2);
+                totalMs += Math.Max(lastAt - firstAt, 0);
+                _segmentSpan.Reset();
+            }
         }
     }
 

@@ -308,13 +308,12 @@ public sealed class SqliteSpool : ISpool
         {
             if (lane.Fragments == 0) continue;
             var (firstId, lastId, oldestAt) = _parts.Reader.SpanOf(lane);
-            if (firstId > 0)
+            if (firstId == 0) continue;
+            backlogs.Add(new LaneBacklog(lane.Key, lane.Fragments, lane.Bytes, firstId, lastId, oldestAt)
             {
-                backlogs.Add(new LaneBacklog(lane.Key, lane.Fragments, lane.Bytes, firstId, lastId, oldestAt)
-                {
-                    BegunTo = _parts.Marks.Of(lane.Id),
-                });
-            }
+                BegunTo = _parts.Marks.Of(lane.Id),
+                InputTime = _parts.Reader.MeasureInputTime(lane),
+            });
         }
 
         return backlogs;

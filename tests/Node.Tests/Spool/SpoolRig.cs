@@ -26,6 +26,8 @@ internal sealed class SpoolRig : IAsyncDisposable
 
     public SegmentDisk? Disk { get; set; }
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public RecordedLog Log { get; } = new();
 
     public SqliteSpool Spool { get; private set; } = null!;
@@ -59,7 +61,7 @@ internal sealed class SpoolRig : IAsyncDisposable
     }
 
     public SqliteSpool Open() =>
-        Spool = SqliteSpool.Open(Options, new SpoolEvents(Log, Metrics), TimeProvider.System, new Random(1), Disk);
+        Spool = SqliteSpool.Open(Options, new SpoolEvents(Log, Metrics), Time, new Random(1), Disk);
 
     public async Task<SqliteSpool> ReopenAsync()
     {

@@ -8,11 +8,18 @@ internal sealed class AgeMarks(TimeProvider time)
 
     private readonly List<(long Id, long At)> _marks = [];
     private TimeSpan _spacing = TimeSpan.FromSeconds(1);
+    private long _newestAt;
+    private TimeSpan _stopped; // how long the node was stopped after the first mark
+
+    /// <summary>From the oldest mark to the newest fragment, less the time in which the node was stopped.</summary>
+    public TimeSpan InputTime =>
+        _marks.Count > 0 ? time.GetElapsedTime(_marks[0].At, _newestAt) - _stopped : TimeSpan.Zero;
 
     /// <summary>A fragment that is stored now.</summary>
     public void Add(long id)
     {
         var now = time.GetTimestamp();
+        _newestAt = now;
         if (_marks.Count > 0 && time.GetElapsedTime(_marks[^1].At, now) < _spacing) return;
         if (_marks.Count == MarksMax) Thin();
         _marks.Add((id, now));
@@ -20,11 +27,14 @@ internal sealed class AgeMarks(TimeProvider time)
 
     /// <summary>The first fragment, which another process stored.</summary>
     /// <param name="storedAt">By the wall clock, which may have been ahead then.</param>
-    public void AddStored(long id, DateTimeOffset storedAt)
+    /// <param name="inputTime">Of all stored fragments; null if it is unknown.</param>
+    public void AddStored(long id, DateTimeOffset storedAt, TimeSpan? inputTime = null)
     {
         var age = time.GetUtcNow() - storedAt;
         if (age < TimeSpan.Zero) age = TimeSpan.Zero;
-        _marks.Add((id, time.GetTimestamp() - (long)(age.TotalSeconds * time.TimestampFrequency)));
+        _stopped = age - (inputTime ?? age);
+        _newestAt = time.GetTimestamp();
+        _marks.Add((id, _newestAt - (long)(age.TotalSeconds * time.TimestampFrequency)));
     }
 
     /// <summary>How long ago the fragment that follows <paramref name="acknowledged"/> was stored, at the
@@ -34,10 +44,15 @@ internal sealed class AgeMarks(TimeProvider time)
         var passed = 0;
         while (passed + 1 < _marks.Count && _marks[passed + 1].Id <= acknowledged + 1) passed++;
         _marks.RemoveRange(0, passed);
+        if (passed > 0) _stopped = TimeSpan.Zero;
         return _marks.Count > 0 ? time.GetElapsedTime(_marks[0].At) : TimeSpan.Zero;
     }
 
-    public void Clear() => _marks.Clear();
+    public void Clear()
+    {
+        _marks.Clear();
+        _stopped = TimeSpan.Zero;
+    }
 
     private void Thin()
     {

@@ -12,6 +12,9 @@ internal sealed record SourceBacklog(string Source, long Bytes, TimeSpan Age)
 
     /// <summary>It is in the spool of the node that pushes it.</summary>
     public bool IsLocal { get; init; }
+
+    /// <summary>From its first to its last fragment, less the time in which the node was stopped.</summary>
+    public TimeSpan InputTime { get; init; } = Age;
 }
 
 /// <summary>The queue of one endpoint and tenant, as its writer sees it. It is filled from the spool of this node or
@@ -28,6 +31,9 @@ internal interface ILaneQueue
 
     /// <inheritdoc cref="SourceBacklog.AddedBytes"/>
     long? AddedBytes => null;
+
+    /// <inheritdoc cref="SourceBacklog.InputTime"/>
+    TimeSpan? InputTime => null;
 
     /// <summary>How many more streams of the taken fragments can be set aside.</summary>
     int SetAsideRoom => 0;
@@ -94,6 +100,10 @@ internal interface ILaneQueue
     {
         var (_, bytes, age) = Backlog();
         var added = AddedBytes;
-        return [new SourceBacklog($"{Key}", bytes, age) { AddedBytes = added, IsLocal = added is not null }];
+        var backlog = new SourceBacklog($"{Key}", bytes, age)
+        {
+            AddedBytes = added, IsLocal = added is not null, InputTime = InputTime ?? age,
+        };
+        return [backlog];
     }
 }

@@ -59,6 +59,14 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public long? AddedBytes => Volatile.Read(ref _addedBytes);
 
+    public TimeSpan? InputTime
+    {
+        get
+        {
+            lock (_gate) return _ages.InputTime;
+        }
+    }
+
     public LaneGroup Group { get; init; } = new();
 
     /// <summary>Null if the progress of its pushes is not kept.</summary>
@@ -152,7 +160,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                 _cursors.Restore(backlog.FirstId, backlog.BegunTo);
                 _settledTo = backlog.FirstId - 1;
                 _lineBytes = 0;
-                _ages.AddStored(backlog.FirstId, backlog.OldestAt);
+                _ages.AddStored(backlog.FirstId, backlog.OldestAt, backlog.InputTime);
             }
 
             _cursors.AddSpilled(backlog.LastId);

@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Ports;
 
@@ -29,6 +30,9 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
 
     /// <summary>A destination has at most 1,024 partitions.</summary>
     internal const int PartitionBits = 10;
+
+    /// <summary>The endpoint for logs, metrics and responses.</summary>
+    internal string ShownEndpoint => DisplayUrl.ShowEndpoint(Endpoint);
 
     /// <summary>Its fragments are for a destination as a whole.</summary>
     internal bool IsUnassigned => Carrier.Placeholders.Contains(Endpoint);
@@ -160,6 +164,10 @@ public readonly record struct LaneBacklog(
     /// <summary>The last id given to <see cref="ISpool.NoteSending"/>. Waiting fragments up to here may have reached
     /// the endpoint. 0 when nothing was sent.</summary>
     public long BegunTo { get; init; }
+
+    /// <summary>From the first to the last fragment, less the time in which the node was stopped. Only lanes of
+    /// traces have it.</summary>
+    internal TimeSpan? InputTime { get; init; }
 }
 
 /// <summary>A row of the ledger.</summary>

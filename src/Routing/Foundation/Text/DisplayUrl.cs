@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -15,6 +16,7 @@ internal readonly partial struct DisplayUrl(string text)
     public const string TargetParameter = "target";
 
     private const int NestedTargetsMax = 3;
+    private const string EscapedQuery = "%3F";
 
     /// <summary>The address without its user, password, query and fragment. It is the <c>target</c> label of findings,
     /// which silences match, so it must not change between releases.</summary>
@@ -29,6 +31,24 @@ internal readonly partial struct DisplayUrl(string text)
             var at = text.LastIndexOf('@');
             return at < 0 ? text[..FindEnd(text, 0, "?#")] : text[..start] + text[(at + 1)..FindEnd(text, at, "/?#&")];
         }
+    }
+
+    /// <summary>Like <see cref="Bare"/>, for messages: it also hides a query that a typing error has put into the path.
+    /// </summary>
+    public string Brief => new DisplayUrl(Bare).ToString();
+
+    /// <summary>Shows the name of an endpoint, which by default is <c>HOST/PATH#TENANT</c>. If part of the path is
+    /// hidden, a short hash keeps the names of two endpoints apart in tables and metrics.</summary>
+    public static string ShowEndpoint(string name)
+    {
+        if (!name.AsSpan().ContainsAny("&;=%") || !DefaultEndpointName().IsMatch(name)) return name;
+        var address = name[..FindEnd(name, 0, "#")];
+        if (address.Contains(Mask, StringComparison.Ordinal)) return name;
+        var path = address[FindEnd(address, 0, "/")..];
+        var shown = new DisplayUrl(path).ToString();
+        if (shown == path) return name;
+        var hash = (ushort)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(address));
+        return $"{address[..^path.Length]}{shown}~{hash:x4}{name[address.Length..]}";
     }
 
     /// <summary>Whether a parameter only selects what an exporter returns.</summary>
@@ -74,6 +94,10 @@ internal readonly partial struct DisplayUrl(string text)
         // Text after one of these signs is probably a query without its question mark, or another option.
         var stray = FindEnd(url, path, "= \t\n");
         if (stray < query) hidden[(stray + 1)..query].Fill(true);
+        // A scrape escapes the question mark in metrics_path, as Prometheus does. Its query need not have a name.
+        var escaped = url.IndexOf(EscapedQuery, path, query - path, StringComparison.OrdinalIgnoreCase);
+        if (escaped >= 0 && !ParameterName().IsMatch(url.AsSpan(escaped + EscapedQuery.Length)))
+            hidden[(escaped + EscapedQuery.Length)..query].Fill(true);
         var fragment = FindEnd(url, query, "#");
         if (fragment < url.Length) hidden[(fragment + 1)..].Fill(true);
         for (var from = query + 1; from < fragment;)
@@ -137,6 +161,9 @@ internal readonly partial struct DisplayUrl(string text)
 
     [GeneratedRegex(@"^[A-Za-z0-9+.-]+://")]
     private static partial Regex Scheme();
+
+    [GeneratedRegex(@"^[^\s/#]+/[^\s#]*(?:#|\z)")]
+    private static partial Regex DefaultEndpointName();
 
     [GeneratedRegex(@"^(?:https?(?:/|:///)|\w*//.*@)", RegexOptions.IgnoreCase)]
     private static partial Regex MistypedScheme();

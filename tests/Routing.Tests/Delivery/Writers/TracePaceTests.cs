@@ -53,4 +53,44 @@ public sealed class TracePaceTests
 
         Assert.Equal(isLarge, pace.IsBacklogLarge(bytesPerTrace: 1));
     }
+
+    [Theory]
+    [InlineData(5, 500)]
+    [InlineData(2998, 20)] // a slow sender still leaves room for others
+    public void A_night_in_which_the_node_was_stopped_does_not_lower_the_pace(int eveningSeconds, double rate)
+    {
+        var time = new ManualTime();
+        var marks = new AgeMarks(time);
+
+        marks.AddStored(1, time.GetUtcNow().AddHours(-14), TimeSpan.FromSeconds(eveningSeconds));
+        time.Advance(TimeSpan.FromSeconds(2));
+        marks.Add(2);
+
+        Assert.Equal(rate, GetRate(marks, time), precision: 1);
+    }
+
+    [Fact]
+    public void The_silence_after_the_last_trace_does_not_lower_the_pace()
+    {
+        var time = new ManualTime();
+        var marks = new AgeMarks(time);
+
+        marks.Add(1);
+        time.Advance(TimeSpan.FromSeconds(300));
+        marks.Add(2);
+        time.Advance(TimeSpan.FromHours(14));
+
+        Assert.Equal(200, GetRate(marks, time), precision: 1);
+    }
+
+    private static double GetRate(AgeMarks marks, ManualTime time)
+    {
+        var pace = new TracePace(time);
+        var backlog = new SourceBacklog("a", 3000, marks.AgeAfter(0))
+        {
+            AddedBytes = 0, IsLocal = true, InputTime = marks.InputTime,
+        };
+        pace.Observe([backlog]);
+        return pace.GetRate(bytesPerTrace: 1, new PaceSetting(500, IsConfigured: false));
+    }
 }

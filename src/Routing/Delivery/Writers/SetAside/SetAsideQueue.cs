@@ -44,6 +44,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
 
     public long? AddedBytes => lane.AddedBytes;
 
+    public TimeSpan? InputTime => lane.InputTime;
+
     public bool IsEmpty => lane.IsEmpty;
 
     public LaneRefusals Refusals => lane.Refusals;

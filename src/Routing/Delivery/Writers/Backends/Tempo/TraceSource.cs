@@ -31,7 +31,8 @@ internal sealed class TraceSource
     public double SeenAt { get; private set; }
 
     /// <summary>Bytes per second at which its backlog arose; 0 unless it is this node's own.</summary>
-    public double AroseRate => _backlog.IsLocal ? Math.Max(_aroseAtStart, GetBacklogRate(ageMin: 1)) : 0;
+    public double AroseRate =>
+        _backlog.IsLocal ? Math.Max(_aroseAtStart, GetBacklogRate(_backlog.InputTime, secondsMin: 1)) : 0;
 
     public void Observe(SourceBacklog backlog, double now)
     {
@@ -59,7 +60,7 @@ internal sealed class TraceSource
         IsDraining = true;
         DrainBytes = _backlog.Bytes;
         _drainStart = new Reading(SeenAt, _input);
-        _aroseAtStart = GetBacklogRate(ageMin: 1);
+        _aroseAtStart = GetBacklogRate(_backlog.InputTime, secondsMin: 1);
     }
 
     public void EndDrain() => IsDraining = false;
@@ -75,12 +76,13 @@ internal sealed class TraceSource
     {
         var inWindow = (_input - GetInputAt(now - InputWindow)) / InputWindow;
         // RabbitMQ and hosts before 0.8.0 do not count their input. Recent data that was sent or waits stands for it.
-        if (_backlog.AddedBytes is null) return inWindow + GetBacklogRate(ageMin: InputWindow);
+        if (_backlog.AddedBytes is null) return inWindow + GetBacklogRate(_backlog.Age, secondsMin: InputWindow);
         if (!IsDraining) return inWindow;
         return Math.Max(inWindow, (_input - _drainStart.Input) / Math.Max(now - _drainStart.At, AverageMin));
     }
 
-    private double GetBacklogRate(double ageMin) => _backlog.Bytes / Math.Max(_backlog.Age.TotalSeconds, ageMin);
+    private double GetBacklogRate(TimeSpan over, double secondsMin) =>
+        _backlog.Bytes / Math.Max(over.TotalSeconds, secondsMin);
 
     private double GetInputAt(double time)
     {
