@@ -5,6 +5,7 @@ using Weir.Node.Platform.Polling;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RemoteConfig;
@@ -45,7 +46,10 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     public void Dispose() => _client.Dispose();
 
     /// <summary>The server as it may be shown.</summary>
-    public static string Shown(RemotecfgOptions options) => HttpAddress.Parse(options.Url)
+    public static string Shown(RemotecfgOptions options) => new DisplayUrl(GetBaseUrl(options)).ToString();
+
+    /// <summary>For requests, and as the key of the stored copy. Its path can contain a secret.</summary>
+    public static string GetBaseUrl(RemotecfgOptions options) => HttpAddress.Parse(options.Url)
         .GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
 
     private async Task<byte[]> CallAsync(
@@ -56,7 +60,8 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"{shown}{CollectorMessages.Service}{method}")
+            var target = $"{GetBaseUrl(options)}{CollectorMessages.Service}{method}";
+            using var request = new HttpRequestMessage(HttpMethod.Post, target)
             {
                 Version = HttpClients.VersionOf(options.Client),
                 VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,

@@ -2,6 +2,7 @@ using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RemoteConfig;
@@ -19,8 +20,7 @@ internal sealed record ConfigurationServer(IReadOnlyList<string> Urls, TimeSpan 
         && (path.StartsWith("http://", StringComparison.Ordinal) || path.StartsWith("https://", StringComparison.Ordinal));
 
     /// <summary>The first one without credentials and query.</summary>
-    public string Shown => HttpAddress.Parse(Urls[0])
-        .GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
+    public string Shown => new DisplayUrl(HttpAddress.Parse(Urls[0]).AbsoluteUri).Brief;
 }
 
 /// <summary>Keeps a file as a server has it. While no server answers, or what they have does not load, the last good

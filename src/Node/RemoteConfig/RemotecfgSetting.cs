@@ -102,7 +102,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 
     private async Task FollowAsync(RemotecfgOptions options, CancellationToken cancel)
     {
-        var (server, id) = (CollectorClient.Shown(options), options.Id.Length > 0 ? options.Id : _node.Id);
+        var (server, id) = (CollectorClient.GetBaseUrl(options), options.Id.Length > 0 ? options.Id : _node.Id);
         var copy = new LastGoodCopy(_node.Folder, server, id);
         if (_asked != (server, id))
         {
@@ -128,7 +128,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
             Host.Report([_inForce is null ? fault : fault with { Level = FaultLevel.Warning }], "");
         }
 
-        _status = new RemotecfgStatus(server, _hash, _metrics.TakenAt, _error);
+        _status = new RemotecfgStatus(CollectorClient.Shown(options), _hash, _metrics.TakenAt, _error);
     }
 
     /// <returns>Null: nothing has changed.</returns>

@@ -117,6 +117,7 @@ internal sealed class CanaryOptions(string server)
     {
         if (name == "targets")
             return $"[{{__address__ = \"{server}\", __param_sig = \"{Canary}\", __param_target = \"{Url}\"}}]";
+        if (name == "metrics_path") return $"\"/metrics?sig={Canary}\"";
         if (ValueTypes.MapElement(type) is { } member) return $"{{sig = {Compose("", member)}}}";
         if (ValueTypes.ListElement(type) is { } element) return $"[{Compose(name, element)}]";
         return Regex.IsMatch(name, $"{UrlName}|^broker") ? $"\"{Url}\"" : $"\"{Canary}\"";

@@ -127,6 +127,63 @@ public sealed class CanaryTests(ITestOutputHelper output) : IDisposable
         Assert.True(_leaks.Count == 0, string.Join('\n', _leaks));
     }
 
+    [Fact]
+    public async Task A_query_that_ends_up_in_a_path_is_not_shown()
+    {
+        var url = $"http://127.0.0.1:{_failing.Port}/loki/api/v1/push&sig={Canary}";
+        var text = $$"""
+            loki.source.file "app" {
+              targets    = [{__path__ = "{{Write("app.log", "a line\n")}}"}]
+              forward_to = [loki.write.out.receiver]
+            }
+            loki.write "out" {
+              endpoint { url = "{{url}}1" }
+              endpoint { url = "{{url}}2" }
+            }
+            prometheus.scrape "path" {
+              targets = [
+                {__address__ = "127.0.0.1:{{_failing.Port}}"},
+                {__address__ = "127.0.0.1:{{_failing.Port}}", __metrics_path__ = "/metrics?{{Canary}}", n = "2"},
+              ]
+              metrics_path    = "/metrics?sig={{Canary}}"
+              scrape_interval = "2s"
+              forward_to      = [prometheus.remote_write.out.receiver]
+            }
+            prometheus.remote_write "out" {
+              endpoint { url = "{{url}}" }
+            }
+            remotecfg { url = "{{url}}" }
+
+            """;
+        await using var weir = Start(text + ComposeOthers(url));
+        await Eventually.SeeAsync("three failing lanes", () => RunAsync(weir, "lanes"),
+            lanes => Regex.Count(lanes, @"sig=\*\*\*.*503") == 3);
+
+        await SearchNodeAsync(weir);
+        Search("the tree", await RunAsync(weir, "status", "--tree"));
+        foreach (var name in (string[])["remote.http \"a\"", "import.http \"a\""])
+        {
+            Write("config", $"{name} {{ url = \"{url}\" }}\n{text}");
+            Search(name, await RunAsync(weir, "reload") + await RunAsync(weir, "status") + weir.Log);
+        }
+
+        Assert.True(_leaks.Count == 0, string.Join('\n', _leaks));
+    }
+
+    [Theory]
+    [InlineData("url = sys.env(LOKI_URL)", "LOKI_URL")]
+    [InlineData("bearer_token = sys.env(LOKI_TOKEN)", "LOKI_TOKEN")]
+    [InlineData("bearer_token = sys.env(hunter2x)", "***")]
+    public void The_hint_for_a_variable_without_quotes_has_its_name_unless_it_can_be_a_secret(string line, string name)
+    {
+        var file = new SourceFile("config", $"loki.write \"a\" {{\n endpoint {{\n {line}\n }}\n}}");
+
+        var shown = string.Concat(_reader.ReadFiles([file]).Findings.Select(DiagnosticRenderer.Render));
+
+        Assert.Contains($"sys.env(\"{name}\")", shown);
+        Assert.DoesNotContain("hunter2x", shown);
+    }
+
     /// <summary>Cloud credentials are looked up at fixed addresses, and the canary is no valid private key.</summary>
     private static bool CanRun(CanaryOption option) => !Regex.IsMatch(option.Path, "azuread|sigv4|google|/tls");
 

@@ -4,6 +4,7 @@ using Akka.Streams.Dsl;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Writers;
 
@@ -36,7 +37,7 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
     {
         if ((_slot = open()) is not { } slot) return;
         var (destination, endpoint, tenant, number) = slot.Lane;
-        var lane = $"{destination} {endpoint} {tenant}".TrimEnd();
+        var lane = $"{destination} {DisplayUrl.ShowEndpoint(endpoint)} {tenant}".TrimEnd();
         parts.Intake.Context.Supervisor.CreateChild($"{lane} #{number}", "writer", $"{destination} writer")
             .RunAsync(_ => RunAsync(slot), RestartPolicy.Forever, CancellationToken.None)
             .PipeTo(Self, success: () => new Ended(), failure: _ => new Ended());

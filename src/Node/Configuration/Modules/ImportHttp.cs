@@ -3,6 +3,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Loading;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Configuration.Modules;
@@ -29,8 +30,7 @@ public sealed class ImportHttp(IComponentHost host) : RemoteComponent<ImportHttp
     /// <inheritdoc/>
     protected override void Take(ImportHttpOptions options, string answer)
     {
-        var name = HttpAddress.Parse(options.Request.Url).GetComponents(
-            UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
+        var name = new DisplayUrl(HttpAddress.Parse(options.Request.Url).AbsoluteUri).Brief;
         Volatile.Write(ref _module, _module.Take([new SourceFile(name, answer)], Host));
     }
 }

@@ -9,6 +9,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.DeadLetters;
 
@@ -23,7 +24,8 @@ internal sealed record DeadLetterAnswer(
     {
         var letter = stored.Letter;
         return new DeadLetterAnswer(
-            stored.Id, node, letter.Lane.Destination, letter.Lane.Endpoint, letter.Lane.Tenant, letter.Reason,
+            stored.Id, node, letter.Lane.Destination, DisplayUrl.ShowEndpoint(letter.Lane.Endpoint),
+            letter.Lane.Tenant, letter.Reason,
             letter.StatusCode, letter.Detail, letter.At, letter.Facts.Entries, letter.Facts.LineBytes,
             UnixNanoseconds.ToTime(letter.Facts.TimestampMin), UnixNanoseconds.ToTime(letter.Facts.TimestampMax));
     }

@@ -12,6 +12,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Node.Operations.Nodes;
@@ -138,9 +139,10 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     {
         var (lane, wanted) = (parts.MaxBy(part => part.BacklogBytes)!, context.Request.Query["to"].ToString());
         var endpoints = directories?.ListEndpoints(lane.Destination)
-            ?? [.. view.Destinations.First(one => one.Id == lane.Destination).Endpoints.Select(name => (name, name))];
+            ?? [.. view.Destinations.First(one => one.Id == lane.Destination).Endpoints
+                .Select(name => (name, view.GetStoredName(lane.Destination, name)))];
         var isConfigured = endpoints.RemoveAll(one => one.Name == lane.Endpoint) > 0;
-        wanted = view.Lanes.FirstOrDefault(one => one.Id == wanted)?.Endpoint ?? wanted;
+        wanted = view.Lanes.FirstOrDefault(one => one.Id == wanted)?.Endpoint ?? DisplayUrl.ShowEndpoint(wanted);
         if (view.Broker is not null || endpoints.FindAll(one => wanted is "" || one.Name == wanted) is not [var target])
         {
             await RejectAsync(context, view.Broker is not null ? "lanes cannot be moved in a fleet with RabbitMQ"

@@ -11,5 +11,6 @@ internal sealed record LanesAnswer(IReadOnlyList<LaneStatus> Lanes, SpoolUsage S
 internal sealed class LaneRoutes(NodeDelivery delivery) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/lanes", context =>
-        AdminServer.JsonAsync(context, new LanesAnswer([.. delivery.Lanes], delivery.SpoolUsage)));
+        AdminServer.JsonAsync(
+            context, new LanesAnswer([.. delivery.Lanes.Select(lane => lane.ForOutput())], delivery.SpoolUsage)));
 }

@@ -111,7 +111,8 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
             .OrderByDescending(one => one.Series).ThenBy(one => one.Name, StringComparer.Ordinal).ToList();
         var rest = ranked.Skip(query.Limit).SelectMany(one => one.Rows).ToList();
         return new SeriesGroupAnswer(
-            key.Destination, query.IsConfined ? "" : key.Endpoint, key.Tenant, total.Series, total.SamplesPerMinute,
+            key.Destination, query.IsConfined ? "" : DisplayUrl.ShowEndpoint(key.Endpoint),
+            key.Tenant, total.Series, total.SamplesPerMinute,
             total.IsEstimate, total.IsRateEstimate,
             [
                 .. ranked.Take(query.Limit).Select(one =>

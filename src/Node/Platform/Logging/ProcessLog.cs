@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Bridges;
 
 namespace Weir.Node.Platform.Logging;
@@ -118,7 +119,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         _line.Append("ts=").Append(Now()).Append(" level=").Append(NameOf(severity));
         Pair("component", component);
         Pair("msg", message);
-        foreach (var (key, value) in fields) Pair(key, Text(value));
+        foreach (var (key, value) in fields) Pair(key, Text(key, value));
         if (suppressed > 0) Pair("suppressed", suppressed.ToString(CultureInfo.InvariantCulture));
     }
 
@@ -136,7 +137,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
             json.WriteString("level", NameOf(severity));
             json.WriteString("component", component);
             json.WriteString("msg", message);
-            foreach (var (key, value) in fields) json.WriteString(key, Text(value));
+            foreach (var (key, value) in fields) json.WriteString(key, Text(key, value));
             if (suppressed > 0) json.WriteNumber("suppressed", suppressed);
             json.WriteEndObject();
         }
@@ -147,7 +148,12 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
     private string Now() =>
         time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture);
 
-    private static string Text(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
+    private static string Text(string key, object? value)
+    {
+        var text = Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
+        // Many events name a lane, whose key has the path of the endpoint's URL.
+        return key == "endpoint" ? DisplayUrl.ShowEndpoint(text) : text;
+    }
 
     private static string NameOf(LogSeverity severity) => severity switch
     {

@@ -4,6 +4,7 @@ using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Membership;
 
@@ -114,6 +115,11 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         }
     }
 
+    /// <returns>The name under which the spool knows an endpoint of <see cref="Destinations"/>.</returns>
+    internal string GetStoredName(string destination, string shownEndpoint) => FindNaming(destination)
+        .SelectMany(naming => naming.destination!.Endpoints)
+        .FirstOrDefault(name => DisplayUrl.ShowEndpoint(name) == shownEndpoint, shownEndpoint);
+
     /// <returns>Null if the lane has no error.</returns>
     internal static Fault? ReadFault(Protocol.Cluster.LaneState lane)
     {
@@ -168,8 +174,9 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant);
         var fault = ReadFault(lane);
         var onWriter = LaneErrors.IsWithheld(fault) ? _causes[id].FirstOrDefault() : null;
+        var endpoint = DisplayUrl.ShowEndpoint(lane.Endpoint);
         return new LaneView(
-            id, member.Id, lane.Destination, lane.Endpoint, lane.PushedAs, lane.Partition, lane.State,
+            id, member.Id, lane.Destination, endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
             lane.InFlightFragments, double.IsFinite(lane.BytesPerSecond) ? Math.Round(lane.BytesPerSecond, 1) : 0,
             (onWriter?.Lane ?? lane).LastError, lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
@@ -206,7 +213,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             shards.Select(shard => shard.OldestAgeSeconds).DefaultIfEmpty(0).Max());
         return new DestinationView(
             id, defining.Length > 0,
-            [.. endpoints.Distinct().Order(StringComparer.Ordinal)],
+            [.. endpoints.Select(DisplayUrl.ShowEndpoint).Distinct().Order(StringComparer.Ordinal)],
             [.. defining.Select(one => one.member.Id)], [.. named.Select(one => one.member.Id)],
             lanes.Sum(lane => lane.BacklogFragments) + shards.Sum(shard => shard.Ready),
             lanes.Sum(lane => lane.BacklogBytes), lag)

@@ -1,5 +1,6 @@
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Text;
 using ReportedLane = Weir.Protocol.Cluster.LaneState;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -67,7 +68,8 @@ internal sealed class TenantReport(
             .MinBy(lane => LaneErrors.IsWithheld(ClusterView.ReadFault(lane)))?.LastError;
         var rate = lanes.Sum(lane => lane.BytesPerSecond);
         return new TenantRow(
-            key.Tenant, key.Destination, key.Endpoint, state, double.IsFinite(rate) ? Math.Round(rate, 1) : 0,
+            key.Tenant, key.Destination, DisplayUrl.ShowEndpoint(key.Endpoint), state,
+            double.IsFinite(rate) ? Math.Round(rate, 1) : 0,
             (long)lanes.Sum(lane => (double)lane.BacklogBytes),
             endpoint is null ? null : (findDecided(key.Tenant) ?? endpoint.GetLimits(key.Tenant))?.RateBytes ?? 0,
             credentials, error ?? "");

@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Paths;
 
@@ -46,12 +47,13 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
     }
 
     private static ILookup<string, string> Index(IEnumerable<Protocol.Cluster.LaneState> lanes) => lanes.ToLookup(
-        lane => $"{(lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination)} {lane.Endpoint}",
+        lane => $"{(lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination)} "
+                + DisplayUrl.ShowEndpoint(lane.Endpoint),
         lane => lane.Tenant);
 
     private IEnumerable<Test> ListTests(string destination, EndpointSettings endpoint)
     {
-        var name = $"{destination} {endpoint.Name}";
+        var name = $"{destination} {DisplayUrl.ShowEndpoint(endpoint.Name)}";
         HashSet<string> needed =
         [
             .. endpoint.Tenants?.Current.Entries.Keys ?? [], .. _configured[name],

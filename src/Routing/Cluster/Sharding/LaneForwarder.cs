@@ -8,6 +8,7 @@ using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Sharding;
 
@@ -97,7 +98,8 @@ internal sealed class LaneForwarder : LaneRunner
         while (_route.HeldBackBy(_lane.Key.Destination, _lane.Key.Tenant, _shard) is { Length: > 0 } endpoint)
         {
             Progress.Troubled(
-                LaneState.Throttled, LaneFaults.ParkedFull.Create().With("endpoint", endpoint), HeldBackPoll);
+                LaneState.Throttled,
+                LaneFaults.ParkedFull.Create().With("endpoint", DisplayUrl.ShowEndpoint(endpoint)), HeldBackPoll);
             await DelayAsync(HeldBackPoll, cancel);
         }
     }

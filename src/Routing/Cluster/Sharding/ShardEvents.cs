@@ -1,6 +1,7 @@
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Sharding;
 
@@ -15,7 +16,7 @@ internal sealed class ShardEvents(NodeEvents node)
         "component_id", "endpoint", "tenant", "reason");
 
     internal Metric RepeatedEntriesOf(string destination, string endpoint, string tenant) =>
-        _repeatedEntries.With(destination, endpoint, tenant, "handled");
+        _repeatedEntries.With(destination, DisplayUrl.ShowEndpoint(endpoint), tenant, "handled");
 
     private readonly MetricFamily _deadLettersDropped = node.Metrics.Counter(
         "weir_dead_letters_dropped_entries_total",

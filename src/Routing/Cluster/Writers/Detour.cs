@@ -4,6 +4,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -101,7 +102,8 @@ internal sealed class Detour(EndpointPath path, Intake intake, IDetourPeers peer
         }
 
         if (_target is null) _moves = MayRelapse ? _moves + 1 : 1;
-        _fault = FleetFaults.Rerouted.Create(endpoint.Name).With("address", endpoint.Host)
+        _fault = FleetFaults.Rerouted.Create(DisplayUrl.ShowEndpoint(endpoint.Name))
+                .With("address", endpoint.Host)
             .With("tenant", endpoint.ResolveTenant(path.Tenant)).With("error", again.Cause)
             with { Since = _time.GetUtcNow() };
         _target = target;

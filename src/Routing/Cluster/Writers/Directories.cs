@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -62,7 +63,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         lock (_gate)
         {
             var matched = DestinationMatch.Find(destination, _entries.Select(entry => entry.Destination));
-            return [.. _entries.Where(one => one.Destination == matched).Select(it => (_shown[it.Name].Name, it.Name))];
+            var entries = _entries.Where(entry => entry.Destination == matched);
+            return [.. entries.Select(entry => (DisplayUrl.ShowEndpoint(_shown[entry.Name].Name), entry.Name))];
         }
     }
 
@@ -211,7 +213,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
             return;
         }
 
-        var fault = FleetFaults.EndpointsDiffer.Create(other.Name).With("endpoint", endpoint.Name)
+        var fault = FleetFaults.EndpointsDiffer.Create(other.Name)
+                .With("endpoint", DisplayUrl.ShowEndpoint(endpoint.Name))
             .With("destination", endpoint.Destination).With(isLacking ? "lacking" : "policy", true)
             .With("stopped_id", known.IsRunning(other.Id) ? null : other.Id);
         if (isLacking && fault != _disagreement?.Fault)

@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -74,9 +75,10 @@ internal static class HostRights
             (lane.SpooledAs, lane.Endpoint) = (lane.Endpoint, shown);
             if (destination != lane.Destination) lane.PushedTo = destination;
             // A destination begins its health with the endpoint that is in trouble.
+            var revealed = $": {DisplayUrl.ShowEndpoint(shown)}";
             foreach (var troubles in (ReadOnlySpan<IList<string>>)[state.Unhealthy, state.Degraded])
                 for (var i = 0; i < troubles.Count; i++)
-                    troubles[i] = troubles[i].Replace(hidden, $": {shown}", StringComparison.Ordinal);
+                    troubles[i] = troubles[i].Replace(hidden, revealed, StringComparison.Ordinal);
         }
     }
 }

@@ -47,9 +47,9 @@ internal static class OptionKinds
 
     public static OptionKind ClassifyText(string name) =>
         GetLastWord(name) is "url" or "endpoint" or "address" or "host" or "server" or "servers"
-            ? OptionKind.Url : OptionKind.Plain;
+            || name == "metrics_path" ? OptionKind.Url : OptionKind.Plain;
 
-    /// <summary>The kind of a map's entry. Two labels of a target become part of its URL.</summary>
+    /// <summary>The kind of a map's entry. Some labels of a target become part of its URL.</summary>
     public static OptionKind ClassifyEntry(OptionKind map, string key) => map switch
     {
         OptionKind.Headers => PublicHeaders.Contains(key) ? OptionKind.Plain : OptionKind.Header,
@@ -58,7 +58,7 @@ internal static class OptionKinds
         OptionKind.Parameters => DisplayUrl.IsHarmless(key) ? OptionKind.Plain : OptionKind.Secret,
         OptionKind.Secret => OptionKind.Secret,
         >= OptionKind.Url => OptionKind.Unknown,
-        _ when key == "__address__" => OptionKind.Url,
+        _ when key is "__address__" or "__metrics_path__" => OptionKind.Url,
         _ when key.StartsWith(ParameterLabel, StringComparison.Ordinal) =>
             ClassifyEntry(OptionKind.Parameters, key[ParameterLabel.Length..]),
         _ => map,

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
@@ -60,7 +61,7 @@ internal sealed class OtlpEndpointCheck : IConfigurationCheck
         {
             findings.Add(Code, client.PlaceOf(Endpoint),
                 $"{signal} is appended to the endpoint automatically, so the URL would contain it twice",
-                $"write endpoint = \"{server}{path[..^signal.Length]}\"");
+                $"write endpoint = \"{new DisplayUrl(server + path[..^signal.Length])}\"");
         }
     }
 }

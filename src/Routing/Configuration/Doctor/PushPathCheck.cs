@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
@@ -24,7 +25,7 @@ internal sealed class PushPathCheck : IConfigurationCheck
                     "send samples there with prometheus.remote_write; Loki accepts "
                     + $"pushes at http://HOST:3100{PushPath}");
             else findings.Add(Code, endpoint.PlaceOf("url"),
-                $"the url's path is {url.AbsolutePath}, for which Loki returns 404",
+                $"the url's path is {new DisplayUrl(url.AbsolutePath)}, for which Loki returns 404",
                 $"Loki accepts pushes at {server}{PushPath}");
         }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
@@ -47,7 +48,7 @@ internal sealed class TenantEndpointsCheck : IConfigurationCheck
         foreach (var server in servers)
         {
             var url = Uri.TryCreate(server.Key, UriKind.Absolute, out var parsed)
-                ? parsed.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped) : "…";
+                ? new DisplayUrl(parsed.AbsoluteUri).Brief : "…";
             Add(1, "endpoint {");
             Add(2, $"url = \"{url}\"");
             if (servers.Count > 1) Add(2, "other_tenants = \"skip\"");

@@ -124,6 +124,13 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
     private Value? EvaluateCall(CallSyntax call)
     {
         var function = Evaluate(call.Function);
+        var readsVariable = call.Function is AccessSyntax { Name: "env" } or IdentifierSyntax { Name: "env" };
+        if (readsVariable && call.Arguments is [IdentifierSyntax bare] && !scope.TryResolve([bare.Name], out _, out _))
+        {
+            return Fail(bare.Place, "the quotes around the name of the environment variable are missing",
+                $"write sys.env(\"{bare.Name}\")");
+        }
+
         var arguments = EvaluateAll(call.Arguments);
         if (function is null || arguments is null) return null;
         if (function is UnknownValue) return function;

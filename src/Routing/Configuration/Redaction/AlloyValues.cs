@@ -112,6 +112,13 @@ internal sealed partial class AlloyValues(
         // The name of a variable is often what is wrong. In lower case, it can be the password itself.
         var isVariable = name == "env" && first is not null
             && (scope.Kind == OptionKind.Url || VariableName().IsMatch(first.Place.Text));
+        if (name == "env" && call.Arguments is [IdentifierSyntax bare] && VariableName().IsMatch($"\"{bare.Name}\"")
+            && !flows.IsReference([bare.Name]))
+        {
+            Mark(bare, Plain); // only the quotes are missing
+            return;
+        }
+
         var keepsValue = name is StandardLibrary.Coalescing or "concat" or "trim_space" or "nonsensitive";
         var inner = scope.IsReadable || keepsValue ? scope : scope with { Kind = OptionKind.Unknown };
         foreach (var argument in call.Arguments) Mark(argument, isVariable && argument == first ? Plain : inner);

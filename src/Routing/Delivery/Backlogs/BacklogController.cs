@@ -3,6 +3,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Delivery.Backlogs;
 
@@ -226,7 +227,8 @@ internal sealed class BacklogController(
                 if (isSuccession)
                 {
                     events.Log.Write(LogSeverity.Info, lane.Destination, "moving a backlog to another endpoint",
-                        new("from", lane.Endpoint), new("to", targets[0].Endpoint), new("tenant", lane.Tenant));
+                        new("from", lane.ShownEndpoint), new("to", DisplayUrl.ShowEndpoint(targets[0].Endpoint)),
+                new("tenant", lane.Tenant));
                 }
 
                 await spool.MoveAsync(lane, targets, CancellationToken.None);

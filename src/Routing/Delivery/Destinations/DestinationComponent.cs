@@ -53,7 +53,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     protected bool IsClusterWriter => writers is not null && IsInCluster;
 
     /// <summary>The lanes of the component.</summary>
-    public override object? Status => Lanes.ToList();
+    public override object? Status => Lanes.Select(lane => lane.ForOutput()).ToList();
 
     internal ISettingFiles Files { get; init; } = new NoSettingFiles();
 

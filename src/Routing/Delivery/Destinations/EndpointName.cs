@@ -1,10 +1,13 @@
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Delivery.Destinations;
 
 /// <summary>What tells the lanes of endpoints apart, in the spool and on screen: the same wherever an endpoint stands
 /// in the file, and whatever its credentials are.</summary>
+/// <remarks>A mistyped URL has its query in the path, so output goes through <see cref="DisplayUrl.ShowEndpoint"/>.
+/// </remarks>
 /// <seealso href="docs/decisions/0005-delivery.md"/>
 internal static class EndpointName
 {

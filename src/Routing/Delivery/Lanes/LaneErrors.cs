@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Delivery.Lanes;
 
@@ -33,7 +34,8 @@ internal static partial class LaneErrors
             : CreateOrphaned(LanePauses.IdOf(lane.Lane), lane.Lane.Endpoint).With("fragments", lane.BacklogFragments);
         var remedy = fault?.FitTo(lane.Lane.Destination, isPromtail: false).Remedy;
         var promtailRemedy = fault?.FitTo(lane.Lane.Destination, isPromtail: true).Remedy;
-        return (DestinationFaults.LaneFailing.Create(lane.Lane.Endpoint) with { Level = level })
+        var endpoint = DisplayUrl.ShowEndpoint(lane.Lane.Endpoint);
+        return (DestinationFaults.LaneFailing.Create(endpoint) with { Level = level })
             .With("tenant", lane.Lane.Tenant)
             .With("code", fault?.Code).With("cause", fault?[Answer] is "" ? fault.Cause : lane.LastError)
             .With("promtail_remedy", promtailRemedy == remedy ? "" : promtailRemedy)

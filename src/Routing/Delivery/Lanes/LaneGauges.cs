@@ -63,5 +63,5 @@ internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<Lane
     }
 
     private static string[] Values(LaneKey lane) =>
-        [lane.Destination, lane.Endpoint, lane.Tenant, lane.Partition.ToString(CultureInfo.InvariantCulture)];
+        [lane.Destination, lane.ShownEndpoint, lane.Tenant, lane.Partition.ToString(CultureInfo.InvariantCulture)];
 }

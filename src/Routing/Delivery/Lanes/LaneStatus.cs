@@ -81,6 +81,9 @@ public sealed record LaneStatus(
 
     internal LagTrend Trend { get; init; }
 
+    /// <summary>A copy for responses. Its key may no longer identify the lane.</summary>
+    internal LaneStatus ForOutput() => this with { Lane = Lane with { Endpoint = Lane.ShownEndpoint } };
+
     /// <summary>Sets the fault and its text.</summary>
     internal LaneStatus With(Fault? fault)
     {

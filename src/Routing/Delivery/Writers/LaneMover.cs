@@ -38,7 +38,7 @@ internal sealed class LaneMover(
             return FindTrouble() is not { } trouble ? own : own with
             {
                 State = trouble.State, NextAttemptAt = trouble.NextAttemptAt, Fault = trouble.Fault,
-                LastError = $"its backlog goes to {trouble.Lane.Endpoint}: {trouble.LastError}",
+                LastError = $"its backlog goes to {trouble.Lane.ShownEndpoint}: {trouble.LastError}",
             };
         }
     }

@@ -3,6 +3,7 @@ using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Delivery.Writers;
 
@@ -48,7 +49,8 @@ internal abstract class LaneRunner(
     {
         await Task.Yield(); // whoever starts it may hold a lock
         var (destination, endpoint, tenant, _) = lane.Key;
-        await parent.CreateChild($"{destination} {endpoint} {tenant}".TrimEnd(), role, $"{destination} {role}")
+        var name = $"{destination} {DisplayUrl.ShowEndpoint(endpoint)} {tenant}".TrimEnd();
+        await parent.CreateChild(name, role, $"{destination} {role}")
             .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
     }
 

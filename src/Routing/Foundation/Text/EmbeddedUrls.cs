@@ -40,7 +40,7 @@ internal static partial class EmbeddedUrls
     [GeneratedRegex("""
         (?: \b[a-z][a-z0-9+]{0,20}:// | \bhttps?(?::/|//)
           | (?<![^\s"'`=,\[({]) [\w.%+-]+:[^\s/"]{1,200}@(?:[\w.-]+|\[[\w:.]+\])(?::\d{1,5})?(?![\w.:-])
-          | (?<![^\s"'`=,\[({]) [\w-]+[.:][\w.:/-]+\?[\w-]+=
+          | (?<![^\s"'`=,\[({]) [\w-]+[.:][\w.:/-]+[?&][\w-]+=
         ) [^\s"`]*
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.IgnoreCase)]
     private static partial Regex Address();

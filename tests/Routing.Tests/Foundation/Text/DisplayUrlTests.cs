@@ -11,6 +11,9 @@ public sealed class DisplayUrlTests
     [InlineData("http://me:p@ss/word@loki", "http://***@loki")]
     [InlineData("http://web/?key&YWJj==&empty=", "http://web/?***&***&empty=")]
     [InlineData("http://web/push&key=x", "http://web/push&key=***")]
+    [InlineData("http://web/metrics%3Fkey=x", "http://web/metrics%3Fkey=***")]
+    [InlineData("http://web/metrics%3Fx", "http://web/metrics%3F***")]
+    [InlineData("/metrics?key=x", "/metrics?key=***")]
     [InlineData("http://web/?module=m?key=x", "http://web/?module=***")]
     [InlineData("h:1/probe?target=http://u:p@web/?k=x", "h:1/probe?target=http://***@web/?k=***")]
     [InlineData("h:1/probe?target=web%2F%3Fk%3Dx", "h:1/probe?target=web%2F%3Fk%3D***")]
@@ -59,4 +62,26 @@ public sealed class DisplayUrlTests
             Assert.DoesNotContain("canary", new DisplayUrl($"http://me:{secret}@web/a?key={secret}").Bare);
         }
     }
+
+    [Theory]
+    [InlineData("loki:3100/push&token=secret", "loki:3100/push&token=***~", "")]
+    [InlineData("loki/push;secret#shop", "loki/push;***~", "#shop")]
+    [InlineData("[::1]:80/pushtoken=secret#a=b#2", "[::1]:80/pushtoken=***~", "#a=b#2")]
+    public void The_name_of_an_endpoint_hides_a_mistyped_query_and_stays_unique(string name, string start, string end)
+    {
+        var shown = DisplayUrl.ShowEndpoint(name);
+
+        Assert.Equal(start + end, shown.Remove(start.Length, 4));
+        Assert.Equal(shown, DisplayUrl.ShowEndpoint(shown));
+        Assert.NotEqual(shown, DisplayUrl.ShowEndpoint(name.Replace("secret", "other")));
+    }
+
+    [Theory]
+    [InlineData("loki:3100/loki/api/v1/push#r&d")]
+    [InlineData("loki/b%C3%BCro/push")]
+    [InlineData("region=eu")]
+    [InlineData("eu/research & development")]
+    [InlineData("@broker")]
+    public void Other_names_of_endpoints_stay_as_they_are(string name) =>
+        Assert.Equal(name, DisplayUrl.ShowEndpoint(name));
 }

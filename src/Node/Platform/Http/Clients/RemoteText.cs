@@ -29,7 +29,7 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
         RemoteOptions options, string? accepts, string tag, CancellationToken cancel)
     {
         var url = HttpAddress.Parse(options.Url);
-        var shown = new DisplayUrl(url.AbsoluteUri).Bare;
+        var shown = new DisplayUrl(url.AbsoluteUri).Brief;
         using var timeout = new CancellationTokenSource(options.PollTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
@@ -66,13 +67,18 @@ internal sealed class SourceMapEvents(IComponentHost host)
     }
 
     /// <summary>Without password and query.</summary>
-    private static string Shown(string script, UriComponents more = UriComponents.Path) =>
-        Uri.TryCreate(script, UriKind.Absolute, out var url) && ListedOrigin.IsHttp(url)
-            ? url.GetComponents(UriComponents.SchemeAndServer | more, UriFormat.UriEscaped) : "?";
+    private static string Shown(string script)
+    {
+        var url = ParseHttp(script);
+        return url is null ? "?" : new DisplayUrl(url.AbsoluteUri).Brief;
+    }
+
+    private static Uri? ParseHttp(string script) =>
+        Uri.TryCreate(script, UriKind.Absolute, out var url) && ListedOrigin.IsHttp(url) ? url : null;
 
     private string OriginOf(string script)
     {
-        var origin = Shown(script, UriComponents.Scheme);
+        var origin = ParseHttp(script)?.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped) ?? "?";
         lock (_origins)
         {
             if (_origins.Count < OriginsMax) _origins.Add(origin);
