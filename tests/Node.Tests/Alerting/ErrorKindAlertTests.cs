@@ -92,6 +92,28 @@ public sealed class ErrorKindAlertTests
     }
 
     [Fact]
+    public void An_instance_of_a_unit_keeps_the_known_errors_and_silences_of_its_job()
+    {
+        void Write(string unit, params string[] lines)
+        {
+            _fleet.Hosts[0].Read(lines, "", "", 0, "job", "journal", "unit", unit);
+            _fleet.Run(60);
+        }
+
+        Write("init.scope", "ERROR deadlock detected");
+        Skip(hours: 1.1);
+        var end = _fleet.Clock.NowMs + 600_000;
+        var id = ErrorKindId.Format(ErrorKindId.Of("journal", ErrorFingerprint.Of("ERROR too slow"u8, [])));
+        _fleet.State.TryAddSilence("a", new() { EndsAt = end, KeptUntil = end, Matchers = { ["error_kind"] = id } });
+
+        Write("postgresql@15-main.service", "ERROR deadlock detected", "ERROR too slow", "ERROR disk is full");
+
+        var alert = Assert.Single(_fleet.Sent).Alerts[0];
+        Assert.Equal("postgresql@15-main.service", alert.Labels["service"]);
+        Assert.Contains("disk", alert.Annotations["summary"]);
+    }
+
+    [Fact]
     public void Free_text_is_announced_once_also_after_a_failover()
     {
         string Search(int number) => Trace($"no product named{string.Concat(

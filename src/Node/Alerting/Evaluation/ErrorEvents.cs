@@ -39,14 +39,10 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     /// <param name="id">The key of the rule's memory.</param>
     public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily)
     {
-        var service = kind.Key.Service;
         var details = kind.Key.Details;
-        var errorId = FormatId(details?.Identity.Kind ?? kind.Key.Fingerprint ?? 0);
-        var alert = Create(rule, kind.Tenant, service, RuleLabels.ErrorKind, errorId);
-        if (memory.IsSilenced(alert, round.Now)) return;
-        if (details is not null && IsSilenced(alert, FormatId(details.Identity.Base))) return;
-        if (details is not null && IsSilenced(alert, FormatId(details.FormerKind))) return;
-        if (details is not null && IsInSilencedRow(alert, service, details.Identity.Wording)) return;
+        var service = details?.RenamedService.Length > 0 ? details.RenamedService : kind.Key.Service;
+        if (IsSilenced(rule, kind, service)) return;
+        if (service != kind.Key.Service && IsSilenced(rule, kind, kind.Key.Service)) return;
 
         var key = $"{id}\n{kind.Tenant}\n{service}";
         if (!_state.Budgets.TryGetValue(key, out var budget))
@@ -66,16 +62,15 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
         sentAt.Add(Now);
         if (isNewFamily) familySentAt.Add(Now);
+        var alert = Create(rule, kind, service);
         var text = kind.Example.Split('\n', 2);
         alert.Annotations["summary"] = Describe(service, SecretMask.Apply(text[0]));
-        alert.Annotations["details"] = $"weir errors {errorId}";
+        alert.Annotations["details"] = $"weir errors {alert.Labels[RuleLabels.ErrorKind]}";
         alert.Example = text.ElementAtOrDefault(1) ?? "";
         alert.Node = kind.Node;
         alert.ActiveAt = kind.ReadAt;
         alert.Value = 1;
         Queue(alert);
-
-        string FormatId(ulong fingerprint) => ErrorKindId.Format(ErrorKindId.Of(service, fingerprint));
     }
 
     /// <summary>Announces the kinds beyond the limit of each service, at most once an hour.</summary>
@@ -132,6 +127,9 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     private static string Describe(string service, string title) =>
         $"New error in {service}{(title.Length > 0 ? $": {title}" : "")}";
 
+    private static string FormatId(string service, ulong fingerprint) =>
+        ErrorKindId.Format(ErrorKindId.Of(service, fingerprint));
+
     private static bool IsPlain(string value) =>
         value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/');
 
@@ -146,6 +144,17 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         alert.ActiveAt = budget.FirstWithheldAt - _state.ClockOffsetMs;
         alert.Value = budget.Withheld;
         if (!memory.IsSilenced(alert, round.Now)) Queue(alert);
+    }
+
+    private bool IsSilenced(AlertRule rule, ReportedKind kind, string service)
+    {
+        var alert = Create(rule, kind, service);
+        if (memory.IsSilenced(alert, round.Now)) return true;
+        var details = kind.Key.Details;
+        if (details is null) return false;
+        return IsSilenced(alert, FormatId(service, details.Identity.Base))
+            || IsSilenced(alert, FormatId(service, details.FormerKind))
+            || IsInSilencedRow(alert, service, details.Identity.Wording);
     }
 
     /// <summary>A silence for an id of an earlier release covers all its kinds.</summary>
@@ -168,6 +177,12 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         foreach (var times in lists)
             while (times.Count > 0 && Now - times[0] >= HourMs) times.RemoveAt(0);
         if (Now - budget.SummaryAt >= HourMs) budget.SummaryAt = 0;
+    }
+
+    private AlertRecord Create(AlertRule rule, ReportedKind kind, string service)
+    {
+        var fingerprint = kind.Key.Details?.Identity.Kind ?? kind.Key.Fingerprint ?? 0;
+        return Create(rule, kind.Tenant, service, RuleLabels.ErrorKind, FormatId(service, fingerprint));
     }
 
     /// <param name="label">With its value, it tells the event from the others of its service.</param>

@@ -154,7 +154,10 @@ internal sealed class NewErrors(AlertMemory memory)
     {
         if (kind.Key.Details is not { Identity: var identity }) return kind;
         identity.Wording = _data.Find(DataWords.GetScope(kind.Tenant, kind.Key.Service), identity.Wording);
-        var details = new KindDetails(identity) { FormerKind = kind.Key.Details.FormerKind };
+        var details = new KindDetails(identity)
+        {
+            FormerKind = kind.Key.Details.FormerKind, RenamedService = kind.Key.Details.RenamedService,
+        };
         return kind with { Key = kind.Key with { Details = details } };
     }
 

@@ -22,11 +22,14 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
         return (namesKind || silence.Matchers.ContainsKey(Service)) && silence.Matchers.All(one => one.Key switch
         {
             ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId
-                || (Wording.TryParse(kind.Words, kind.Marks, out var wording)
-                    && wording.HasId(kind.Service, one.Value, silence.KindsRevision)),
-            Service => one.Value == kind.Service,
+                || HasId(kind.Service, one.Value) || HasId(kind.FormerService, one.Value),
+            Service => one.Value == kind.Service || one.Value == kind.FormerService,
             "tenant" => one.Value == (kind.Tenant.Length > 0 ? kind.Tenant : StoreRoutes.DefaultTenant),
             _ => namesKind,
         });
+
+        bool HasId(string? service, string id) => service is not null
+            && Wording.TryParse(kind.Words, kind.Marks, out var wording)
+            && wording.HasId(service, id, silence.KindsRevision);
     }
 }

@@ -187,6 +187,7 @@ internal sealed class FleetErrors(
             sum.Id = kind.Id;
             sum.Tenant = kind.Tenant;
             sum.Service = kind.Service;
+            sum.FormerService = kind.FormerService;
             sum.Title = kind.Title;
             sum.Last = kind.Last;
             sum.File = kind.File;

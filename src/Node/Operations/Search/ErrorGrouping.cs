@@ -23,6 +23,9 @@ internal sealed class ErrorKind
     /// <summary>The id that 0.6.0 gives to one of its entries; null in a row of merged kinds.</summary>
     public string? FormerId { get; set; }
 
+    /// <summary>From <see cref="ServiceName.FindFormer"/>.</summary>
+    public string? FormerService { get; set; }
+
     /// <summary>As <see cref="Wording.Format"/> writes it. Null if the kind is not to be merged with others.</summary>
     public string? Words { get; set; }
 
@@ -282,6 +285,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             Words = wording?.Format(), Marks = wording?.FormatMarks(),
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
             FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
+            FormerService = ServiceName.FindFormer(error.Stream),
             Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),
         };
     }

@@ -237,13 +237,20 @@ internal sealed class ErrorScan(
 
     private bool HasId(ErrorEntry entry, ulong id)
     {
+        if (HasId(entry, entry.Service, id)) return true;
+        var formerService = ServiceName.FindFormer(entry.Stream);
+        return formerService is not null && HasId(entry, formerService, id);
+    }
+
+    private bool HasId(ErrorEntry entry, string service, ulong id)
+    {
         var identity = entry.Identity;
-        if (identity.HasId(entry.Service, id)) return true;
-        var pair = ErrorKindId.Of(entry.Service, StableHash.Combine(identity.Kind, identity.Base) ^ id);
+        if (identity.HasId(service, id)) return true;
+        var pair = ErrorKindId.Of(service, StableHash.Combine(identity.Kind, identity.Base) ^ id);
         if (_unrelated.Contains(pair)) return false;
-        if (identity.HasMaskedId(entry.Service, id)) return true;
+        if (identity.HasMaskedId(service, id)) return true;
         var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
-        if (ErrorKindId.Of(entry.Service, formerKind) == id) return true;
+        if (ErrorKindId.Of(service, formerKind) == id) return true;
         if (_unrelated.Count < SourcesMax) _unrelated.Add(pair);
         return false;
     }

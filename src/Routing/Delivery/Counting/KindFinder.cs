@@ -194,7 +194,8 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             var former = ErrorFingerprint.OfFormerEntry(entry.Text, entry.Metadata);
             var sighting = Describe(open, counter, former != 0 || hasDetails ? former : identity.Base, entry.ReadAtMs);
             var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
-            var details = hasDetails ? new KindDetails(identity) { FormerKind = formerKind } : null;
+            var details = hasDetails
+                ? new KindDetails(identity) { FormerKind = formerKind, RenamedService = plan.RenamedService } : null;
             Found.Add(sighting with
             {
                 Key = sighting.Key with { Details = details },
@@ -249,7 +250,12 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     {
         public ulong Key { get; } = EntrySource.GetKey(Stream);
 
-        public string Service { get; } = FaultText.Cut(ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
+        /// <summary>The name under which evaluators of all releases remember its errors.</summary>
+        public string Service { get; } =
+            FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
+
+        public string RenamedService { get; } = ServiceName.FindFormer(Stream) is null ? ""
+            : FaultText.Cut(ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
 
         public LineLevel? Level { get; } = LineLevels.OfStream(Stream);
 

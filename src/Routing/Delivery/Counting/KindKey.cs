@@ -38,6 +38,10 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// <summary>From <see cref="ErrorFingerprint.GetFormerKind"/>; 0 from a node of 0.6.0.</summary>
     public ulong FormerKind { get; init; }
 
+    /// <summary>The service's name if the key has its former one, under which its errors are known; otherwise "".
+    /// </summary>
+    public string RenamedService { get; init; } = "";
+
     /// <param name="fields">With the fingerprint. Those of a later release are ignored.</param>
     public static KindDetails? Parse(string[] fields) =>
         fields.Length >= 5 && Wording.TryParseHash(fields[1], out var hash)
@@ -46,12 +50,14 @@ internal sealed class KindDetails(ErrorIdentity identity)
             ? new KindDetails(new() { Base = hash, Family = family, Wording = wording, HasTrace = fields[4] == Trace })
             {
                 FormerKind = Wording.TryParseHash(fields.ElementAtOrDefault(5), out var former) ? former : 0,
+                RenamedService = Uri.UnescapeDataString(fields.ElementAtOrDefault(7) ?? ""),
             }
             : null;
 
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $",{identity.Base:x16},{identity.Family:x16},{identity.Wording.Format()},{(identity.HasTrace ? Trace : "")}"
-        + $",{FormerKind:x16},{identity.Wording.FormatMarks()}");
+        + $",{FormerKind:x16},{identity.Wording.FormatMarks()}")
+        + (RenamedService.Length > 0 ? $",{Uri.EscapeDataString(RenamedService)}" : "");
 }
 
 /// <summary>A kind of error, or a service, that a node has to report.</summary>

@@ -37,13 +37,22 @@ internal static partial class ServiceName
     }
 
     /// <summary>The service that errors are grouped by: a journal's unit, if it has a lasting name. Scopes and
-    /// instances of templates often have a new name each time, and would split one cause into many. So would the tasks
+    /// some instances of templates have a new name each time, and would split one cause into many. So would the tasks
     /// of a Swarm service.</summary>
     public static string OfErrors(LabelSet stream)
     {
         var unit = FindUnit(stream)?.Value ?? "";
-        if (unit.EndsWith(".service", StringComparison.Ordinal) && !unit.Contains('@')) return unit;
+        if (UnitNames.IsService(unit)) return unit;
         return FindSwarmService(stream) ?? Of(stream);
+    }
+
+    /// <summary>Up to 0.8.0, all instances of templates were grouped under their job. Ids of errors, silences and the
+    /// memory of known errors can have that name.</summary>
+    /// <returns>Null if <see cref="OfErrors"/> has not changed for this stream.</returns>
+    public static string? FindFormer(LabelSet stream)
+    {
+        var unit = FindUnit(stream)?.Value ?? "";
+        return unit.Contains('@') && UnitNames.IsService(unit) ? Of(stream) : null;
     }
 
     /// <returns>Null unless the stream is named after the container of a Swarm task.</returns>

@@ -83,6 +83,20 @@ public sealed class FleetErrorsTests : SearchTrial
     }
 
     [Fact]
+    public async Task An_error_of_a_units_instance_is_also_found_by_the_id_that_it_had_under_its_job()
+    {
+        var store = OpenStore();
+        foreach (var unit in new[] { "init.scope", "db@main.service" })
+            Push(store, $$"""{"job":"journal","unit":"{{unit}}"}""", (60, "ERROR denied"));
+        await using var rig = await JoinAsync("a", store);
+        var former = (await GetAsync(rig, Day)).Errors.Single(kind => kind.Service == "journal").Id;
+
+        var found = await GetAsync(rig, $"{Day}&id={former}&filter=unit!=init.scope");
+
+        Assert.Equal("db@main.service", Assert.Single(found.Errors).Service);
+    }
+
+    [Fact]
     public async Task The_units_of_a_journal_are_services_unless_their_names_come_and_go()
     {
         var store = OpenStore();
