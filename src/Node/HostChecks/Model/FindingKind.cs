@@ -14,6 +14,12 @@ internal sealed record FindingKind(HostCheck Check, string Id, string Name, Serv
     public static FindingKind Absent { get; } =
         new(HostCheck.Absent, "down", "ContainerDown", ServiceTrouble.NotBack, IsCritical: false);
 
+    public static FindingKind UnitFailed { get; } =
+        new(HostCheck.UnitFailed, "unit_failed", "UnitFailed", ServiceTrouble.Failed, IsCritical: false);
+
+    public static FindingKind UnitCrashing { get; } =
+        new(HostCheck.UnitCrashes, "unit_crashes", "UnitCrashing", ServiceTrouble.Crashing, IsCritical: true);
+
     public static IReadOnlyList<FindingKind> All { get; } =
     [
         new(HostCheck.Memory, "memory", "OutOfMemoryKill", ServiceTrouble.OutOfMemory, IsCritical: false),
@@ -21,7 +27,11 @@ internal sealed record FindingKind(HostCheck Check, string Id, string Name, Serv
         Down,
         Absent,
         new(HostCheck.Health, "health", "ContainerUnhealthy", ServiceTrouble.Unhealthy, IsCritical: false),
+        UnitFailed,
+        UnitCrashing,
     ];
+
+    public static bool IsOfUnit(HostCheck? check) => check is HostCheck.UnitFailed or HostCheck.UnitCrashes;
 
     /// <returns>Null if the check is not about services.</returns>
     public static FindingKind? Find(HostCheck check) => All.FirstOrDefault(kind => kind.Check == check);

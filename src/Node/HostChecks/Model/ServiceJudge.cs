@@ -106,6 +106,8 @@ internal static class ServiceJudge
             new(FindingKind.Down, HostCheckLimits.RestartDelayMax),
         (PlatformKind.Containers, ServiceCondition.NotBack) => new(FindingKind.Absent, TimeSpan.Zero),
         (PlatformKind.Containers, ServiceCondition.Unknown) => new(FindingKind.Down, Delay: null),
+        (PlatformKind.Systemd, ServiceCondition.Failed) => new(FindingKind.UnitFailed, HostCheckLimits.DownAfter),
+        (PlatformKind.Systemd, ServiceCondition.Crashing) => new(FindingKind.UnitCrashing, TimeSpan.Zero),
         _ => null,
     };
 

@@ -3,11 +3,14 @@ using Tmds.DBus.Protocol;
 
 namespace Weir.Node.Platform.Linux;
 
-/// <summary>A connection to the system's message bus (D-Bus), for calls to one service.</summary>
+/// <summary>A connection to the system's message bus (D-Bus), for the calls and signals of one service.</summary>
 /// <param name="socket">Of the bus, <c>/run/dbus/system_bus_socket</c>.</param>
 /// <param name="service">That is called, <c>org.freedesktop.systemd1</c>.</param>
 internal sealed class SystemBus(string socket, string service) : IDisposable
 {
+    /// <summary>The name and the interface of the bus itself.</summary>
+    public const string BusName = "org.freedesktop.DBus";
+
     private readonly DBusConnection _connection = new(new Caller($"unix:path={Uri.EscapeDataString(socket)}"));
 
     /// <exception cref="IOException">Nobody listens there, or the bus does not take this user.</exception>
@@ -33,13 +36,49 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
     /// <summary>Calls a method whose arguments are texts. Many calls can be under way at once.</summary>
     /// <returns>The default where the service answers an error.</returns>
     /// <exception cref="IOException">The bus went away, or the answer cannot be read.</exception>
-    public async Task<T?> CallAsync<T>(
+    public Task<T?> CallAsync<T>(
         string path, string owner, string method, string[] arguments, MessageValueReader<T> read,
-        CancellationToken cancel)
+        CancellationToken cancel) => CallAsync(() => Compose(service, path, owner, method, arguments), read, cancel);
+
+    /// <returns>The unique name of the service's connection; null if the service is not on the bus.</returns>
+    public Task<string?> FindOwnerAsync(CancellationToken cancel) => CallAsync(
+        () => Compose(BusName, "/org/freedesktop/DBus", BusName, "GetNameOwner", [service]),
+        (answer, _) => answer.GetBodyReader().ReadString(), cancel);
+
+    /// <summary>Receives the signals that match a rule, until the connection ends.</summary>
+    /// <param name="receive">Is called for one signal at a time, in their order across all rules. It must not block.
+    /// </param>
+    public async Task ListenAsync(MatchRule rule, Action<Message> receive, CancellationToken cancel)
+    {
+        rule.Type = MessageType.Signal;
+        try
+        {
+            await _connection.AddMatchAsync(rule, Read, static (Notification<bool> _) => { }, false, ObserverFlags.None)
+                .AsTask().WaitAsync(cancel);
+        }
+        catch (DBusExceptionBase failure)
+        {
+            throw new IOException($"{socket}: {failure.Message}", failure);
+        }
+
+        // A message is valid only while it is being read.
+        bool Read(Message signal, object? state)
+        {
+            receive(signal);
+            return true;
+        }
+    }
+
+    public Task WaitForDisconnectAsync() => _connection.DisconnectedAsync();
+
+    public void Dispose() => _connection.Dispose();
+
+    private async Task<T?> CallAsync<T>(
+        Func<MessageBuffer> compose, MessageValueReader<T> read, CancellationToken cancel)
     {
         try
         {
-            return await _connection.CallMethodAsync(Compose(path, owner, method, arguments), read).WaitAsync(cancel);
+            return await _connection.CallMethodAsync(compose(), read).WaitAsync(cancel);
         }
         catch (DBusErrorReplyException)
         {
@@ -51,13 +90,11 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
         }
     }
 
-    public void Dispose() => _connection.Dispose();
-
-    private MessageBuffer Compose(string path, string owner, string method, string[] arguments)
+    private MessageBuffer Compose(string destination, string path, string owner, string method, string[] arguments)
     {
         using var writer = _connection.GetMessageWriter();
         writer.WriteMethodCallHeader(
-            service, path, owner, method, arguments.Length > 0 ? new string('s', arguments.Length) : null);
+            destination, path, owner, method, arguments.Length > 0 ? new string('s', arguments.Length) : null);
         foreach (var argument in arguments) writer.WriteString(argument);
         return writer.CreateMessage();
     }

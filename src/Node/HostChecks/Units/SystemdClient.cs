@@ -1,0 +1,132 @@
+using Tmds.DBus.Protocol;
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>One connection to systemd. It only reads, which needs no privileges. Its methods throw
+/// <see cref="IOException"/> or <see cref="TimeoutException"/> if systemd is unreachable.</summary>
+internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposable
+{
+    private const string ManagerPath = "/org/freedesktop/systemd1";
+
+    /// <summary>The units that are read to find out why one has not started.</summary>
+    private const int RequirementsMax = 32;
+
+    /// <summary>The default of systemd's own clients. It does not answer during a reload.</summary>
+    private static readonly TimeSpan CallTimeMax = TimeSpan.FromSeconds(25);
+
+    private readonly SystemBus _bus = new(socket, SystemdSignals.Service);
+
+    public SystemdSignals Signals { get; } = new();
+
+    public async Task SubscribeAsync(CancellationToken cancel)
+    {
+        await _bus.ConnectAsync(cancel).WaitAsync(CallTimeMax, time, cancel);
+        await Signals.ListenAsync(_bus, cancel).WaitAsync(CallTimeMax, time, cancel);
+        var isSubscribed = await CallManagerAsync("Subscribe", (_, _) => true, cancel);
+        if (!isSubscribed) throw new IOException("systemd rejected the subscription to its signals");
+    }
+
+    /// <summary>A shutdown stops all units, and some fail on the way. It counts as a lost connection, so that the
+    /// record keeps what ran before.</summary>
+    public async Task EnsureRunningAsync(CancellationToken cancel)
+    {
+        var state = await GetAsync("SystemState", VariantValueType.String, cancel);
+        if (state.GetString() == "stopping") throw new IOException("the host is shutting down");
+    }
+
+    /// <returns>Milliseconds since the epoch.</returns>
+    public async Task<long> GetBootTimeAsync(CancellationToken cancel)
+    {
+        var value = await GetAsync("UserspaceTimestamp", VariantValueType.UInt64, cancel);
+        return (long)(value.GetUInt64() / TimeSpan.MicrosecondsPerMillisecond);
+    }
+
+    /// <returns>The names of the loaded services.</returns>
+    public async Task<List<string>> ListAsync(CancellationToken cancel) =>
+        await CallManagerAsync("ListUnits", ReadNames, cancel)
+        ?? throw new IOException("systemd did not list its units");
+
+    /// <returns>Null if systemd rejects the request.</returns>
+    public async Task<UnitSetup?> ReadSetupAsync(string unit, CancellationToken cancel) =>
+        (await ReadPropertiesAsync(unit, cancel))?.ReadSetup();
+
+    /// <inheritdoc cref="ReadSetupAsync"/>
+    public async Task<UnitSnapshot?> ReadAsync(string unit, CancellationToken cancel)
+    {
+        var properties = await ReadPropertiesAsync(unit, cancel);
+        if (properties is null) return null;
+        var snapshot = new UnitSnapshot(unit, properties.ReadStatus(), properties.ReadSetup());
+        // systemd keeps no trace of a start that a dependency has prevented, as before Weir's own start in a boot.
+        if (!snapshot.Setup.IsEnabled || !properties.IsUntried) return snapshot;
+        if (!await IsWantedAsync(properties, cancel)) return snapshot;
+        return snapshot with { IsBlocked = await HasFailedRequirementAsync(properties, [], cancel) };
+    }
+
+    public void Dispose() => _bus.Dispose();
+
+    private static List<string> ReadNames(Message answer, object? state)
+    {
+        var names = new List<string>();
+        var reader = answer.GetBodyReader();
+        for (var end = reader.ReadArrayStart(DBusType.Struct); reader.HasNext(end);)
+        {
+            var name = reader.ReadString();
+            if (UnitNames.IsService(name)) names.Add(name);
+            // The rest of "ssssssouso". A path is encoded like a string.
+            for (var i = 0; i < 6; i++) reader.ReadStringAsSpan();
+            reader.ReadUInt32();
+            reader.ReadStringAsSpan();
+            reader.ReadStringAsSpan();
+        }
+
+        return names;
+    }
+
+    /// <summary>A unit can be enabled for a target that is not part of a boot, such as <c>suspend.target</c>.</summary>
+    private async Task<bool> IsWantedAsync(UnitProperties unit, CancellationToken cancel)
+    {
+        foreach (var name in unit.Dependents.Take(RequirementsMax))
+        {
+            var dependent = await ReadPropertiesAsync(name, cancel);
+            if (dependent?.IsUntried == false) return true;
+        }
+
+        return false;
+    }
+
+    private async Task<bool> HasFailedRequirementAsync(
+        UnitProperties unit, HashSet<string> visited, CancellationToken cancel)
+    {
+        foreach (var name in unit.Requirements)
+        {
+            if (visited.Count >= RequirementsMax || !visited.Add(name)) continue;
+            var required = await ReadPropertiesAsync(name, cancel);
+            if (required?.State == UnitState.Failed) return true;
+            if (required?.IsUntried != true) continue;
+            // A device never reads "failed": only the wait for it times out.
+            if (name.EndsWith(".device", StringComparison.Ordinal)) return true;
+            if (await HasFailedRequirementAsync(required, visited, cancel)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>The empty interface stands for all of them, so the properties are of one instant.</summary>
+    private Task<UnitProperties?> ReadPropertiesAsync(string unit, CancellationToken cancel) => _bus.CallAsync(
+            UnitPaths.Format(unit), SystemdSignals.PropertiesInterface, "GetAll", [""],
+            (answer, _) => new UnitProperties(answer.GetBodyReader().ReadDictionaryOfStringToVariantValue()), cancel)
+        .WaitAsync(CallTimeMax, time, cancel);
+
+    private Task<T?> CallManagerAsync<T>(string method, MessageValueReader<T> read, CancellationToken cancel) =>
+        _bus.CallAsync(ManagerPath, SystemdSignals.ManagerInterface, method, [], read, cancel)
+            .WaitAsync(CallTimeMax, time, cancel);
+
+    private async Task<VariantValue> GetAsync(string name, VariantValueType type, CancellationToken cancel)
+    {
+        var value = await _bus.GetAsync(ManagerPath, SystemdSignals.ManagerInterface, name, cancel)
+            .WaitAsync(CallTimeMax, time, cancel);
+        return value.Type == type ? value : throw new IOException($"systemd did not report its {name}");
+    }
+}

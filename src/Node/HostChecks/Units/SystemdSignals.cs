@@ -1,0 +1,105 @@
+using System.Threading.Channels;
+using Tmds.DBus.Protocol;
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>Decodes and queues the signals of systemd about service units, for one connection. The queue ends as soon
+/// as a signal may be missing, so that its reader lists the units again.</summary>
+internal sealed class SystemdSignals
+{
+    public const string Service = "org.freedesktop.systemd1";
+    public const string ManagerInterface = Service + ".Manager";
+    public const string PropertiesInterface = "org.freedesktop.DBus.Properties";
+
+    /// <summary>A reload can send two signals for each unit.</summary>
+    private const int QueuedMax = 4 * UnitTable.UnitsMax;
+
+    private readonly Channel<UnitSignal> _queue = Channel.CreateBounded<UnitSignal>(QueuedMax);
+
+    // systemd sends one change as two signals in a row: the properties of the service, and then those of the unit.
+    private string? _changedPath;
+    private Dictionary<string, VariantValue>? _changed;
+
+    public bool IsEmpty => _queue.Reader.Count == 0;
+
+    public async Task ListenAsync(SystemBus bus, CancellationToken cancel)
+    {
+        _ = EndAfterAsync(bus.WaitForDisconnectAsync());
+        // With daemon-reexec, systemd leaves the bus and returns under another unique name.
+        var replaced = new MatchRule { Sender = SystemBus.BusName, Member = "NameOwnerChanged", Arg0 = Service };
+        await bus.ListenAsync(replaced, _ => End(), cancel);
+        var sender = await bus.FindOwnerAsync(cancel) ?? throw new IOException("systemd is not on the bus");
+        await bus.ListenAsync(MatchChange("Service"), ReceiveServiceChange, cancel);
+        await bus.ListenAsync(MatchChange("Unit"), ReceiveUnitChange, cancel);
+        await bus.ListenAsync(MatchManager("JobRemoved"), ReceiveJobEnd, cancel);
+        await bus.ListenAsync(MatchManager("Reloading"), _ => Add(new UnitSignal.Reconfigured()), cancel);
+        await bus.ListenAsync(MatchManager("UnitFilesChanged"), _ => Add(new UnitSignal.Reconfigured()), cancel);
+
+        MatchRule MatchManager(string member) =>
+            new() { Sender = sender, Interface = ManagerInterface, Member = member };
+
+        MatchRule MatchChange(string type) => new()
+        {
+            Sender = sender, Interface = PropertiesInterface, Member = "PropertiesChanged", Arg0 = $"{Service}.{type}",
+        };
+    }
+
+    /// <summary>Waits for at least one signal.</summary>
+    /// <exception cref="IOException">The queue has ended.</exception>
+    public async Task<List<UnitSignal>> ReadAsync(CancellationToken cancel)
+    {
+        if (!await _queue.Reader.WaitToReadAsync(cancel)) throw new IOException("the connection to systemd was lost");
+        var signals = new List<UnitSignal>();
+        while (signals.Count < QueuedMax && _queue.Reader.TryRead(out var signal)) signals.Add(signal);
+        return signals;
+    }
+
+    private static Dictionary<string, VariantValue> ReadProperties(Message signal)
+    {
+        var reader = signal.GetBodyReader();
+        reader.ReadStringAsSpan(); // the interface
+        return reader.ReadDictionaryOfStringToVariantValue();
+    }
+
+    private void ReceiveServiceChange(Message signal)
+    {
+        _changedPath = signal.PathAsString;
+        _changed = ReadProperties(signal);
+    }
+
+    private void ReceiveUnitChange(Message signal)
+    {
+        var values = _changed;
+        _changed = null;
+        if (values is null || signal.PathAsString != _changedPath) return;
+        var unit = UnitPaths.Parse(_changedPath ?? "");
+        if (!UnitNames.IsService(unit)) return;
+        foreach (var (name, value) in ReadProperties(signal)) values[name] = value;
+        Add(new UnitSignal.Changed(unit, new UnitProperties(values).ReadStatus()));
+    }
+
+    private void ReceiveJobEnd(Message signal)
+    {
+        var reader = signal.GetBodyReader();
+        reader.ReadUInt32(); // the job's number and path
+        reader.ReadObjectPathAsString();
+        var unit = reader.ReadString();
+        if (UnitNames.IsService(unit)) Add(new UnitSignal.JobEnded(unit, reader.ReadString()));
+        else if (unit.EndsWith(".timer", StringComparison.Ordinal)) Add(new UnitSignal.Reconfigured());
+    }
+
+    private void Add(UnitSignal signal)
+    {
+        if (!_queue.Writer.TryWrite(signal)) End();
+    }
+
+    private void End() => _queue.Writer.TryComplete();
+
+    private async Task EndAfterAsync(Task disconnect)
+    {
+        await disconnect.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        End();
+    }
+}

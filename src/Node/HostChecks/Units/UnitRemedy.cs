@@ -1,0 +1,30 @@
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>What to do about a unit, for its row and for its finding.</summary>
+internal static class UnitRemedy
+{
+    /// <summary>Replaces the result of a failure that only Weir remembers. <c>systemctl reset-failed</c> then changes
+    /// nothing in systemd, so Weir cannot see it.</summary>
+    public const string EarlierBoot = "earlier-boot";
+
+    public static string ForAbsence(string unit) => "It is not enabled. To start it now and at each boot, run "
+        + $"`sudo systemctl enable --now {ShellWord.Quote(unit)}`.";
+
+    public static string ForCrashes(string unit) =>
+        $"Fix the cause, and run `sudo systemctl restart {ShellWord.Quote(unit)}`.";
+
+    public static string ForFailure(string unit, string result)
+    {
+        var quoted = ShellWord.Quote(unit);
+        return result switch
+        {
+            UnitRules.Dependency => $"Find the dependency with `systemctl list-dependencies {quoted}`, fix it, and run "
+                + $"`sudo systemctl start {quoted}`.",
+            EarlierBoot => $"It failed before the last reboot. Fix the cause, and run `sudo systemctl start {quoted}`; "
+                + "if it is no longer needed, remove the unit.",
+            _ => $"{ForCrashes(unit)} To dismiss the failure, run `sudo systemctl reset-failed {quoted}`.",
+        };
+    }
+}

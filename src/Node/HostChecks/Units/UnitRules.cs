@@ -1,0 +1,191 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>Updates the record of one unit from one observation, without I/O or a clock. Observing the same status
+/// again changes nothing.</summary>
+/// <param name="now">Milliseconds since the epoch.</param>
+internal readonly struct UnitRules(UnitRecord unit, UnitStatus status, UnitSetup setup, long now)
+{
+    /// <summary>The result of a start that a required unit has prevented.</summary>
+    public const string Dependency = "dependency";
+
+    public const int LoopCrashesMin = 3;
+
+    private const int CrashesMax = 100;
+
+    /// <summary>The JVM and many scripts answer SIGTERM with this exit code.</summary>
+    private const int Terminated = UnitStatus.SignalBase + 15;
+
+    public static long CrashWindowMs => (long)HostCheckLimits.CrashWindow.TotalMilliseconds;
+
+    private bool IsKnownFailure => unit.Phase == UnitPhase.Failed && unit.EndedRun == status.Run;
+
+    /// <summary>systemd also reports a success for a run that it has stopped with SIGTERM, and for one that a
+    /// job is only about to start.</summary>
+    private bool HasSucceeded => status.Result == UnitStatus.Success && status.Run.Length > 0 && !status.WasKilled
+        && !status.HasJob && status.Run != unit.Failure?.LastRun;
+
+    /// <summary>Applies a status whose history is unknown, as after a restart of Weir.</summary>
+    /// <param name="isBlocked">See <see cref="UnitSnapshot.IsBlocked"/>.</param>
+    public void ApplyListed(bool isBlocked)
+    {
+        var looksStopped = status.HasExitedWhileStopping && status.Result is "exit-code" or "signal" or "timeout";
+        if (status.State == UnitState.Failed && !IsKnownFailure && looksStopped) NoteStop();
+        if (isBlocked && unit.Failure?.IsOfEarlierBoot != false) NoteFailure(Dependency, now);
+        ApplyChange();
+        if (unit.Phase == UnitPhase.Stopped && unit.Failure is null) ForgetCrashes();
+    }
+
+    public void ApplyChange()
+    {
+        // Without its timer, a job has no next run that could end its failure.
+        if (unit.HasTimer && !setup.HasTimer) unit.Failure?.IsOfTimer = false;
+        unit.HasTimer = setup.HasTimer;
+        if (status.State != UnitState.Inactive || !setup.IsManual) unit.MissingSince = 0;
+        switch (status.State)
+        {
+            case UnitState.Activating:
+                unit.Phase = UnitPhase.Starting;
+                break;
+            case UnitState.Running or UnitState.Exited:
+                unit.Phase = UnitPhase.Active;
+                if (status.State == UnitState.Exited || unit.Failure?.IsOfTimer == false) Recover();
+                break;
+            case UnitState.AutoRestart:
+                NoteRestart();
+                break;
+            case UnitState.Inactive:
+                NoteInactive();
+                break;
+            // With a job, only the job's result tells a failed start from a requested stop.
+            case UnitState.Failed when !status.HasJob && !IsKnownFailure:
+                // Before version 240, systemd can report the end of a stop job ahead of the state.
+                if (status.HasExitedWhileStopping && status.ExitCode == Terminated) NoteStop();
+                else NoteFailedRun();
+                break;
+        }
+    }
+
+    /// <summary>Applies the end of a start, stop or reload. systemd has sent the resulting status before.</summary>
+    public void ApplyJobEnd(string result)
+    {
+        var isDown = status.State is UnitState.Inactive or UnitState.Failed;
+        switch (result)
+        {
+            // No start is "done" if it leaves the unit failed.
+            case "done" when status.State == UnitState.Failed && !IsKnownFailure:
+                NoteStop();
+                break;
+            case "done" when isDown && unit.Failure is null:
+                ForgetCrashes();
+                break;
+            case "failed" when status.State == UnitState.Failed:
+                NoteFailedRun();
+                break;
+            case Dependency when isDown && (setup.IsEnabled || setup.HasTimer):
+                NoteFailure(Dependency, now);
+                break;
+        }
+    }
+
+    private void NoteInactive()
+    {
+        // `systemctl reset-failed` is the only direct way from failed to inactive.
+        var wasReset = unit.Phase == UnitPhase.Failed && status.Result == UnitStatus.Success;
+        var hasFinished = HasSucceeded && status.Run != unit.EndedRun && (setup.IsOneShot || setup.HasTimer);
+        if (wasReset || HasSucceeded || !IsFailureKept()) Recover();
+        if (status.HasJob) unit.Phase = UnitPhase.Starting;
+        else unit.Phase = hasFinished ? UnitPhase.Finished : UnitPhase.Stopped;
+    }
+
+    /// <summary>Whether its failure lasts although the unit is inactive.</summary>
+    private bool IsFailureKept()
+    {
+        if (unit.Failure is null) return false;
+        if (unit.Failure.IsOfTimer || status.HasJob) return true;
+        return unit.Result == Dependency && setup.IsEnabled && !unit.Failure.IsOfEarlierBoot;
+    }
+
+    private void NoteRestart()
+    {
+        // Workers and gettys end with 0, and are restarted by design.
+        if (status.Result == UnitStatus.Success || status.WasSkipped)
+        {
+            unit.Phase = UnitPhase.Active;
+            return;
+        }
+
+        if (unit.Phase == UnitPhase.Restarting && unit.EndedRun == status.Run) return;
+        // systemd passes through "failed" on its way to a restart.
+        if (unit.Failure?.FirstRun == status.Run) unit.Failure = null;
+        EndRun(UnitPhase.Restarting);
+        NoteResult(status.Result);
+        ExpireCrashes();
+        if (unit.Crashes.Count >= CrashesMax) unit.Crashes.RemoveAt(0);
+        unit.Crashes.Add(now);
+        // A unit has one finding at a time, and keeps the one that it has.
+        unit.IsInCrashLoop |= unit.Crashes.Count >= LoopCrashesMin && unit.Failure?.IsInherited != false;
+    }
+
+    private void NoteStop()
+    {
+        EndRun(UnitPhase.Failed);
+        if (unit.Failure?.IsOfTimer == true) return;
+        unit.Failure = null;
+        ForgetCrashes();
+    }
+
+    private void NoteFailedRun()
+    {
+        EndRun(UnitPhase.Failed);
+        NoteFailure(status.Result, status.ChangedAt > 0 ? Math.Min(status.ChangedAt, now) : now);
+    }
+
+    private void NoteFailure(string result, long at)
+    {
+        if (unit.Failure is null || unit.Failure.IsInherited)
+        {
+            ExpireCrashes();
+            unit.Failure = new UnitFailure { Since = at, FirstRun = status.Run };
+        }
+
+        unit.Failure.LastAt = at;
+        unit.Failure.LastRun = status.Run;
+        unit.Failure.IsOfTimer = setup.HasTimer;
+        unit.Failure.IsOfEarlierBoot = false;
+        NoteResult(result);
+    }
+
+    private void NoteResult(string result)
+    {
+        unit.Result = result;
+        unit.ExitCode = result == Dependency ? 0 : status.ExitCode;
+    }
+
+    private void EndRun(UnitPhase phase)
+    {
+        unit.Phase = phase;
+        unit.EndedRun = status.Run;
+    }
+
+    private void Recover()
+    {
+        if (unit.Failure is null) return;
+        unit.Failure = null;
+        ForgetCrashes();
+    }
+
+    private void ExpireCrashes()
+    {
+        while (unit.Crashes.Count > 0 && Math.Abs(now - unit.Crashes[0]) >= CrashWindowMs) unit.Crashes.RemoveAt(0);
+        if (unit.Crashes.Count == 0 && unit.Failure is null) unit.IsInCrashLoop = false;
+    }
+
+    private void ForgetCrashes()
+    {
+        unit.Crashes.Clear();
+        unit.IsInCrashLoop = false;
+    }
+}

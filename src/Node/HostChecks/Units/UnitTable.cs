@@ -1,0 +1,137 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>The units that a node knows: their stored records, and their latest status. It does no I/O. One caller at a
+/// time. Times are milliseconds since the epoch.</summary>
+internal sealed class UnitTable(SystemdRecord record)
+{
+    public const int UnitsMax = 4096;
+
+    private readonly Dictionary<string, UnitStatus> _statuses = [];
+
+    public SystemdRecord Record => record;
+
+    /// <summary>A unit was left out at the limit since the last list.</summary>
+    public bool IsIncomplete { get; private set; }
+
+    public IEnumerable<UnitConditions> Judge(long now) =>
+        record.Units.Select(unit => new UnitConditions(unit.Key, unit.Value, FindStatus(unit.Key), now));
+
+    /// <returns>The units that matter even if systemd has unloaded them.</returns>
+    public List<string> ListExpected() => [.. record.Units.Where(unit => !IsIdle(unit.Value)).Select(unit => unit.Key)];
+
+    /// <returns>The units whose setup is needed to apply these signals. A reload repeats each unit's status.</returns>
+    public List<string> ListAffected(List<UnitSignal> signals) =>
+    [
+        .. signals.SelectMany(signal => signal switch
+        {
+            UnitSignal.Changed changed => changed.Status == FindStatus(changed.Unit) ? [] : [changed.Unit],
+            UnitSignal.JobEnded ended => [ended.Unit],
+            _ => ListTroubled(),
+        }).Distinct(),
+    ];
+
+    /// <param name="units">All loaded and all expected units.</param>
+    public void ApplyList(List<UnitSnapshot> units, string bootId, long bootedAt, long now)
+    {
+        var isFirst = record.BootId.Length == 0;
+        if (record.BootId != bootId) NoteBoot(Math.Min(bootedAt, now));
+        record.BootId = bootId;
+        record.HasLeftEarly = false;
+        IsIncomplete = false;
+        foreach (var listed in units)
+        {
+            Observe(listed.Name, listed.Status, listed.Setup, now)?.ApplyListed(listed.IsBlocked);
+            if (isFirst) record.Units.GetValueOrDefault(listed.Name)?.Failure?.IsInherited = true;
+        }
+    }
+
+    /// <param name="setups">For the units of <see cref="ListAffected"/>.</param>
+    public void Apply(UnitSignal signal, Dictionary<string, UnitSetup> setups, long now)
+    {
+        switch (signal)
+        {
+            case UnitSignal.Changed changed when setups.TryGetValue(changed.Unit, out var setup):
+                Observe(changed.Unit, changed.Status, setup, now)?.ApplyChange();
+                break;
+            case UnitSignal.JobEnded ended when setups.TryGetValue(ended.Unit, out var setup):
+                // systemd sends no change for a unit that it has just loaded, or is about to unload.
+                var status = GetStatus(ended.Unit) with { HasJob = false };
+                var rules = Observe(ended.Unit, status, setup, now);
+                rules?.ApplyJobEnd(ended.Result);
+                rules?.ApplyChange();
+                break;
+            case UnitSignal.Reconfigured:
+                foreach (var name in ListTroubled().Where(setups.ContainsKey))
+                    Observe(name, GetStatus(name), setups[name], now)?.ApplyChange();
+                break;
+        }
+    }
+
+    private static bool IsTroubled(UnitRecord unit) =>
+        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0;
+
+    private static bool IsIdle(UnitRecord unit) =>
+        unit.Phase is UnitPhase.Stopped or UnitPhase.Finished && !IsTroubled(unit);
+
+    private UnitStatus? FindStatus(string name) => _statuses.GetValueOrDefault(name);
+
+    private UnitStatus GetStatus(string name) => FindStatus(name) ?? new UnitStatus(UnitState.Inactive);
+
+    private List<string> ListTroubled() =>
+        [.. record.Units.Where(unit => IsTroubled(unit.Value)).Select(unit => unit.Key)];
+
+    private void NoteBoot(long bootedAt)
+    {
+        RemoveIdle();
+        foreach (var unit in record.Units.Values)
+        {
+            // The rules withdraw this for a unit that runs again, or that something can activate.
+            if (unit.Phase == UnitPhase.Active && !unit.HasTimer && !record.HasLeftEarly) unit.MissingSince = bootedAt;
+            unit.Phase = UnitPhase.Stopped;
+            unit.HasTimer = false;
+            unit.Failure?.IsOfEarlierBoot = true;
+        }
+    }
+
+    /// <returns>Null if the unit is not watched.</returns>
+    private UnitRules? Observe(string name, UnitStatus status, UnitSetup setup, long now)
+    {
+        var isDown = status.State is UnitState.Inactive or UnitState.Failed;
+        if (setup.IsTransient || (setup.IsRemoved && isDown))
+        {
+            Remove(name);
+            return null;
+        }
+
+        if (!record.Units.TryGetValue(name, out var unit))
+        {
+            // A transient unit that has already ended looks like a removed one.
+            if (setup.IsRemoved) return null;
+            if (record.Units.Count >= UnitsMax) RemoveIdle();
+            if (record.Units.Count >= UnitsMax)
+            {
+                IsIncomplete = true;
+                return null;
+            }
+
+            unit = new UnitRecord();
+            record.Units[name] = unit;
+        }
+
+        _statuses[name] = status;
+        return new UnitRules(unit, status, setup, now);
+    }
+
+    private void RemoveIdle()
+    {
+        foreach (var (name, _) in record.Units.Where(unit => IsIdle(unit.Value)).ToList()) Remove(name);
+    }
+
+    private void Remove(string name)
+    {
+        record.Units.Remove(name);
+        _statuses.Remove(name);
+    }
+}
