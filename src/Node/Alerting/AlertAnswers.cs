@@ -30,6 +30,9 @@ internal sealed record AlertsAnswer(
     /// <summary>The findings of host checks are sent, and not only shown.</summary>
     public bool SendsHostFindings { get; init; }
 
+    /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
+    public bool WithholdsUnitFindings { get; init; }
+
     /// <summary>The first parts that the host checks cannot see. Null from a node of 0.4.0.</summary>
     public IReadOnlyList<UncheckedPart>? Unchecked { get; init; }
 

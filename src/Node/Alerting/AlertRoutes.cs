@@ -73,6 +73,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             UnroutedRules = tenants is not null ? 0
                 : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
+            WithholdsUnitFindings = tenants is null && !state.SendsUnitFindings && service.Hosts.JudgesUnits(),
             SendsHostFindings = settings is { HostChecks: not null, Receivers.Count: > 0 } && !node.IsHost,
             Unchecked = [.. gaps.Take(UncheckedMax)],
             UncheckedCount = gaps.Count,

@@ -44,6 +44,7 @@ internal sealed class AlertService : IAsyncDisposable
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
         State = new AlertState(_stateFile.Load(AlertSnapshot.Parser), node.Cluster.Self.Id, node.Time);
+        if (machine?.HasNewStorage == true && !node.IsHost) State.NoteNewStorage();
         _kindsFile = new StateFile(Path.Combine(node.Folder, "alert-kinds"), node.Time);
         State.MergeKinds(_kindsFile.Load(StoredKinds.Parser), isSaved: true);
         node.Delivery.Taps.Counting.IsBlocked = IsBlocked;

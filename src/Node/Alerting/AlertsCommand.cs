@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Logging;
@@ -210,6 +211,15 @@ internal static class AlertsCommand
             screen.WriteWrapped(
                 "The findings of host checks are not sent. To be notified, configure a receiver, and add "
                 + $"host to {NotifyOn.Variable} or host_checks {{ }} to the alerting block.");
+        }
+
+        var hasUnitFinding = answer.Alerts.Any(alert =>
+            alert.Check == FindingKind.UnitFailed.Id || alert.Check == FindingKind.UnitCrashing.Id);
+        if (answer.WithholdsUnitFindings && (answer.SendsHostFindings || hasUnitFinding))
+        {
+            screen.WriteWrapped(
+                "After an upgrade, the findings about systemd units are sent only on request. To be notified, add "
+                + $"units to {NotifyOn.Variable} and restart Weir, or add units = true to the host_checks block.");
         }
 
         var parts = answer.Unchecked?.Take(UncheckedShownMax).ToList() ?? [];

@@ -3,6 +3,7 @@ using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.State;
 using Weir.Node.HostChecks;
 using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Pipeline.Components;
@@ -59,6 +60,9 @@ internal sealed class HostCoverage
         var inventory = _node.IsWriter ? _node.Cluster.Members.Inventory : null;
         _state.JudgeHosts(nodes.ToDictionary(one => one.Id), id => inventory?.IsRetired(id) == false);
     }
+
+    public bool JudgesUnits() =>
+        !_node.IsHost && ListNodes().Exists(node => node.Report.CheckedPlatforms.Contains(PlatformKind.Systemd));
 
     /// <returns>What the checks cannot see, by node.</returns>
     public List<UncheckedPart> ListUnchecked()

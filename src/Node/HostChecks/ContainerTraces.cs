@@ -76,7 +76,7 @@ internal sealed class ContainerTraces(
             var trace = new TraceSearch(reading, late).Find(Recent, store);
             var isFound = trace?.Error.Length > 0;
             // A later search can find a later last line, or none if other services have displaced it.
-            if (reading.Check == HostCheck.Down)
+            if (reading.Check is HostCheck.Down or HostCheck.UnitFailed)
                 return new Known(known.At, known.SearchesLeft - 1, isFound ? trace : known.Trace ?? trace);
             return new Known(known.At, isFound ? 0 : known.SearchesLeft - 1, trace ?? known.Trace);
         }

@@ -187,6 +187,12 @@ internal sealed class HostChecker
             && !parts.Exists(part => part.Unsettled.Contains(HostCheck.Down));
         if (knowsContainers && Uptime >= SecondLookAfter) report.Unsettled.Remove(HostCheck.Down);
         report.CheckedPlatforms.Add(parts.SelectMany(part => part.CheckedPlatforms).Distinct());
+        if (report.CheckedPlatforms.Contains(PlatformKind.Systemd) && Uptime >= SecondLookAfter)
+        {
+            report.Unsettled.Remove(HostCheck.UnitFailed);
+            report.Unsettled.Remove(HostCheck.UnitCrashes);
+        }
+
         report.KnowsContainerKills = parts.Exists(part => part.KnowsContainerKills);
         if (Uptime < HostCheckLimits.KillWindow) report.Unsettled.Add(HostCheck.Memory);
         foreach (var readings in parts.SelectMany(part => part.Readings).GroupBy(reading => reading.Check))
@@ -224,7 +230,8 @@ internal sealed class HostChecker
     /// <summary>After a start, an engine replays its exits sooner than the sources read the errors before them.
     /// </summary>
     private bool IsAheadOfItsLines(HostReading reading) =>
-        reading is { Check: HostCheck.Crashes or HostCheck.Down, Trace: null or { Error: "" } }
+        reading.Check is HostCheck.Crashes or HostCheck.Down or HostCheck.UnitFailed
+        && reading.Trace is null or { Error: "" }
         && Uptime < SecondLookAfter / 2
         && reading.LastAt < (_time.GetUtcNow() - Uptime).ToUnixTimeMilliseconds();
 

@@ -1,5 +1,6 @@
 using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Spool;
 
 namespace Weir.Node.HostChecks;
 
@@ -15,7 +16,10 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// <summary>Where the platforms keep their records.</summary>
     public string? RecordFolder { get; init; }
 
-    /// <param name="folder">Where the checks keep their state.</param>
+    /// <summary>No node has run on this storage before.</summary>
+    public bool HasNewStorage { get; init; }
+
+    /// <param name="folder">Where the checks keep their state: the spool, before it is opened.</param>
     public static HostMachine Find(string folder)
     {
         var host = HostFolders.Find();
@@ -23,6 +27,7 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
         {
             PoolSizesPath = Path.Combine(folder, PoolSizes.FileName),
             RecordFolder = folder,
+            HasNewStorage = !StoppedSpool.Exists(folder),
         };
     }
 }

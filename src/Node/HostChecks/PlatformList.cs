@@ -1,7 +1,9 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
+using Weir.Node.HostChecks.Units;
 using Weir.Node.Metrics.Exporters.Containers;
+using Weir.Node.Sources.Journal;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Pipeline.Components;
 
@@ -16,6 +18,7 @@ internal static class PlatformList
         DockerSourceOptions source => FindEngine(source.Host, source.Http),
         DockerDiscoveryOptions discovery => FindEngine(discovery.Host, discovery.Http),
         ContainerExporterOptions exporter => FindEngine(exporter.DockerHost, exporter.DockerClient),
+        JournalSourceOptions journal when journal.IsLocal => new PlatformSource("systemd", Options: null, WatchUnits),
         _ => null,
     };
 
@@ -23,6 +26,12 @@ internal static class PlatformList
     /// the configuration.</summary>
     public static bool IsUnused(IServicePlatform platform, IEnumerable<IServicePlatform> all) =>
         all.Any(other => other.Kind == platform.Kind && other.HasConnected) && !platform.HasConnected;
+
+    private static UnitWatch WatchUnits(PlatformContext context)
+    {
+        var mounted = HostFolders.Find().Root.TrimEnd('/') + UnitWatch.Socket;
+        return new UnitWatch(Path.Exists(mounted) ? mounted : UnitWatch.Socket, context);
+    }
 
     private static PlatformSource? FindEngine(string address, HttpClientOptions http)
     {

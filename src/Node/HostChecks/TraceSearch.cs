@@ -1,4 +1,6 @@
 using System.Text;
+using Weir.Node.HostChecks.Model;
+using Weir.Node.HostChecks.Units;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
@@ -27,6 +29,8 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
     private string _lastLine = "";
     private long _lastLineAt;
 
+    private bool IsOfUnit => FindingKind.IsOfUnit(reading.Check);
+
     /// <returns>Null if no line of the container was found.</returns>
     public ContainerTrace? Find(RecentFragments recent, ILineStore? store)
     {
@@ -39,7 +43,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         if (FindFilter(counts) is not { } filter) return null;
 
         var query = _window with { Filter = LogFilter.ParseSearch(filter) };
-        if (reading.Check == HostCheck.Down)
+        if (reading.Check == HostCheck.Down || IsOfUnit)
         {
             var scan = new PushScan(query, labelSets, cancel) { Visit = TakeLine };
             foreach (var push in pushes) scan.Read(push);
@@ -62,6 +66,8 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         {
             var isContainer = reading.Container.Length > 0 && value.TrimStart('/') == reading.Container;
             if (isContainer && name.Contains("container", StringComparison.Ordinal)) return CreateTerm(name, value);
+            if (isContainer && IsOfUnit && name.Contains("unit", StringComparison.Ordinal))
+                return CreateTerm(name, value);
             if (name != ServiceName.Name) continue;
             if (isContainer && value != reading.Subject && reading.HasNamesake) return CreateTerm("service", value);
             if (isContainer || value == reading.Subject) filter = CreateTerm("service", value);
@@ -89,7 +95,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         if (timestamp < _lastLineAt || IsOther(stream) || stream.TryGet("weir_event", out _)) return;
         using var plain = PlainText.StripColours(line);
         var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
-        if (text.Length == 0) return;
+        if (text.Length == 0 || (IsOfUnit && ManagerLines.IsAbout(reading.Subject, text))) return;
         _lastLine = text;
         _lastLineAt = timestamp;
     }
@@ -99,8 +105,9 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         if (IsOther(error.Stream) || error.Timestamp < _errorAt) return;
         using var plain = PlainText.StripColours(error.Text);
         var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
+        if (IsOfUnit && ManagerLines.IsAboutJob(text)) return;
         // If the last line is wanted, an error replaces it only where that line ends the error's stack trace.
-        if (!text.EndsWith(_lastLine, StringComparison.Ordinal)) return;
+        if (!IsOfUnit && !text.EndsWith(_lastLine, StringComparison.Ordinal)) return;
         var exception = StackSummary.FindException(plain.Bytes).Trim();
         _error = exception.Length > 0 ? exception : text;
         _errorAt = error.Timestamp;

@@ -49,6 +49,8 @@ internal static class CheckRun
 
     private static string Conclude(ServiceCheck check, Screen screen)
     {
+        if (check.ExitCode == ExitCodes.Done && check.HasOnlyUnits)
+            return check.Running > 0 ? $"OK: {Amount.Of(check.Running, "unit is", "units are")} up." : "OK: finished.";
         if (check.ExitCode == ExitCodes.Done)
             return $"OK: {Amount.Of(check.Running, "container is", "containers are")} up.";
         if (check.Failures.Count > 0)
@@ -67,11 +69,13 @@ internal static class CheckRun
         var text = container.Judge().Condition switch
         {
             ServiceCondition.Crashed when container.ExitReason == "out_of_memory" => $"ran out of memory{age}",
+            ServiceCondition.Crashed when objection.IsUnit && container.ExitCode.Length == 0 => $"crashed{age}",
             ServiceCondition.Crashed => $"crashed{age} with exit code {container.ExitCode}",
             ServiceCondition.FailedToStart => $"failed to start: {container.StartError}",
             ServiceCondition.NotBack => "has not come back after a restart of the host or the engine",
             ServiceCondition.Created => "is created, and has not started",
             ServiceCondition.Starting => "is still starting",
+            ServiceCondition.Unknown when objection.IsUnit => "is being stopped or restarted",
             ServiceCondition.Unknown =>
                 $"has exited with code {container.ExitCode}, and Weir has not seen why: start it, or remove it",
             ServiceCondition.Failed => $"has failed: {container.Cause}",

@@ -1,10 +1,14 @@
 using Weir.Node.HostChecks.Model;
 using Weir.Node.Terminal;
+using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
 /// <summary>A container that keeps a check from passing.</summary>
-internal sealed record Objection(ServiceRow Service, ContainerRow Container);
+internal sealed record Objection(ServiceRow Service, ContainerRow Container)
+{
+    public bool IsUnit => Container.Platform == PlatformRow.GetName(PlatformKind.Systemd);
+}
 
 /// <summary>The verdict of <c>weir services --check</c>. It is pure.</summary>
 /// <param name="Judged">The number of containers that count.</param>
@@ -15,6 +19,8 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
     public List<Objection> Stopped { get; init; } = [];
 
     public int Running { get; init; }
+
+    public bool HasOnlyUnits { get; init; }
 
     public int ExitCode
     {
@@ -42,6 +48,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
         return new ServiceCheck(isAllStopped ? stopped : failures, doubts, judged.Count, isPartial)
         {
             Stopped = isAllStopped ? [] : stopped, Running = running.Count,
+            HasOnlyUnits = judged.TrueForAll(known => known.IsUnit),
         };
 
         List<Objection> Select(params CheckResult[] results) =>

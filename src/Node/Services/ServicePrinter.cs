@@ -3,6 +3,7 @@ using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Status;
 using Weir.Node.Terminal;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;
@@ -98,6 +99,7 @@ internal sealed class ServicePrinter(Screen screen)
         ServiceTrouble.Down when service.RunningCount > 0 => $"{service.GetId()} is partly down.",
         ServiceTrouble.Failed => $"{service.GetId()} has failed.",
         ServiceTrouble.Crashing => $"{service.GetId()} keeps crashing.",
+        ServiceTrouble.Crashed when UnitNames.IsService(service.Name) => $"{service.GetId()} has crashed.",
         ServiceTrouble.Crashed => $"A container of {service.GetId()} has crashed.",
         ServiceTrouble.OutOfMemory => $"{service.GetId()} has run out of memory.",
         ServiceTrouble.NotBack => $"{service.GetId()} has not come back.",
@@ -173,12 +175,13 @@ internal sealed class ServicePrinter(Screen screen)
     private void Print(ContainerRow container)
     {
         var isTroubled = container.Trouble.Length > 0;
-        var state = container.State + (isTroubled ? $" ({container.Trouble.Replace('_', ' ')})" : "");
+        var namesTrouble = isTroubled && container.Trouble != container.State;
+        var state = container.State + (namesTrouble ? $" ({container.Trouble.Replace('_', ' ')})" : "");
         if (container.UptimeSeconds is not null) state += $", up {FormatAge(container.UptimeSeconds)}";
         if (container.Restarts is { } restarts) state += $", {Amount.Of(restarts, "restart")}";
         screen.WriteLine();
         screen.WriteWrapped($"{container.Name} on {container.Host}: {state}", isTroubled ? Tone.Bad : Tone.Heading);
-        screen.WriteWrapped(container.Image, prefix: "  Image:     ");
+        if (container.Image.Length > 0) screen.WriteWrapped(container.Image, prefix: "  Image:     ");
         List<string> exit = [];
         if (container.ExitReason.Length > 0) exit.Add(container.ExitReason.Replace('_', ' '));
         if (container.ExitCode.Length > 0) exit.Add($"code {container.ExitCode}");

@@ -41,6 +41,9 @@ internal sealed class HostAlerts(
                 })))
             .ToLookup(one => one.Check == HostCheck.Absent ? HostCheck.Down : one.Check, one => one.Finding);
         foreach (var kind in HostCheckKind.All) Update(kind, findings[kind.Check]);
+        var sendsUnits = options.Units || memory.Snapshot.SendsUnitFindings;
+        foreach (var alert in memory.Snapshot.Active.Values.Where(HostCheckKind.IsOfUnit))
+            alert.IsUnrequested = !sendsUnits;
         _tracker.Trim();
         MentionDeploys();
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.HostChecks.Model;
+using Weir.Node.HostChecks.Units;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Foundation.Faults;
@@ -73,6 +74,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             $"{Service} on {node.Name} is down: it failed to start: {Cut(reading.StartError)}",
         HostCheck.Down => $"{Service} on {node.Name} is down: it crashed with exit code {Cut(reading.Detail)}.",
         HostCheck.Health => $"{Service} on {node.Name} has {Amount.Of(reading.Value, "unhealthy container")}.",
+        HostCheck.UnitFailed => $"{Subject} on {node.Name} has failed: {Cut(reading.StartError)}.",
+        HostCheck.UnitCrashes =>
+            $"{Subject} on {node.Name} has crashed {Amount.Of(reading.Value, "time")}: {Cut(reading.StartError)}.",
         // A node that has restarted does not know when the failure began.
         HostCheck.Probe when reading.Value < Threshold =>
             $"The probe of {Subject} from {node.Name} still fails: {Cut(reading.Detail)}",
@@ -121,9 +125,11 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         _ => FindingKind.Find(reading.Check)?.IsCritical ?? true,
     };
 
-    private string LogsCommand => Filter.Length == 0
-        ? $"`docker logs --tail 50 {ShellWord.Quote(Cut(reading.Container))}`"
-        : SearchCommand.ToString();
+    private string LogsCommand => Filter.Length == 0 ? PlatformLogsCommand : SearchCommand.ToString();
+
+    private string PlatformLogsCommand => FindingKind.IsOfUnit(reading.Check)
+        ? $"`sudo journalctl -n 50 -u {ShellWord.Quote(Subject)}`"
+        : $"`docker logs --tail 50 {ShellWord.Quote(Cut(reading.Container))}`";
 
     private SuggestedCommand SearchCommand =>
         new SuggestedCommand("weir logs").With(Filter, "--limit", "50").WithOption("--node", StoredOn);
@@ -156,6 +162,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                 HostCheck.Health =>
                     "Read the output of its health check with `docker inspect -f '{{json .State.Health}}' "
                     + $"{container}`.",
+                HostCheck.UnitFailed =>
+                    $"Read its last lines with {LogsCommand}. {UnitRemedy.ForFailure(Subject, reading.Detail)}",
+                HostCheck.UnitCrashes => $"Read its last lines with {LogsCommand}. {UnitRemedy.ForCrashes(Subject)}",
                 HostCheck.Probe => "Check the service, and the network between it and this node.",
                 _ => "Renew the certificate, and reload the server that presents it.",
             };

@@ -4,19 +4,28 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>On disk and between writers, the findings of host checks are in a field of their own. Release 0.4.0 keeps
-/// that field unread. Among the other alerts, it would send them to receivers that have not asked for them.</summary>
+/// that field unread. Among the other alerts, it would send them to receivers that have not asked for them.
+/// Findings about units have another field, which releases up to 0.8.0 keep unread.</summary>
 internal static class StoredFindings
 {
     public static void Pack(AlertSnapshot snapshot)
     {
-        snapshot.Findings.Add(snapshot.Active.Values.Concat(snapshot.Resolved).Where(HostCheckKind.IsFinding));
-        if (snapshot.Findings.Count == 0) return;
-        foreach (var finding in snapshot.Findings) snapshot.Active.Remove(finding.Key);
+        var findings = snapshot.Active.Values.Concat(snapshot.Resolved).Where(HostCheckKind.IsFinding).ToList();
+        if (findings.Count == 0) return;
+        foreach (var finding in findings)
+        {
+            var field = HostCheckKind.IsOfUnit(finding) ? snapshot.UnitFindings : snapshot.Findings;
+            field.Add(finding);
+            snapshot.Active.Remove(finding.Key);
+        }
+
         Replace(snapshot, snapshot.Resolved.Where(alert => !HostCheckKind.IsFinding(alert)));
     }
 
     public static void Unpack(AlertSnapshot snapshot)
     {
+        snapshot.Findings.Add(snapshot.UnitFindings);
+        snapshot.UnitFindings.Clear();
         if (snapshot.Findings.Count == 0) return;
         foreach (var finding in snapshot.Findings.Where(one => one.ResolvedAt == 0))
             snapshot.Active[finding.Key] = finding;

@@ -57,7 +57,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     }
 
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
-        && (TakesFindings || !HostCheckKind.IsFinding(alert))
+        && (TakesFindings || !HostCheckKind.IsFinding(alert)) && !alert.IsUnrequested
         && _match.All(label => label.Value?.IsMatch(alert.Labels.GetValueOrDefault(label.Key, "")) == true);
 
     /// <summary>Whether it accepts at least some alerts of a rule.</summary>

@@ -34,6 +34,7 @@ internal sealed class AlertSettings
         if (!Topics.HasFlag(NotifyTopics.Problems) && Options.Receivers.Count == 0)
             Options = Options with { Problems = AlertedProblems.None };
         HostChecks = Options.HostChecks ?? (Topics.HasFlag(NotifyTopics.Host) ? new HostCheckOptions() : null);
+        if (Topics.HasFlag(NotifyTopics.Units)) HostChecks = (HostChecks ?? new()) with { Units = true };
         _scope = new RuleScope(Options.Tenants, Options.Destination, Options.ExampleLines);
         var url = new Secret(getVariable(UrlVariable) ?? "");
         if (block is null && url.IsEmpty && Topics == NotifyTopics.Problems) return;
@@ -50,7 +51,7 @@ internal sealed class AlertSettings
         if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
         Digest = AlertRule.Hash([
-            $"{Options.Problems} {Options.ProblemsFor}{HostChecks}",
+            $"{Options.Problems} {Options.ProblemsFor}{HostChecks?.Digest}",
             .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.Type} {one.Url} {string.Join(',', one.Options.Match)} "
                 + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}"

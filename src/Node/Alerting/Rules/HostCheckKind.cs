@@ -27,6 +27,8 @@ internal sealed record HostCheckKind(HostCheck Check, string Id, string Name, st
 
     public static bool IsFinding(AlertRecord alert) => alert.Rule.StartsWith(RulePrefix, StringComparison.Ordinal);
 
+    public static bool IsOfUnit(AlertRecord alert) => IsFinding(alert) && FindingKind.IsOfUnit(Find(alert)?.Check);
+
     /// <returns>Null unless the alert is a finding.</returns>
     public static HostCheckKind? Find(AlertRecord alert) => All.FirstOrDefault(kind => kind.Rule == alert.Rule);
 }

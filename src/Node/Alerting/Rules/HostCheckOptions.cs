@@ -26,4 +26,14 @@ public sealed record HostCheckOptions
     /// <summary>The certificate of a probe's target is a finding this many days before it expires.</summary>
     [Argument("certificate_days"), Range(Min = "0", Max = "60")]
     public int CertificateDays { get; init; } = 14;
+
+    /// <summary>Sends the findings about systemd units also if the storage is from a release before 0.9.0. On newer
+    /// storage, they are always sent.</summary>
+    [Argument("units")]
+    public bool Units { get; init; }
+
+    /// <summary>Writers compare this text, so a new option appears in it only if it is set.</summary>
+    internal string Digest => $"HostCheckOptions {{ DiskPercent = {DiskPercent}, InodePercent = {InodePercent}, "
+        + $"ContainerCrashes = {ContainerCrashes}, ProbeFor = {ProbeFor}, CertificateDays = {CertificateDays} }}"
+        + (Units ? " units" : "");
 }

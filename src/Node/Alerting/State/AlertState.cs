@@ -74,6 +74,17 @@ internal sealed class AlertState
         Wake.Set();
     }
 
+    /// <summary>Nobody has asked for host notifications before they included units. A writer that joins a fleet
+    /// replaces this with the fleet's state.</summary>
+    public void NoteNewStorage()
+    {
+        lock (_gate)
+        {
+            _memory.Snapshot.SendsUnitFindings = true;
+            _memory.NoteChange(Urgency.Now);
+        }
+    }
+
     public void StartTerm()
     {
         lock (_gate) _isEvaluating = true;
@@ -154,6 +165,7 @@ internal sealed class AlertState
                 [.. snapshot.Nodes.Values.Where(node => NodeRoster.IsMissing(node, now)).Select(node => node.Clone())])
             {
                 HasSeveralTenants = _memory.HasSeveralTenants,
+                SendsUnitFindings = snapshot.SendsUnitFindings || _settings.HostChecks?.Units == true,
                 WithheldKinds = snapshot.Kinds?.Budgets.Values.Sum(budget => (long)budget.Withheld) ?? 0,
                 Events = [.. snapshot.Events.Select(alert => alert.Clone())],
                 NodesWithoutKinds = [.. snapshot.Nodes.Values

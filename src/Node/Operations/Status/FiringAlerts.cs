@@ -32,6 +32,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     {
         null => "Example",
         "down" => "Last line",
+        "unit_failed" or "unit_crashes" => "Its log",
         _ => "Last error",
     };
 

@@ -44,6 +44,10 @@ public sealed record JournalSourceOptions : IValidated
     [Block("legacy_position")]
     public LegacyPositionOptions? LegacyPosition { get; init; }
 
+    /// <summary>Whether it reads the journal of this host. Promtail configurations usually name its folder.</summary>
+    internal bool IsLocal => Path.TrimEnd('/') is "" or "/var/log/journal" or "/run/log/journal"
+        or "/var/run/log/journal" or "/rootfs/var/log/journal" or "/rootfs/run/log/journal";
+
     /// <summary>Whether both read the same entries.</summary>
     internal bool ReadsLike(JournalSourceOptions other) => Path == other.Path && Matches == other.Matches;
 

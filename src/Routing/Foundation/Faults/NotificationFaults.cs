@@ -32,7 +32,8 @@ internal static class NotificationFaults
     {
         Meaning = "`WEIR_NOTIFY_ON` has a word that Weir does not know. The other words apply, and problems are sent.",
         Cause = "WEIR_NOTIFY_ON has the unknown word {subject}",
-        Remedy = "[[write {meant}; ]]set it to a comma-separated list of problems, errors and host, and restart Weir",
+        Remedy = "[[write {meant}; ]]set it to a comma-separated list of problems, errors, host and units, and "
+            + "restart Weir",
     };
 
     public static readonly FaultKind ExternalUrlInvalid = new("alert.external_url_invalid", FaultLevel.Warning)
