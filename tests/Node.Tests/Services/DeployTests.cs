@@ -1,7 +1,9 @@
+using Weir.Node.Operations.Errors;
 using Weir.Node.Operations.Search;
 using Weir.Node.Services;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Services;
 
@@ -41,6 +43,27 @@ public sealed class DeployTests
         var text = deploys.DescribeOnset(kind, readFrom * UnixNanoseconds.PerSecond);
 
         Assert.Equal(isNamed ? "first seen 40 s after shop/api changed from api:41 to api:42" : null, text);
+    }
+
+    [Theory]
+    [InlineData(5000, "after")]
+    [InlineData(1000, null)]
+    public async Task The_whole_history_decides_and_is_read_once(long storedFirstMs, string? deploy)
+    {
+        var mentions = new DeployMentions(new ManualTime());
+        var error = new ErrorAnswer("id", "api", "", "", "error", 1, 0, [], 5000, 5000, "new") { Deploy = "after" };
+        var reads = 0;
+
+        await mentions.VerifyAsync([error], ReadAllAsync);
+        var listed = await mentions.VerifyAsync([error, error with { Id = "other", Deploy = null }], ReadAllAsync);
+
+        Assert.Equal((deploy, 1), (listed[0].Deploy, reads));
+
+        Task<IReadOnlyList<ErrorAnswer>> ReadAllAsync(string filter)
+        {
+            reads++;
+            return Task.FromResult<IReadOnlyList<ErrorAnswer>>([error with { FirstMs = storedFirstMs }]);
+        }
     }
 
     internal static Deploy Create(long second, string from, string to) => new()

@@ -20,6 +20,8 @@ internal sealed class ErrorRoutes(
 
     private const long Day = 24 * 3600 * UnixNanoseconds.PerSecond;
 
+    private readonly DeployMentions _mentions = new(time);
+
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
 
     private Task AnswerAsync(HttpContext context) => GroupingRequest.AnswerAsync(
@@ -41,7 +43,24 @@ internal sealed class ErrorRoutes(
         {
             ReadDeploysAsync = scope is null ? from => readDeploys(cluster, from, time, cancel) : null,
         };
-        return await errors.GroupAsync(limit, showsDetails: id.Length > 0, silences, cancel);
+        var answer = await errors.GroupAsync(limit, showsDetails: id.Length > 0, silences, cancel);
+        if (id.Length > 0) return answer; // it has read all stored lines
+        var listed = await _mentions.VerifyAsync(answer.Errors, terms => ReadAllAsync(request, terms, cancel));
+        return answer with { Errors = listed };
+    }
+
+    /// <summary>Lists the errors of the same period on all nodes, with their first times in all stored lines.</summary>
+    private async Task<IReadOnlyList<ErrorAnswer>> ReadAllAsync(
+        GroupingRequest asked, string filter, CancellationToken cancel)
+    {
+        var order = new SearchLines(asked.Order) { Filter = filter, Errors = new GroupErrors() };
+        var roster = asked.Roster;
+        var request = asked with { Order = order, Nodes = roster.Nodes, Source = PatternSource.Store };
+        var errors = new FleetErrors(cluster, request, time, new(roster.Nodes, roster.Nodes), roster.Names)
+        {
+            ReadDeploysAsync = from => readDeploys(cluster, from, time, cancel),
+        };
+        return (await errors.GroupAsync(int.MaxValue, showsDetails: false, new ErrorSilences(null, 0), cancel)).Errors;
     }
 
     private static string AddKind(string filter, string id)
