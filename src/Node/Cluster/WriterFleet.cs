@@ -181,7 +181,8 @@ internal sealed class WriterFleet : IFleet
     {
         _hosts.RecordBacklogs();
         var hasLines = _members?.Find(_member.Id) is { } self && HostInventory.HasLines(self);
-        if (_known.Leave(hasLines) is { } left) _goodbye = _sync.PublishAsync([left]);
+        var services = ServiceDigests.Find(_members?.Find(_member.Id));
+        if (_known.Leave(hasLines, services) is { } left) _goodbye = _sync.PublishAsync([left]);
         await StopServingAsync();
     }
 

@@ -11,6 +11,9 @@ internal sealed record Absence(string Name, HostStatus Status, DateTimeOffset La
 
     public bool HasUndeliveredData { get; init; }
 
+    /// <summary>The services that it ran when it went; null if they are unknown.</summary>
+    public ServiceDigest? Services { get; init; }
+
     /// <summary>It should be running, so every answer is partial.</summary>
     public bool IsUnexpected => Status is not (HostStatus.Stopped or HostStatus.Retired);
 

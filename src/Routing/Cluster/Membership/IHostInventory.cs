@@ -32,6 +32,9 @@ internal sealed record InventoryHost(
     /// <summary>Null if its release does not say.</summary>
     public bool? HasStore { get; init; }
 
+    /// <summary>The services that it ran when it went; null if they are unknown.</summary>
+    public ServiceDigest? Services { get; init; }
+
     /// <summary>Those that it may send for; empty for all.</summary>
     public IReadOnlyList<string> Tenants { get; init; } = [];
 }

@@ -164,6 +164,7 @@ internal sealed class Roster
         return new Absence(name, node.Status, lastSeen)
         {
             HasLines = hasStore || node.HasUndeliveredData, HasUndeliveredData = node.HasUndeliveredData,
+            Services = node.Services,
         };
     }
 }

@@ -150,6 +150,7 @@ internal sealed class HostInventory : IHostInventory
         return new(record.Id, record.Name, status, seen, record.BacklogBytes)
         {
             Remainder = record.Remainder, HasStore = record.HasHasStore ? record.HasStore : null,
+            Services = record.ServicesSeenMs == record.LastSeenMs ? record.Services : null,
             Tenants = record.GrantedTenants, IsLowerBound = isLowerBound,
         };
     }
@@ -190,6 +191,8 @@ internal sealed class HostInventory : IHostInventory
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
                 Remainder = HostRemainders.Find(member.State, last),
             };
+            record.Services = member.IsLive ? null : ServiceDigests.Find(member);
+            record.ServicesSeenMs = record.Services is null ? 0 : record.LastSeenMs;
             record.ClearHasStore();
             if (member.State.HasHasStore) record.HasStore = member.State.HasStore;
             record.GrantedTenants.Clear();
@@ -319,6 +322,7 @@ internal sealed class HostInventory : IHostInventory
         return new InventoryHost(id, writer.Name, status, stoppedAt, 0)
         {
             IsWriter = true, HasStore = writer.HasHasLines ? writer.HasLines : null,
+            Services = writer.IsExpected ? null : writer.Services,
         };
     }
 

@@ -79,12 +79,14 @@ internal sealed class KnownWriters
     /// <summary>Records that this writer stops cleanly, so that no other one reports it as missing. Its endpoints
     /// still count.</summary>
     /// <returns>Null when it has not announced itself.</returns>
-    public ClusterDecision? Leave(bool hasLines = false)
+    public ClusterDecision? Leave(bool hasLines = false, ServiceDigest? services = null)
     {
         Self.IsExpected = false;
         Self.HasLines = hasLines;
+        Self.Services = services;
         if (_decisions.Find($"writer/{Self.Id}")?.Writer is not { IsExpected: true } own) return null;
-        return _decisions.Decide(new() { Writer = new KnownWriter(own) { IsExpected = false, HasLines = hasLines } });
+        var left = new KnownWriter(own) { IsExpected = false, HasLines = hasLines, Services = services };
+        return _decisions.Decide(new() { Writer = left });
     }
 
     /// <summary>Its endpoints stop counting. If it starts again, it announces them again.</summary>

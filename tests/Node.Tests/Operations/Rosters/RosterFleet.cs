@@ -175,6 +175,12 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         };
         if (name is not ("older" or "olderstopped"))
             state.HasStore = name is not ("stopped" or "backlogged" or "stoppedwriter");
+        if (name is not ("alive" or "older" or "olderstopped"))
+        {
+            var report = new HostReport { Services = new() { Names = { ServiceDigests.Hash($"of-{name}") } } };
+            state.Alerting = new AlertingState { HostReport = report.ToByteString() };
+        }
+
         if (name != "shared" && !IsWriter(name)) state.GrantedTenants.Add(name == "foreign" ? "ads" : "shop");
         if (!IsWriter(name))
             state.Lanes.Add([new() { Destination = ClusterRig.Destination, Endpoint = "loki", Tenant = "shop" }]);
@@ -191,7 +197,8 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         };
         var writer = new KnownWriter { Id = name, Name = $"n-{name}" };
         if (IsWriter(name) && !goodbye.IsLost)
-            new KnownWriters(writer, _decisions).Leave(HostInventory.HasLines(Members.Find(name)!));
+            new KnownWriters(writer, _decisions)
+                .Leave(HostInventory.HasLines(Members.Find(name)!), ServiceDigests.Find(Members.Find(name)));
         Members.Leave(new NodeMessage { From = name, StartedAtMs = 1, Goodbye = goodbye });
 
         if (name == "retired") _inventory.Forget(name);
