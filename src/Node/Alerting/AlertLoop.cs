@@ -12,6 +12,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
@@ -29,6 +30,9 @@ internal sealed record AlertContext(
 {
     /// <summary>Null if the node does not check its host.</summary>
     public ContainerTraces? Traces { get; init; }
+
+    /// <inheritdoc cref="HostChecker.ListOrigins"/>
+    public Func<List<ServiceOrigin>> ListOrigins { get; init; } = () => [];
 
     public bool IsWriter => HasSingleton is not null;
 

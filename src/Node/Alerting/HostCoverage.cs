@@ -30,6 +30,7 @@ internal sealed class HostCoverage
         _checker = new HostChecker(machine, node.Time, WakeIfAlone)
         {
             Traces = node.Traces, Deployed = () => node.Cluster.Presence.Changed(),
+            ListOrigins = node.ListOrigins,
         };
     }
 

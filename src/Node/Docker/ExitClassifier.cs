@@ -60,7 +60,10 @@ internal sealed class ExitClassifier
 
     /// <summary>The events that it needs. Podman 4.3 sends "die", but its filter only knows "died".</summary>
     public static IReadOnlyList<string> Actions { get; } =
-        ["create", "destroy", "die", "died", "health_status", "kill", "oom", "remove", "restart", "start", "stop"];
+    [
+        "create", "destroy", "die", "died", "health_status", "kill", "oom", "prune", "remove", "restart", "start",
+        "stop",
+    ];
 
     /// <summary>After <see cref="TakeNext"/> has returned null: an exit waits for a later event.</summary>
     public bool IsWaiting => _entries.Count > 0;

@@ -3,6 +3,7 @@ using Weir.Node.HostChecks.Model;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
@@ -39,6 +40,7 @@ internal sealed class HostChecker
     private HostReport? _published;
     private volatile ByteString _report = ByteString.Empty;
     private volatile IServicePlatform[] _watches = [];
+    private volatile bool _knowsPlatforms;
     private DateTimeOffset _publishedAt;
 
     /// <param name="reported">Is called after each look and each change.</param>
@@ -62,8 +64,11 @@ internal sealed class HostChecker
 
     public ContainerTraces? Traces { get; init; }
 
-    /// <summary>Is called when the report has a new deploy.</summary>
+    /// <summary>Is called when the report has a new deploy or other services.</summary>
     public Action? Deployed { get; init; }
+
+    /// <summary>Of the lines that this node reads.</summary>
+    public Func<List<ServiceOrigin>> ListOrigins { get; init; } = () => [];
 
     private TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
 
@@ -78,6 +83,7 @@ internal sealed class HostChecker
                 var next = new Deadline(_time, rest);
                 var components = listComponents();
                 await FollowPlatformsAsync(supervisor, components);
+                _knowsPlatforms = components.Any(component => component.Options is not null) || _published is not null;
                 Traces?.Recent.SetEnabled(_running.Count > 0);
                 HostReport[] look =
                 [
@@ -193,6 +199,8 @@ internal sealed class HostChecker
             report.Unsettled.Remove(HostCheck.UnitCrashes);
         }
 
+        report.RemovedServices.Add(
+            parts.SelectMany(part => part.RemovedServices).Distinct().TakeLast(HostCheckLimits.ReadingsMax));
         report.KnowsContainerKills = parts.Exists(part => part.KnowsContainerKills);
         if (Uptime < HostCheckLimits.KillWindow) report.Unsettled.Add(HostCheck.Memory);
         foreach (var readings in parts.SelectMany(part => part.Readings).GroupBy(reading => reading.Check))
@@ -213,6 +221,7 @@ internal sealed class HostChecker
         lock (_publishing)
         {
             var before = _published?.LastDeployAt;
+            var servicesBefore = _published?.Services;
             _published = report ?? _published;
             if (_published is null) return;
             var from = _time.GetUtcNow().ToUnixTimeMilliseconds() - DeployAgeMsMax;
@@ -220,8 +229,9 @@ internal sealed class HostChecker
             _published.LastDeployAt = all.FirstOrDefault()?.At ?? 0;
             _published.Deploys.Clear();
             _published.Deploys.Add(all.Where(deploy => deploy.At > from).Take(HostCheckLimits.ReadingsMax));
+            if (_knowsPlatforms) _published.Services = OwnServices.CreateDigest(_watches, ListOrigins());
             _report = _published.ToByteString();
-            if (_published.LastDeployAt == (before ?? 0)) return;
+            if (_published.LastDeployAt == (before ?? 0) && Equals(_published.Services, servicesBefore)) return;
         }
 
         Deployed?.Invoke();

@@ -27,10 +27,12 @@ internal static class PlatformList
     public static bool IsUnused(IServicePlatform platform, IEnumerable<IServicePlatform> all) =>
         all.Any(other => other.Kind == platform.Kind && other.HasConnected) && !platform.HasConnected;
 
-    private static UnitWatch WatchUnits(PlatformContext context)
+    private static UnitWatch WatchUnits(PlatformContext context) => new(FindBus(), context);
+
+    private static string FindBus()
     {
         var mounted = HostFolders.Find().Root.TrimEnd('/') + UnitWatch.Socket;
-        return new UnitWatch(Path.Exists(mounted) ? mounted : UnitWatch.Socket, context);
+        return Path.Exists(mounted) ? mounted : UnitWatch.Socket;
     }
 
     private static PlatformSource? FindEngine(string address, HttpClientOptions http)
@@ -39,7 +41,7 @@ internal static class PlatformList
         return new PlatformSource(address, http, context =>
             new EngineWatch(address, http, context.Changed, context.Time, context.Folder)
             {
-                Deployed = context.Deployed,
+                Deployed = context.Deployed, BusSocket = FindBus(),
             });
     }
 }

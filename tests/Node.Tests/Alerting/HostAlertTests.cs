@@ -62,6 +62,18 @@ public sealed class HostAlertTests
         Assert.Equal(["resolved web critical", "resolved web critical"], _sent[2..]);
     }
 
+    [Theory]
+    [InlineData("/db", true)]
+    [InlineData("shop/db", false)]
+    public void The_removal_of_a_dead_container_is_no_recovery(string removed, bool isRemoved)
+    {
+        Show(new() { Readings = { new HostReading { Check = HostCheck.Down, Subject = "db", Value = 1 } } });
+
+        Show(new() { RemovedServices = { removed } });
+
+        Assert.Equal(isRemoved, Assert.Single(_state.List().Resolved).IsRemoved);
+    }
+
     [Fact]
     public void A_service_that_has_not_come_back_is_a_warning_and_keeps_no_other_finding_open()
     {

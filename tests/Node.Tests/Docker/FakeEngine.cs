@@ -217,6 +217,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     {
         var wanted = FilterOf(context.Request, "id");
         var listed = _containers.Where(pair => wanted is null || wanted.ContainsKey(pair.Key))
+            .Where(pair => FilterOf(context.Request, "health")?.ContainsKey($"{pair.Value["HealthResult"]}") != false)
             .Select(JsonNode? (pair) => pair.Value.DeepClone());
         await WriteAsync(context.Response, new JsonArray([.. listed]));
     }

@@ -9,6 +9,7 @@ public sealed class ContainerLivesTests
 {
     private const string Compose = "com.docker.compose.project=shop com.docker.compose.service=db";
     private const string Podman = Compose + " podId=";
+    private const string OneOff = Compose + " com.docker.compose.oneoff=True";
     private const string Plain = "a=b";
 
     [Theory]
@@ -30,7 +31,16 @@ public sealed class ContainerLivesTests
     [InlineData("start web:start reboot 61", "ShutDown")]
     [InlineData("start web:start engine 61", "ShutDown", "on-failure")]
     [InlineData("start web:start 900 die=0 reboot 61", "ShutDown")]
-    [InlineData("start web:start stop 5 reboot 61", "ShutDown")]
+    [InlineData("start web:start halt stop 5 reboot 61", "ShutDown")]
+    [InlineData("start reboot 61", "ShutDown")]
+    [InlineData("start engine 86000", "ShutDown")]
+    [InlineData("start stop start engine 61", "ShutDown")]
+    [InlineData("off start kill=1 forget on cut 61", "Lost", "unless-stopped")]
+    [InlineData("start kill=1 reboot 61", "ShutDown", "unless-stopped")]
+    [InlineData("start kill=1 900 die=1 30", "Crashed", "unless-stopped")]
+    [InlineData("start die=1 2 prune 3599", "Crashed")]
+    [InlineData("start off die=1 prune on 30", "Crashed")]
+    [InlineData("start cut prune 61", "Lost")]
     [InlineData("start x:start reboot 900 x:start 61", "ShutDown")]
     public void A_service_that_should_be_running_is_a_finding(
         string steps, string cause, string policy = "no", string labels = Compose) =>
@@ -55,7 +65,14 @@ public sealed class ContainerLivesTests
     [InlineData("start web:start off stop forget on 400", "")]
     [InlineData("start web:start off 900 stop 900 reboot on 400", "")]
     [InlineData("start x:start y:start cut 50 x:start 50 y:start 50 start 400", "")]
-    [InlineData("start x:start reboot 900 x:start 50 start 400", "")]
+    [InlineData("start x:start reboot 50 x:start 50 start 400", "")]
+    [InlineData("start web:start stop reboot 400", "")]
+    [InlineData("start stop=137 cut 400", "")]
+    [InlineData("start kill=1 stop reboot 400", "", "unless-stopped")]
+    [InlineData("start stop prune 400", "")]
+    [InlineData("start die=1 destroy prune 400", "")]
+    [InlineData("start die=1 b:start=2 prune b:stop 400", "")]
+    [InlineData("start stop destroy start=2 die=0 400", "")]
     [InlineData("start web:start off stop forget upgrade on reboot 400", "")]
     [InlineData("start off die=1 stop forget upgrade on 400", "", "unless-stopped")]
     [InlineData("start die=1 400", "", "no", Plain)]
@@ -68,9 +85,6 @@ public sealed class ContainerLivesTests
     [InlineData("start die=1 29", "listed Crashed")]
     [InlineData("start die=1 start die=1 69", "listed Crashed", "on-failure")]
     [InlineData("start reboot 59", "held ShutDown")]
-    [InlineData("start reboot 61", "listed ShutDown")]
-    [InlineData("start engine 86000", "listed ShutDown")]
-    [InlineData("start reboot 86401", "")]
     [InlineData("off create break start on 400", "listed FailedToStart")]
     [InlineData("start stop destroy 601 off create break start on 400", "listed FailedToStart")]
     [InlineData("off start die=1 forget on 400", "held Unexplained")]
@@ -83,6 +97,9 @@ public sealed class ContainerLivesTests
     [Theory]
     [InlineData("start die=1 30 start")]
     [InlineData("start die=1 30 destroy")]
+    [InlineData("start die=1 prune 30 start stop destroy")]
+    [InlineData("start die=1 prune 3601")]
+    [InlineData("start reboot 86401")]
     [InlineData("start die=1 30 off start forget on")]
     [InlineData("start cut 61 start stop 11")]
     [InlineData("start cut 61 off destroy forget on")]
@@ -120,6 +137,38 @@ public sealed class ContainerLivesTests
             Assert.Equal(seconds, (reading.CrashesBeganAt - reading.Deploy?.At) / 1000);
         });
 
+    /// <param name="agoMs">When the error was logged, before the end of the steps.</param>
+    [Theory]
+    [InlineData("start 9 stop destroy start=2", 500, "a", false)]
+    [InlineData("start 9 off stop destroy start=2 on", 500, "a", false)]
+    [InlineData("start 9 stop destroy 1 start=2", 500, "a", true)]
+    [InlineData("start 9 b:start=2 5", 0, "a", false)]
+    [InlineData("start 9 b:start=2 5 stop", 500, "", false)]
+    [InlineData("start 9 b:start=2 5 stop", 500, "b", true)]
+    [InlineData("start 9 b:start=2 5 stop destroy start=2 1", 500, "a", true)]
+    public void The_last_words_of_a_replaced_container_name_no_deploy(
+        string steps, int agoMs, string container, bool isNamed) => Assert.All(Play(steps), life =>
+    {
+        var deploys = life.Record.Services["shop/db"].Deploys;
+        Assert.Equal(isNamed, Deploys.FindBeforeError(deploys, life.Now - agoMs, container) is not null);
+    });
+
+    [Theory]
+    [InlineData("start die=1 start oom die=137", "Crash:1 Restart: OutOfMemory:137", Compose)]
+    [InlineData("start stop=1 destroy start=2 die=0", "", Compose)]
+    [InlineData("start die=23 destroy reboot", "FailedRun:23:last", OneOff)]
+    [InlineData("start die=23 destroy b:start b:die=0", "FailedRun:23", OneOff)]
+    [InlineData("start die=130 destroy", "", OneOff)]
+    public void Crashes_restarts_and_failed_runs_are_kept_with_their_service(string steps, string kept, string labels)
+    {
+        foreach (var events in Play(steps, "no", labels).Select(life => life.Record.Events))
+        {
+            var words = events.Select(known => $"{known.Kind}:{known.ExitCode}{(known.IsLastRun ? ":last" : "")}");
+            Assert.Equal(kept, string.Join(' ', words));
+            Assert.All(events, known => Assert.Equal(("shop", "db"), (known.Project, known.Service)));
+        }
+    }
+
     [Fact]
     public void A_quiet_host_costs_no_request_and_a_reconnection_only_the_list()
     {
@@ -138,13 +187,14 @@ public sealed class ContainerLivesTests
     {
         var outage = life.FindOutage();
         if (outage is null) return "";
-        var phase = life.Record.Containers.Values.Single(container => container.Name == outage.Instance).Phase;
+        var phase = life.Record.Containers.Values.Concat(life.Record.Removed.Values)
+            .Single(container => container.Name == outage.Instance).Phase;
         if (life.IsAlerting) return $"alert {phase}";
         var isListed = outage.Since <= life.Now && ServiceJudge.Judge(outage.Condition).Trouble != ServiceTrouble.None;
         return $"{(isListed ? "listed" : "held")} {phase}";
     }
 
-    private static IEnumerable<SimulatedLife> Play(string text, string policy = "no", string labels = Compose)
+    internal static IEnumerable<SimulatedLife> Play(string text, string policy = "no", string labels = Compose)
     {
         var steps = text.Split(' ');
         for (var restart = -1; restart <= steps.Length; restart++)

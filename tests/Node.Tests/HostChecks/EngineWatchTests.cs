@@ -1,5 +1,6 @@
 using Weir.Node.HostChecks.Containers;
 using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Metrics.Exporters.Unix;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Actors;
@@ -75,6 +76,59 @@ public sealed class EngineWatchTests : IDisposable
         Assert.Equal(new HostReport { CheckedPlatforms = { PlatformKind.Containers } }, watch.Read());
         await stop.CancelAsync();
         await Task.WhenAny(running);
+    }
+
+    [Fact]
+    public async Task The_health_of_a_container_is_known_on_Podman_whose_list_omits_it()
+    {
+        await using var engine = await FakeEngine.StartAsync();
+        engine.IsPodman = true;
+        foreach (var result in "healthy starting unhealthy".Split(' ')) engine.Put(result)["HealthResult"] = result;
+
+        await WatchAsync(engine, async watch =>
+        {
+            using var patience = new CancellationTokenSource(Signals.Patience);
+            List<InstancePart>? instances = null;
+            while (instances is null) instances = await watch.ListAsync(_ => false).WaitAsync(patience.Token);
+
+            Assert.Equal(
+                [ServiceCondition.Up, ServiceCondition.Starting, ServiceCondition.Unhealthy],
+                instances.OrderBy(instance => instance.Name).Select(instance => instance.Condition));
+            Assert.Equal("unhealthy", Assert.Single(watch.Read().Readings).Subject);
+
+            await engine.EventAsync("health_status", "unhealthy", health: "starting");
+            await engine.EventAsync("health_status", "healthy", health: "unhealthy");
+            await Signals.PollAsync("both readings", () => watch.Read().Readings.Count == 2);
+        });
+    }
+
+    [Fact]
+    public async Task A_stop_counts_as_planned_once_the_engine_has_answered_again()
+    {
+        await using var engine = await FakeEngine.StartAsync();
+        engine.Put("db");
+
+        await WatchAsync(engine, async watch =>
+        {
+            await engine.EventAsync("stop", "db");
+            await engine.EventAsync("die", "db", exitCode: "143");
+
+            await Signals.PollAsync("the confirmation", () => watch.CopyRecord().Containers["db"].IsStopPlanned);
+        });
+    }
+
+    [Theory]
+    [InlineData("running", false)]
+    [InlineData("stopping", true)]
+    public async Task Systemd_tells_whether_the_host_is_shutting_down(string state, bool hasBegun)
+    {
+        using var host = new HostTree();
+        using var systemd = new SystemdTests.ScriptedSystemd(host) { SystemState = state };
+
+        var asking =
+            SystemShutdown.MayHaveBegunAsync($"{host.Root}/run/dbus/system_bus_socket", new ManualTime(), default);
+
+        Assert.Equal(hasBegun, await asking.WaitAsync(Signals.Patience));
     }
 
     private async Task WatchAsync(FakeEngine engine, Func<EngineWatch, Task> check)

@@ -12,7 +12,8 @@ namespace Weir.Node.Tests.HostChecks;
 
 /// <summary>An engine that behaves as Docker 26 does, and a Weir that keeps its record, without I/O.</summary>
 /// <remarks>The containers <c>a</c> and <c>b</c> belong to the service under test. <c>web</c>, <c>x</c> and <c>y</c>
-/// are other services of its project, and only <c>web</c> has a restart policy.</remarks>
+/// are other services of its project, and only <c>web</c> has a restart policy. <c>next</c> awaits the success of
+/// the service.</remarks>
 internal sealed class SimulatedLife
 {
     private readonly List<Container> _containers = [];
@@ -23,6 +24,7 @@ internal sealed class SimulatedLife
     private ExitClassifier _classifier = new();
     private ContainerLives? _lives;
     private bool _isWeirOn = true;
+    private bool _isHalting;
     private int _created;
 
     public SimulatedLife(string labels, string policy)
@@ -48,6 +50,9 @@ internal sealed class SimulatedLife
 
     public List<ContainerListResponse> List() => _containers.ConvertAll(container => container.List());
 
+    /// <summary>The truth: the container has crashed or was lost, and nobody has started or stopped it since.</summary>
+    public bool HasFailed(string name) => _containers.Exists(known => known.Name == name && known.HasFailed);
+
     public void RestartWeir()
     {
         Disconnect();
@@ -72,14 +77,28 @@ internal sealed class SimulatedLife
             case "forget": // the engine keeps only 256 events
                 _events.Clear();
                 break;
+            case "prune":
+                _now += TimeSpan.FromMilliseconds(30);
+                foreach (var container in _containers.FindAll(known => known.State is "exited" or "created"))
+                    Act(container.Name, "destroy", null);
+                Send(new Container("", "", "", "reclaimed=0", "no", _now), "prune");
+                break;
+            case "halt": // systemd is stopping until the next boot
+                _isHalting = true;
+                break;
             case "cut":
                 _lives = null;
                 Boot();
                 break;
             case "reboot" or "engine":
+                _isHalting = true;
                 if (step == "reboot") Disconnect();
                 foreach (var container in _containers.Where(known => known.State == "running"))
+                {
                     Terminate(container, "0");
+                    Send(container, "stop");
+                }
+
                 Disconnect();
                 Boot();
                 break;
@@ -108,15 +127,17 @@ internal sealed class SimulatedLife
                 break;
             case "die":
                 Exit(container, value!);
-                if (container.Policy is "always" or "unless-stopped") container.State = "restarting";
+                if (container.IsRestarted) container.State = "restarting";
                 break;
             case "stop":
                 if (container.State == "running") Terminate(container, value ?? "0");
                 container.State = "exited";
                 container.IsStoppedByHand = true;
+                container.HasFailed = false;
                 Send(container, "stop");
                 break;
             default:
+                if (action == "kill") container.IsStoppedByHand = true;
                 if (action == "destroy") _containers.Remove(container);
                 Send(container, action, value);
                 break;
@@ -128,6 +149,7 @@ internal sealed class SimulatedLife
     {
         var isTested = name is "a" or "b";
         var labels = isTested ? _labels : $"com.docker.compose.project=shop com.docker.compose.service={name}";
+        if (name == "next") labels += " com.docker.compose.depends_on=db:service_completed_successfully:false";
         var parts = $"{version}.".Split('.');
         var container = new Container(
             $"id{_created++}", name, $"db:{parts[0]}", $"{labels} com.docker.compose.config-hash={parts[1]}",
@@ -144,6 +166,7 @@ internal sealed class SimulatedLife
         container.IsStoppedByHand = false;
         if (container.IsBroken) return;
         container.State = "running";
+        container.HasFailed = false;
         container.StartedAt = _now;
         Send(container, "start");
     }
@@ -158,6 +181,7 @@ internal sealed class SimulatedLife
     {
         container.State = "exited";
         container.Code = code;
+        container.HasFailed = code != "0";
         container.FinishedAt = _now;
         Send(container, "die", code);
     }
@@ -165,12 +189,12 @@ internal sealed class SimulatedLife
     private void Boot()
     {
         _now += TimeSpan.FromMinutes(4);
+        _isHalting = false;
         foreach (var container in _containers.Where(known => known.State == "running")) Exit(container, "255");
         _events.Clear();
         foreach (var container in _containers.Where(known => known.State != "created"))
         {
-            if (container.Policy == "always" || (container.Policy == "unless-stopped" && !container.IsStoppedByHand))
-                Start(container);
+            if (container.IsRestarted) Start(container);
         }
 
         Connect();
@@ -241,6 +265,7 @@ internal sealed class SimulatedLife
         if (sentAt <= Record.LastEventNs) return;
         var at = sentAt / UnixNanoseconds.PerMillisecond;
         if (_lives.Take(classified, _lives.NeedsDetails(classified) ? details : null, at)) Record.LastEventNs = sentAt;
+        if (!_isHalting) _lives.Stops.Confirm(_lives.Stops.ListUnconfirmed());
     }
 
     private static Dictionary<string, string> ParseLabels(string text) =>
@@ -255,9 +280,13 @@ internal sealed class SimulatedLife
 
         public string Error { get; set; } = "";
 
+        public bool HasFailed { get; set; }
+
         public bool IsBroken { get; set; }
 
         public bool IsStoppedByHand { get; set; }
+
+        public bool IsRestarted => Policy == "always" || (Policy == "unless-stopped" && !IsStoppedByHand);
 
         public DateTimeOffset StartedAt { get; set; }
 

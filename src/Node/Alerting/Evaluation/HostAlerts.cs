@@ -61,7 +61,7 @@ internal sealed class HostAlerts(
             var service = alert.Labels.GetValueOrDefault(RuleLabels.Service, "").TrimStart('/');
             var own = byName[alert.Node].SelectMany(node => node.Report.Deploys)
                 .Where(deploy => deploy.Container == service || (deploy.Service == service && !deploy.HasNamesake));
-            var before = Deploys.FindBefore(own, alert.ActiveAt);
+            var before = Deploys.FindBeforeError(own, alert.ActiveAt, container: "");
             if (before is null) continue;
             alert.Annotations[DeployAnnotation] = Deploys.DescribeOnset(before, alert.ActiveAt);
             memory.NoteChange();
@@ -101,6 +101,8 @@ internal sealed class HostAlerts(
         {
             IsHeld = IsHeld,
         };
+        if (kind.Check == HostCheck.Down)
+            MarkRemoved(active.Values.Where(alert => !isMeasured.ContainsKey(alert.Key) && !IsHeld(alert)));
         _tracker.Update(policy, conditions);
         foreach (var alert in active.Values.Where(alert => alert is { HeldAt: > 0, ResolvedAt: 0 })) Review(alert);
         foreach (var alert in active.Values.Where(alert => !IsHeld(alert)))
@@ -116,6 +118,16 @@ internal sealed class HostAlerts(
             var isStoredKill = kind.Check == HostCheck.Memory && node.Report.KnowsContainerKills
                 && alert.Labels.ContainsKey("service");
             return node.Report.Unsettled.Contains(isStoredKill ? HostCheck.Crashes : kind.Check) || IsDown(node, alert);
+        }
+    }
+
+    /// <summary>The removal of a failed container is no recovery.</summary>
+    private void MarkRemoved(IEnumerable<AlertRecord> ending)
+    {
+        foreach (var alert in ending)
+        {
+            var path = $"{alert.Labels.GetValueOrDefault("project")}/{alert.Labels.GetValueOrDefault("service")}";
+            alert.IsRemoved = nodes[alert.HostId].Report.RemovedServices.Contains(path);
         }
     }
 

@@ -150,6 +150,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                 HostCheck.Memory when Subject.Length == 0 =>
                     "Find the process with `sudo journalctl -k | grep -i 'killed process'`.",
                 HostCheck.Memory => "Raise its memory limit or the host's memory, or reduce what it uses.",
+                HostCheck.Down or HostCheck.Absent when reading.IsPruned =>
+                    "Its container was pruned, so deploy it again; otherwise this ends an hour after the prune.",
                 HostCheck.Absent => $"Run `docker start {container}` on {node.Name}; to have it come back by itself, "
                     + "give it `restart: unless-stopped`; if it is no longer needed, remove the container.",
                 HostCheck.Down when reading.StartError.Length > 0 => "Fix the cause, and deploy it again or run "

@@ -100,6 +100,7 @@ internal static class ChatText
     {
         var isFinding = HostCheckKind.IsFinding(alert);
         var gone = isFinding ? "The node is gone" : "The rule was removed";
+        if (alert.AwayAt == 0 && HostCheckKind.Find(alert)?.Check == HostCheck.Down) gone = "The container was removed";
         if (alert.IsRemoved) yield return $"{gone}, so this alert is no longer checked.";
         var isResolved = alert.ResolvedAt > 0 && !alert.IsRemoved;
         if (alert.Annotations.TryGetValue("summary", out var summary))

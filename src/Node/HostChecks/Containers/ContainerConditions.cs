@@ -1,5 +1,7 @@
 using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
 using static Weir.Protocol.Cluster.ServiceCondition;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
@@ -28,14 +30,47 @@ internal static class ContainerConditions
         };
     }
 
+    /// <returns>Null if the container no longer counts.</returns>
+    public static ServiceCondition? DecideRemoved(EngineRecord record, ContainerRecord removed, long now)
+    {
+        if (OutageRules.IsTakenAsMeant(removed, now)) return null;
+        var before = removed.Phase switch
+        {
+            ContainerPhase.Crashed => Crashed,
+            ContainerPhase.FailedToStart => FailedToStart,
+            ContainerPhase.Lost or ContainerPhase.ShutDown => NotBack,
+            ContainerPhase.Created or ContainerPhase.Unexplained => Unknown,
+            _ => removed.ExitReason == "finished" ? Ended : ExitedWithError,
+        };
+        var isPruned = RemovedContainers.KeepsTrouble(removed, now);
+        if (isPruned && before != Unknown) return before;
+        if (record.HasContainer(removed.GetServiceKey())) return null;
+        if (isPruned) return Removed;
+
+        // A removal on purpose ends the trouble, but is no evidence that a service which has failed is fine.
+        var isAwaited = record.Expects(removed) && now - removed.RemovedAt < ServiceHistory.ReplacementWithinMs;
+        return isAwaited && before is not (NotBack or Unknown) ? Removed : null;
+    }
+
+    /// <summary>Returns why its last start has failed. A long error loses its middle, because the cause is at the end.
+    /// </summary>
+    public static string GetCause(ContainerDetails? details)
+    {
+        const int HeadLength = 90, TailLength = HostCheckLimits.TextLengthMax - HeadLength - 1;
+        var error = details.GetStartError();
+        if (error.Length <= HostCheckLimits.TextLengthMax) return error;
+        var tail = error[^TailLength..];
+        return $"{FaultText.Cut(error, HeadLength)}…{(char.IsLowSurrogate(tail[0]) ? tail[1..] : tail)}";
+    }
+
     private static bool HasCrashReason(InstancePart part) => part.ExitReason is "crashed" or "out_of_memory";
 
     private static ServiceCondition DecideRunning(ContainerListResponse listed, InstancePart part)
     {
         // Docker resets the number of restarts when somebody starts the container.
         var wasStartedByHand = part.HasRestarts && part.Restarts == 0;
-        if (HasJustCrashed(part) && !wasStartedByHand) return RecentlyCrashed;
         if (listed.IsUnhealthy()) return Unhealthy;
+        if (HasJustCrashed(part) && !wasStartedByHand) return RecentlyCrashed;
         return listed.Status?.Contains("starting)", StringComparison.Ordinal) == true ? Starting : Up;
     }
 

@@ -39,7 +39,8 @@ internal sealed class ContainerHistory(EngineRecord record)
                 return TakeExit(id, owner, classified, at);
             case ["health_status", var health]:
                 return TakeHealth(id, owner, health);
-            case ["health_status"]:
+            // Podman 4.3 sends the result of the previous check, so "starting" is no recovery.
+            case ["health_status"] when message.FindAttribute(EventReader.HealthAttribute) != "starting":
                 return TakeHealth(id, owner, message.FindAttribute(EventReader.HealthAttribute));
             default:
                 return false;

@@ -19,15 +19,33 @@ internal sealed class ContainerListing
 {
     private readonly Dictionary<ServiceKey, ServiceVersion> _newest = [];
     private readonly HashSet<ServiceKey> _overdue;
+
+    /// <summary>The containers whose failure is why a service is down. They count even beside a newer one, as after
+    /// a rollback by hand.</summary>
+    private readonly HashSet<string> _causes;
+
+    private readonly EngineRecord _record;
     private readonly long _now;
     private readonly bool _isPodman;
 
     /// <param name="all">The newest first.</param>
+    /// <param name="record">A copy, which this changes.</param>
     public ContainerListing(IReadOnlyList<ContainerListResponse> all, EngineRecord record, long now, bool isPodman)
     {
+        _record = record;
         _now = now;
         _isPodman = isPodman;
-        _overdue = [.. OutageRules.Decide(record, now)
+        // The list can be ahead of the events.
+        var removed = new RemovedContainers(record);
+        foreach (var id in record.Containers.Keys.Except(all.Select(listed => listed.ID)).ToList())
+            removed.Remove(id, now, isPodman);
+        var outages = OutageRules.Decide(record, now);
+        var replacing = all.Where(listed => listed.State == "created").Select(listed => ContainerOwner.Find(listed).Key)
+            .ToHashSet();
+        _causes = [.. outages
+            .Where(outage => outage.Condition == ServiceCondition.FailedToStart || !replacing.Contains(outage.Service))
+            .Where(outage => outage.Condition != ServiceCondition.Unknown).Select(outage => outage.Instance)];
+        _overdue = [.. outages
             .Where(outage => outage.Condition == ServiceCondition.NotBack && now >= outage.Since)
             .Select(outage => outage.Service)];
         foreach (var listed in all) _newest.TryAdd(ContainerOwner.Find(listed).Key, GetVersion(listed));
@@ -50,16 +68,45 @@ internal sealed class ContainerListing
             part.Condition = ContainerConditions.Decide(listed, part, phase, _isPodman);
             if (part.Condition == ServiceCondition.NotBack && !_overdue.Contains(ContainerOwner.Find(listed).Key))
                 part.Condition = ServiceCondition.Awaited;
+            if (part.Condition == ServiceCondition.Finished && IsEndedServer(part, known))
+            {
+                part.Condition = ServiceCondition.Ended;
+                part.Remedy = "It used to run until it was stopped. Fix the cause, and deploy it again. If it is a job "
+                    + "now, remove its container, and wait 10 minutes before its next run.";
+            }
+
             // Swarm replaces a task that has crashed, so its crash loop shows only in former tasks.
             if (known?.Kind == OwnerKind.Swarm && ContainerConditions.HasJustCrashed(part))
                 part.IsOptional = IsReplaced(listed);
         }
 
-        return Containers.ConvertAll(container => container.Part);
+        return [.. Containers.Select(container => container.Part), .. DescribeRemoved()];
     }
 
     private static ServiceVersion GetVersion(ContainerListResponse listed) =>
         Deploys.CreateVersion(listed.Image, listed.ImageID, listed.Labels);
+
+    private bool IsEndedServer(InstancePart part, ContainerRecord? known) =>
+        !_isPodman && !part.IsOptional && known is not null && ServiceRoles.HasEndedByItself(_record, known);
+
+    private IEnumerable<InstancePart> DescribeRemoved()
+    {
+        foreach (var removed in _record.Removed.Values)
+        {
+            var condition = ContainerConditions.DecideRemoved(_record, removed, _now);
+            if (condition is null) continue;
+            var part = new InstancePart
+            {
+                Name = removed.Name, Owner = removed.Service, Project = removed.Project, State = "removed",
+                Image = _record.FindService(removed.GetServiceKey())?.Version?.Image ?? "", Condition = condition.Value,
+                Cause = removed.StartError, ExitCode = removed.ExitCode, ExitReason = removed.ExitReason,
+                Remedy = "Deploy it again. Otherwise Weir stops expecting it "
+                    + (removed.IsPruned ? "an hour after the prune." : "10 minutes after its removal."),
+            };
+            if (removed.ExitAt > 0) part.ExitAgeMs = Math.Max(0, _now - removed.ExitAt);
+            yield return part;
+        }
+    }
 
     private bool IsReplaced(ContainerListResponse listed) =>
         !Deploys.IsSame(GetVersion(listed), _newest[ContainerOwner.Find(listed).Key]);
@@ -78,7 +125,8 @@ internal sealed class ContainerListing
         };
         if (!isRunning)
         {
-            part.IsOptional |= known?.MayBeService() == false || IsReplaced(container);
+            var isFormer = IsReplaced(container) && !_causes.Contains(part.Name);
+            part.IsOptional |= known?.MayBeService() == false || isFormer;
             part.Cause = known?.StartError ?? "";
         }
 

@@ -1,7 +1,6 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Faults;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
 namespace Weir.Node.HostChecks.Containers;
@@ -16,6 +15,7 @@ internal sealed class ContainerLives(EngineRecord record)
     private const long JobMsMax = 10 * TimeSpan.MillisecondsPerMinute;
 
     private readonly ServiceHistory _services = new(record);
+    private readonly ServiceEvents _events = new(record);
 
     /// <summary>The containers with an event since the look began, which is therefore outdated for them.</summary>
     private readonly HashSet<string> _changed = [];
@@ -24,6 +24,11 @@ internal sealed class ContainerLives(EngineRecord record)
     private readonly List<ContainerRecord> _shutDown = [];
 
     private long _lookedAt;
+    private bool _isPodman;
+
+    public PlannedStops Stops { get; } = new(record);
+
+    public RemovedContainers Removed { get; } = new(record);
 
     /// <summary>Call it before the containers are listed.</summary>
     public void BeginLook(long now)
@@ -43,9 +48,15 @@ internal sealed class ContainerLives(EngineRecord record)
 
     public void TakeLook(EngineLook look)
     {
-        if (look.IsFirst) _shutDown.Clear();
+        _isPodman = look.IsPodman;
+        if (look.IsFirst)
+        {
+            _shutDown.Clear();
+            Stops.Clear();
+        }
+
         var gone = record.Containers.Keys.Except(look.Containers.Select(listed => listed.ID)).Except(_changed).ToList();
-        foreach (var id in gone) record.Containers.Remove(id);
+        foreach (var id in gone) Removed.Remove(id, look.At, _isPodman);
         // The newest running container comes last, and so has the version of its service.
         foreach (var listed in look.Containers.Reverse().Where(listed => !_changed.Contains(listed.ID)))
             TakeListed(listed, look);
@@ -60,6 +71,7 @@ internal sealed class ContainerLives(EngineRecord record)
         if (record.Since == 0) record.Since = look.At;
         record.LeftAt = 0;
         _services.Update(look.At);
+        Removed.Update(look.At);
     }
 
     /// <summary>The engine has replayed the last known event. Docker keeps events only in memory, so it has not
@@ -88,25 +100,38 @@ internal sealed class ContainerLives(EngineRecord record)
                 GetOrAdd(id, owner, at);
                 break;
             case "start":
+                Stops.Forget(id);
                 TakeStart(GetOrAdd(id, owner, at), message.Actor?.Attributes, details, at);
                 break;
             case "die":
                 TakeExit(GetOrAdd(id, owner, at), classified, at);
                 break;
-            // A container that is stopped while it waits for its restart has no further exit.
-            case "stop" when known?.Phase is ContainerPhase.Crashed or ContainerPhase.Restarting:
+            case "stop" when known is not null:
+                Stops.NoteStop(id, at);
+                // A container that is stopped while it waits for its restart has no further exit.
+                if (known.ExitReason == "finished") known.ExitReason = "stopped";
+                if (known.Phase is not (ContainerPhase.Crashed or ContainerPhase.Restarting)) return true;
                 SetPhase(known, ContainerPhase.Ended, at);
                 break;
+            case "kill" when message.FindAttribute("signal") is "1" or "10" or "12": // SIGHUP, SIGUSR1 and SIGUSR2
+                known?.WasReloaded = true;
+                return true;
             case "destroy" or "remove":
-                record.Containers.Remove(id);
+                Stops.Forget(id);
+                Removed.TakeRemoval(message, at, _isPodman);
                 break;
+            case "prune":
+                Removed.TakePrune(message, at);
+                return true;
             default:
                 return message.Action is "oom" or "stop";
         }
 
+        ServiceRoles.NoteDependencies(record, owner.Project, message.Actor?.Attributes);
         if (_changed.Count >= ContainersMax) _changed.Clear();
         _changed.Add(id);
         _services.Update(at);
+        Removed.Update(at);
         return true;
     }
 
@@ -125,6 +150,7 @@ internal sealed class ContainerLives(EngineRecord record)
         container.Phase = phase;
         container.PhaseSince = at;
         container.StartError = "";
+        container.IsStopPlanned = false;
     }
 
     private ContainerRecord? Find(string id) => record.Containers.GetValueOrDefault(id);
@@ -153,6 +179,11 @@ internal sealed class ContainerLives(EngineRecord record)
         container.PhaseSince = Math.Min(container.PhaseSince, look.At); // the clock can be set back
         var phase = PhaseRules.Decide(container, listed, look, record.LeftAt);
         var code = listed.GetExitCode();
+        // The replacement of a server has come and gone unseen, and may have ended by itself.
+        if (phase == ContainerPhase.Ended && container.Phase == ContainerPhase.Created && code == "0"
+            && ServiceRoles.IsServer(record, container))
+            phase = ContainerPhase.Unexplained;
+        ServiceRoles.NoteDependencies(record, container.Project, listed.Labels);
         var isUnseenExit = !listed.IsRunning() && (container.IsUp() || code != container.ExitCode);
         if (isUnseenExit)
         {
@@ -166,9 +197,9 @@ internal sealed class ContainerLives(EngineRecord record)
             // A confirmed stop keeps its time, which says whether it came after the crash of another replica.
             var isConfirmed = container.Phase == ContainerPhase.Stopping && phase == ContainerPhase.Ended;
             SetPhase(container, phase, isConfirmed ? container.PhaseSince : look.At);
+            if (isConfirmed) ServiceRoles.NoteEnd(record, container);
             if (phase == ContainerPhase.ShutDown) _shutDown.Add(container);
-            if (phase == ContainerPhase.FailedToStart)
-                container.StartError = FaultText.Cut(details.GetStartError(), HostCheckLimits.TextLengthMax);
+            if (phase == ContainerPhase.FailedToStart) container.StartError = ContainerConditions.GetCause(details);
         }
 
         if (container.IsUp()) _services.NoteRunning(container, look.At);
@@ -184,11 +215,13 @@ internal sealed class ContainerLives(EngineRecord record)
     {
         const long EventDelayMsMax = 10_000;
         SetPhase(container, ContainerPhase.Running, at);
+        container.WasReloaded = false;
         if (container.FirstStartAt == 0) container.FirstStartAt = at;
         // A container can log before the engine reports its start. A larger difference is that of two clocks.
         var delayMs = at - details?.GetStartedAt().ToUnixTimeMilliseconds();
         var startedAt = delayMs is > 0 and < EventDelayMsMax ? at - delayMs.Value : at;
         _services.NoteRunning(container, startedAt);
+        if (container.ExitAt > 0) _events.NoteRestart(container, Math.Max(startedAt, container.ExitAt + 1));
         if (details is null || container.HasRun) return;
         container.HasRun = true;
         container.LacksRestartPolicy = !details.HasRestartPolicy();
@@ -215,6 +248,9 @@ internal sealed class ContainerLives(EngineRecord record)
             _ => "crashed",
         };
         if (exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory) _services.NoteCrash(container, at);
+        if (isJob || exit.Verdict == ExitVerdict.Intended) ServiceRoles.NoteEnd(record, container);
+        _services.NoteExit(container, at);
+        _events.NoteExit(container, exit, at);
     }
 
     private ContainerRecord GetOrAdd(string id, ContainerOwner owner, long now)
@@ -226,6 +262,7 @@ internal sealed class ContainerLives(EngineRecord record)
                 all.Remove(all.MinBy(known => known.Value.Phase != ContainerPhase.Ended).Key);
             container = new ContainerRecord { PhaseSince = now };
             all[id] = container;
+            record.Removed.Remove(id); // its events are being replayed
         }
 
         // Compose creates a replacement under a temporary name.

@@ -21,6 +21,11 @@ internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Pro
     public static string GetProject(ContainerListResponse container) =>
         container.Labels?.TryGetValue("com.docker.compose.project", out var project) == true ? project ?? "" : "";
 
+    /// <summary>The service that <c>docker compose run</c> was given.</summary>
+    public static ServiceKey GetServiceOfRun(Message message) => new(
+        message.FindAttribute("com.docker.compose.project") ?? "",
+        message.FindAttribute("com.docker.compose.service") ?? Find(message).Service);
+
     public static ContainerOwner Find(ContainerListResponse container) => Find(container.Labels, GetName(container));
 
     public static ContainerOwner Find(Message message) =>

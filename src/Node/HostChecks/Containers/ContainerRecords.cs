@@ -22,6 +22,9 @@ internal static class ContainerRecords
     public static ServiceRecord? FindService(this EngineRecord record, ServiceKey key) =>
         record.Services.GetValueOrDefault(key.Path);
 
+    public static bool HasContainer(this EngineRecord record, ServiceKey key) =>
+        record.Containers.Values.Any(container => container.GetServiceKey() == key);
+
     public static bool Expects(this EngineRecord record, ContainerRecord container) =>
         record.FindService(container.GetServiceKey())?.IsRetired == false;
 

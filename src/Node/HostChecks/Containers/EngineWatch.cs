@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Google.Protobuf;
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
@@ -30,10 +29,9 @@ internal sealed class EngineWatch : IServicePlatform
     /// previous one.</summary>
     private static readonly TimeSpan ReplayWithin = TimeSpan.FromSeconds(5);
 
-    private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
-
     private readonly Lock _gate = new();
     private readonly Signal _recordChanged = new();
+    private readonly Signal _stopped = new();
     private readonly string _address;
     private readonly HttpClientOptions _http;
     private readonly Signal _changed;
@@ -69,6 +67,9 @@ internal sealed class EngineWatch : IServicePlatform
     /// <summary>Is called at once when there may be a new deploy.</summary>
     public Action? Deployed { get; init; }
 
+    /// <summary>Of the host's system bus; null asks none.</summary>
+    public string? BusSocket { get; init; }
+
     public bool HasConnected => _hasConnected;
 
     private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -99,6 +100,21 @@ internal sealed class EngineWatch : IServicePlatform
             return [.. _record.Services.Values.SelectMany(known => known.Deploys).Where(deploy => deploy.At > from)];
     }
 
+    public List<ServiceEvent> ListEvents()
+    {
+        var from = Now - Deploys.KeptMs;
+        lock (_gate) return [.. _record.Events.Where(known => known.At > from)];
+    }
+
+    public List<(ServiceKey Service, string Instance)>? ListNames()
+    {
+        lock (_gate)
+        {
+            var containers = _record.Containers.Values.Concat(_record.Removed.Values);
+            return _record.Since == 0 ? null : [.. containers.Select(known => (known.GetServiceKey(), known.Name))];
+        }
+    }
+
     /// <summary>Somebody has seen a change for which the engine has no event.</summary>
     public void RequestLook()
     {
@@ -111,7 +127,12 @@ internal sealed class EngineWatch : IServicePlatform
 
     public DateTimeOffset? FindNextChange(DateTimeOffset after)
     {
-        lock (_gate) return ServiceJudge.FindNextAlert(OutageRules.Decide(_record, Now), after);
+        lock (_gate)
+        {
+            var alertAt = ServiceJudge.FindNextAlert(OutageRules.Decide(_record, Now), after);
+            var decidedAt = DateTimeOffset.FromUnixTimeMilliseconds(_lives.Removed.UndecidedUntil);
+            return decidedAt <= after || alertAt < decidedAt ? alertAt : decidedAt;
+        }
     }
 
     public HostReport Read()
@@ -123,6 +144,8 @@ internal sealed class EngineWatch : IServicePlatform
             foreach (var reading in report.Readings) services.AddTo(reading);
             if (_connectedAt is null) report.Unsettled.Add([HostCheck.Health, HostCheck.Down]);
             else report.CheckedPlatforms.Add(Kind);
+            if (Now < _lives.Removed.UndecidedUntil) report.Unsettled.Add(HostCheck.Down);
+            report.RemovedServices.Add(_record.Removed.Values.Select(removed => removed.GetServiceKey().Path));
             // An engine keeps only its last 256 events, so incidents from before the record may be unknown.
             var age = TimeSpan.FromMilliseconds(_record.Since == 0 ? 0 : Math.Abs(Now - _record.Since));
             if (age < HostCheckLimits.CrashWindow || _connectedAt is null
@@ -145,21 +168,6 @@ internal sealed class EngineWatch : IServicePlatform
         catch (ComponentException unusable)
         {
             throw new IOException(unusable.Message, unusable);
-        }
-    }
-
-    /// <returns>Null if the container is gone, if a socket proxy denies the request, or if the container hangs.
-    /// </returns>
-    private static async Task<ContainerDetails?> InspectAsync(DockerEngine engine, string id, CancellationToken cancel)
-    {
-        try
-        {
-            return await engine.InspectAsync(id, cancel);
-        }
-        catch (DockerException failure)
-            when (failure.Status is not null || failure.InnerException is TimeoutException or JsonException)
-        {
-            return null;
         }
     }
 
@@ -190,7 +198,8 @@ internal sealed class EngineWatch : IServicePlatform
         if (engine.Kind == EngineKind.Podman && !_hasConnected) _latest = Math.Max(_latest, CrashWindowStart);
         // A look ends with the stream, because systemd's socket would keep its request for the next engine.
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        Task[] loops = [ReadEventsAsync(engine, opened, both.Token), UpdateRecordAsync(both.Token)];
+        Task[] loops =
+            [ReadEventsAsync(engine, opened, both.Token), UpdateRecordAsync(both.Token), ConfirmStopsAsync(both.Token)];
         var ended = await Task.WhenAny(loops);
         await both.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -229,7 +238,7 @@ internal sealed class EngineWatch : IServicePlatform
             var at = UnixNanoseconds.ToTime(isReplayed ? Math.Min(sentAt, now) : now);
             bool needsDetails;
             lock (_gate) needsDetails = _lives.NeedsDetails(classified);
-            var details = needsDetails ? await InspectAsync(engine, classified.Message.GetContainerId(), stop) : null;
+            var details = needsDetails ? await engine.TryInspectAsync(classified.Message.GetContainerId(), stop) : null;
             _latest = sentAt;
             Take(classified, details, at);
             if (details is not null) Deployed?.Invoke();
@@ -248,9 +257,35 @@ internal sealed class EngineWatch : IServicePlatform
             _record.LastEventNs = _latest;
             _recordChanged.Set();
             if (hadFailure || HasFailure()) _changed.Set();
+            if (classified.Message.Action is "stop" or "die") _stopped.Set();
         }
 
-        bool HasFailure() => _record.Containers.Values.Any(known => known.HasFailed() && known.Project == project);
+        bool HasFailure() => _record.Containers.Values.Concat(_record.Removed.Values)
+            .Any(known => known.HasFailed() && known.Project == project);
+    }
+
+    /// <summary>It does not wait for the next look, because a reboot can follow a stop at once.</summary>
+    private async Task ConfirmStopsAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await _stopped.WaitAsync(Timeout.InfiniteTimeSpan, _time, cancel);
+            Dictionary<string, long> stops;
+            lock (_gate) stops = _lives.Stops.ListUnconfirmed();
+            if (stops.Count == 0) continue;
+            if (await SystemShutdown.MayHaveBegunAsync(BusSocket, _time, cancel)) continue;
+            try
+            {
+                using var engine = Connect();
+                await engine.ListMatchingAsync("id", stops.Keys.First(), cancel);
+                lock (_gate) _lives.Stops.Confirm(stops);
+                _recordChanged.Set();
+            }
+            catch (IOException)
+            {
+                // The engine may be shutting down, so the next look decides.
+            }
+        }
     }
 
     /// <summary>Saves the record, and asks the engine what its events leave open. It sleeps on a quiet host.</summary>
@@ -294,13 +329,14 @@ internal sealed class EngineWatch : IServicePlatform
     {
         var now = Now;
         lock (_gate) _lives.BeginLook(now);
-        var containers = await engine.ListContainersAsync(all: true, Unfiltered, cancel);
+        var containers = await engine.ListAllAsync(cancel);
+        if (isFirst) await engine.AddHealthAsync(containers, cancel);
         var look = new EngineLook(containers, now) { IsFirst = isFirst, IsPodman = engine.Kind == EngineKind.Podman };
         List<string> unclear;
         lock (_gate) unclear = _lives.ListUnclear(look);
         foreach (var id in unclear.Take(InspectedMax))
         {
-            var details = await InspectAsync(engine, id, cancel);
+            var details = await engine.TryInspectAsync(id, cancel);
             if (details is not null) look.Details[id] = details;
         }
 

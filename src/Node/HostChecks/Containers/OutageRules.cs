@@ -16,7 +16,9 @@ internal static class OutageRules
     public static List<Outage> Decide(EngineRecord record, long now)
     {
         var outages = new List<Outage>();
-        var containers = record.Containers.Values.Where(container => container.Phase != ContainerPhase.Created);
+        var pruned = record.Removed.Values.Where(removed => RemovedContainers.KeepsTrouble(removed, now));
+        var containers = record.Containers.Values.Concat(pruned)
+            .Where(container => container.Phase != ContainerPhase.Created);
         foreach (var service in containers.GroupBy(ContainerRecords.GetServiceKey))
         {
             if (service.Any(ContainerRecords.IsUp)) continue;
@@ -34,7 +36,7 @@ internal static class OutageRules
         var outage = new Outage(
             PlatformKind.Containers, last.GetServiceKey(), last.Name, ServiceCondition.Unknown, last.PhaseSince)
         {
-            Detail = last.ExitCode, Cause = last.StartError,
+            Detail = last.ExitCode, Cause = last.StartError, IsPruned = last.IsPruned,
         };
         switch (last.Phase)
         {
@@ -43,27 +45,15 @@ internal static class OutageRules
                 return outage with { Condition = condition, FirstAt = last.ExitAt, LastAt = last.ExitAt };
             case ContainerPhase.FailedToStart:
                 return outage with { Condition = ServiceCondition.FailedToStart, IsAnnounced = record.Expects(last) };
-            case ContainerPhase.Lost:
+            // The services of a project are due at the same time, and so share a message.
+            case ContainerPhase.Lost or ContainerPhase.ShutDown when !IsTakenAsMeant(last, now):
                 var dueAt = GetEndOfStarts(last.PhaseSince, ListStarted(record, last));
                 return outage with { Condition = ServiceCondition.NotBack, Since = dueAt };
-            case ContainerPhase.ShutDown when !IsTakenAsMeant(last, now):
-                return DecideShutDown(outage, ListStarted(record, last));
             case ContainerPhase.Unexplained:
                 return outage;
             default:
                 return null;
         }
-    }
-
-    /// <summary>A project that stays down as a whole raises no alert. If somebody starts it later, its services get
-    /// the same time as after a boot.</summary>
-    private static Outage DecideShutDown(Outage stop, List<ContainerRecord> started)
-    {
-        var outage = stop with { Condition = ServiceCondition.NotBack, Since = GetEndOfStarts(stop.Since, started) };
-        var isProjectBack = started.Exists(other => other.IsUp() || other.Phase == ContainerPhase.Crashed);
-        if (!isProjectBack) return outage with { IsAnnounced = false };
-        var backAt = Math.Max(stop.Since, started.Min(other => other.FirstStartAt));
-        return outage with { QuietUntil = GetEndOfStarts(backAt, started) };
     }
 
     /// <returns>The containers of its project that have started since the engine's return.</returns>

@@ -35,16 +35,17 @@ internal static class PhaseRules
         var details = look.IsPodman ? null : look.Details.GetValueOrDefault(listed.ID);
         if (details.GetStartError().Length > 0) return ContainerPhase.FailedToStart;
         if (listed.State == "created") return WasUp(known) ? ContainerPhase.Ended : known.Phase;
-        // Docker would have started it again, unless somebody had stopped it.
-        if (details?.HostConfig?.RestartPolicy?.Name is "always" or "unless-stopped") return ContainerPhase.Ended;
 
         var code = listed.GetExitCode();
-        if (look.IsFirst && WasUp(known) && details is not null && !HasSurvivor(look, details.GetFinishedAt()))
-        {
-            if (known.IsUp() && code == LostCode) return ContainerPhase.Lost;
-            var unwatchedMs = leftAt == 0 ? 0 : details.GetFinishedAt().ToUnixTimeMilliseconds() - leftAt;
-            if (unwatchedMs < ShutdownMsMax) return ContainerPhase.ShutDown;
-        }
+        var finishedAt = details?.GetFinishedAt() ?? default;
+        var hasEngineRestarted = look.IsFirst && WasUp(known) && details is not null && !HasSurvivor(look, finishedAt);
+        // Whatever its restart policy: Docker takes any signal of `docker kill` for a stop by hand.
+        if (hasEngineRestarted && known.Phase == ContainerPhase.Running && code == LostCode) return ContainerPhase.Lost;
+        // Docker would have started it again, unless somebody had stopped it.
+        var policy = details?.HostConfig?.RestartPolicy?.Name;
+        if (policy == "always" || (policy == "unless-stopped" && !known.WasReloaded)) return ContainerPhase.Ended;
+        var unwatchedMs = leftAt == 0 ? 0 : finishedAt.ToUnixTimeMilliseconds() - leftAt;
+        if (hasEngineRestarted && !known.IsStopPlanned && unwatchedMs < ShutdownMsMax) return ContainerPhase.ShutDown;
 
         if (known.Phase == ContainerPhase.Stopping)
             return look.At - known.PhaseSince >= ConfirmAfterMs ? ContainerPhase.Ended : ContainerPhase.Stopping;

@@ -1,7 +1,6 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks.Containers;
 
@@ -10,8 +9,6 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
 {
     /// <summary>The containers whose details one request reads.</summary>
     private const int InspectedMax = 32;
-
-    private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
 
     /// <param name="needsDetails">Selects the containers to inspect and measure.</param>
     /// <returns>Null if the engine has not listed them in time.</returns>
@@ -22,7 +19,8 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
         try
         {
             using var engine = watch.Connect();
-            var all = await engine.ListContainersAsync(all: true, Unfiltered, late.Token);
+            var all = await engine.ListAllAsync(late.Token);
+            await engine.AddHealthAsync(all, late.Token);
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             listing = new ContainerListing(all, watch.CopyRecord(), now, engine.Kind == EngineKind.Podman);
             var wanted = listing.Containers.Where(container => container.IsUnclear || needsDetails(container.Part));
@@ -50,7 +48,7 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
         var isDocker = engine.Kind != EngineKind.Podman;
         if (part.State == "created" || (part.State == "exited" && isDocker))
         {
-            var error = FaultText.Cut(details.GetStartError(), HostCheckLimits.TextLengthMax);
+            var error = ContainerConditions.GetCause(details);
             if (isDocker && error.Length > 0 && part.Cause.Length == 0 && !part.IsOptional) watch.RequestLook();
             part.Cause = error;
         }

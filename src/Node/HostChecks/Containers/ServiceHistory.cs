@@ -13,6 +13,9 @@ internal sealed class ServiceHistory(EngineRecord record)
     /// <summary>Of the services without a container, whose next start may be a deploy.</summary>
     private const int RemovedMax = 256;
 
+    /// <summary>Of the former containers that a deploy names.</summary>
+    private const int ReplacedMax = 16;
+
     public void NoteRunning(ContainerRecord container, long at)
     {
         if (container.Kind == OwnerKind.ComposeRun) return;
@@ -30,11 +33,26 @@ internal sealed class ServiceHistory(EngineRecord record)
         service.Version = version;
         if (before is null || Deploys.IsSame(before, version) || at <= service.Since) return;
         if (service.Deploys.Count >= Deploys.CountMax) service.Deploys.RemoveAt(0);
+        // The tasks of Swarm are recorded without their names.
+        var others = record.Containers.Values.Where(other => other.GetServiceKey() == container.GetServiceKey())
+            .Where(other => other.IsUp() && other.HasRun && other.Name != container.Name);
         service.Deploys.Add(new Deploy
         {
             Project = container.Project, Service = container.Service, Container = container.Name, At = at,
             From = before, To = version, HasNamesake = record.HasNamesake(container.Project, container.Service),
+            PreviousExitAt = Math.Min(service.LastExitAt, at),
+            Replaced = { others.Take(ReplacedMax).Select(other => new ReplacedContainer { Name = other.Name }) },
         });
+    }
+
+    public void NoteExit(ContainerRecord container, long at)
+    {
+        var service = Find(container);
+        if (service is null) return;
+        service.LastExitAt = at;
+        // After a start of Weir, the list shows a deploy before the exit of the former container is replayed.
+        var deploy = service.Deploys.LastOrDefault();
+        if (at < deploy?.At) service.Deploys[^1] = new Deploy(deploy) { PreviousExitAt = at };
     }
 
     public void NoteCrash(ContainerRecord container, long at)
@@ -74,6 +92,9 @@ internal sealed class ServiceHistory(EngineRecord record)
         foreach (var (key, service) in record.Services)
         {
             service.IsRetired |= service.RemovedAt > 0 && now - service.RemovedAt >= ReplacementWithinMs;
+            // This frees a job that was taken for a server because its first run was interrupted.
+            if (service.IsRetired && service.Role == ServiceRole.Server) service.Role = ServiceRole.Unknown;
+            NoteEndOfReplaced(service, now);
             if (present.Contains(key)) service.RemovedAt = 0;
             else if (service.RemovedAt == 0) service.RemovedAt = now;
             while (service.Deploys.Count > 0 && now - service.Deploys[0].At >= Deploys.KeptMs)
@@ -85,6 +106,18 @@ internal sealed class ServiceHistory(EngineRecord record)
             .OrderBy(known => known.Key.StartsWith('/')).ThenByDescending(known => known.Value.RemovedAt)
             .Where((known, rank) => rank >= RemovedMax || now - known.Value.RemovedAt >= Deploys.KeptMs).ToList();
         foreach (var (key, _) in forgotten) record.Services.Remove(key);
+    }
+
+    private void NoteEndOfReplaced(ServiceRecord service, long now)
+    {
+        var deploy = service.Deploys.LastOrDefault();
+        if (deploy is null || !deploy.Replaced.Any(HasJustEnded)) return;
+        var changed = deploy.Clone(); // other threads may be reading it
+        foreach (var former in changed.Replaced.Where(HasJustEnded)) former.EndedAt = now;
+        service.Deploys[^1] = changed;
+
+        bool HasJustEnded(ReplacedContainer former) => former.EndedAt == 0
+            && !record.Containers.Values.Any(container => container.Name == former.Name && container.IsUp());
     }
 
     private ServiceRecord? Find(ContainerRecord container) => record.FindService(container.GetServiceKey());

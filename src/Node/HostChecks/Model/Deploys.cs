@@ -40,6 +40,17 @@ internal static class Deploys
         .Where(deploy => IsValid(deploy) && seenAt - deploy.At is >= -EarlyMsMax and <= MentionedMs)
         .MaxBy(deploy => deploy.At);
 
+    /// <summary>The last words of a replaced container say nothing about the new version.</summary>
+    /// <param name="container">The one that has logged the error; "" if that is unknown.</param>
+    /// <returns>Null if there was none shortly before that time, or if the former version may have logged it.</returns>
+    public static Deploy? FindBeforeError(IEnumerable<Deploy> deploys, long seenAt, string container)
+    {
+        var deploy = FindBefore(deploys, seenAt);
+        if (deploy is null || seenAt <= deploy.PreviousExitAt) return null;
+        var running = deploy.Replaced.Where(former => former.EndedAt == 0 || seenAt <= former.EndedAt);
+        return running.Any(former => container.Length == 0 || former.Name == container) ? null : deploy;
+    }
+
     /// <returns>Such as <c>first seen 40 s after shop/api changed from api:41 to api:42</c>.</returns>
     public static string DescribeOnset(Deploy deploy, long seenAt)
     {

@@ -27,6 +27,13 @@ internal interface IServicePlatform
 
     /// <returns>The caller must not change them.</returns>
     List<Deploy> ListDeploys() => [];
+
+    /// <inheritdoc cref="ListDeploys"/>
+    List<ServiceEvent> ListEvents() => [];
+
+    /// <summary>Names its instances, without I/O, for the checks that run while this node is away.</summary>
+    /// <returns>Null if it may run any.</returns>
+    List<(ServiceKey Service, string Instance)>? ListNames() => null;
 }
 
 /// <summary>What a node gives to its platforms.</summary>

@@ -11,7 +11,8 @@ internal sealed record Outage(
     /// <summary>If false, it raises no alert and ends none.</summary>
     public bool IsAnnounced { get; init; } = true;
 
-    public long QuietUntil { get; init; }
+    /// <summary>The instance no longer exists.</summary>
+    public bool IsPruned { get; init; }
 
     /// <summary>Such as the exit code.</summary>
     public string Detail { get; init; } = "";

@@ -52,6 +52,8 @@ internal static class ServiceJudge
         new(ServiceCondition.NotBack, "has_not_come_back", ServiceTrouble.NotBack, CheckResult.Failing),
         new(ServiceCondition.Awaited, "has_not_come_back", ServiceTrouble.None, CheckResult.Failing),
         new(ServiceCondition.Failed, "failed", ServiceTrouble.Failed, CheckResult.Failed),
+        new(ServiceCondition.Ended, "ended", ServiceTrouble.Ended, CheckResult.Failed),
+        new(ServiceCondition.Removed, "removed", ServiceTrouble.None, CheckResult.Unknown),
     ];
 
     /// <summary>A condition of a later release counts as unspecified.</summary>
@@ -75,7 +77,7 @@ internal static class ServiceJudge
     {
         var delay = FindRule(outage)?.Delay;
         if (delay is null || !outage.IsAnnounced) return Never;
-        return Math.Max(outage.QuietUntil, outage.Since + (long)delay.Value.TotalMilliseconds);
+        return outage.Since + (long)delay.Value.TotalMilliseconds;
     }
 
     /// <returns>Null if none of them becomes a finding after that time.</returns>
@@ -94,6 +96,7 @@ internal static class ServiceJudge
             Check = rule.Kind.Check, Project = outage.Service.Scope, Subject = outage.Service.Name,
             Container = outage.Instance, Detail = outage.Detail, StartError = outage.Cause, Value = outage.Count,
             FirstAt = outage.FirstAt, LastAt = outage.LastAt, IsUnknown = !isConnected || now < GetAlertAt(outage),
+            IsPruned = outage.IsPruned,
         };
     }
 

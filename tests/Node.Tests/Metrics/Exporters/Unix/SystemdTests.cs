@@ -64,7 +64,7 @@ public sealed class SystemdTests : IDisposable
     }
 
     /// <summary>A message bus on which systemd answers. What goes over the wire was compared with a real bus.</summary>
-    private sealed class ScriptedSystemd : IDisposable
+    internal sealed class ScriptedSystemd : IDisposable
     {
         private readonly (string Name, string State)[] _units;
         private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -77,6 +77,8 @@ public sealed class SystemdTests : IDisposable
             _listener.Listen();
             _ = ServeAsync();
         }
+
+        public string SystemState { get; init; } = "running";
 
         public void Dispose() => _listener.Dispose();
 
@@ -138,7 +140,7 @@ public sealed class SystemdTests : IDisposable
                 body.WriteSignature("s");
                 body.WriteString(property switch
                 {
-                    "Version" => "252.5-2", "SystemState" => "running", "Type" => "notify", _ => "",
+                    "Version" => "252.5-2", "SystemState" => SystemState, "Type" => "notify", _ => "",
                 });
             }
 

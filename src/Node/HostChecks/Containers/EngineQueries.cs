@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Weir.Node.Docker;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+
+namespace Weir.Node.HostChecks.Containers;
+
+/// <summary>The requests with which the state of containers is read.</summary>
+internal static class EngineQueries
+{
+    private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
+
+    public static Task<IReadOnlyList<ContainerListResponse>> ListAllAsync(
+        this DockerEngine engine, CancellationToken cancel) =>
+        engine.ListContainersAsync(all: true, Unfiltered, cancel);
+
+    public static Task<IReadOnlyList<ContainerListResponse>> ListMatchingAsync(
+        this DockerEngine engine, string filter, string value, CancellationToken cancel) =>
+        engine.ListContainersAsync(all: false, new Dictionary<string, IReadOnlyList<string>> { [filter] = [value] },
+            cancel);
+
+    /// <summary>Podman leaves the result of a health check out of the status, but can filter by it.</summary>
+    public static async Task AddHealthAsync(
+        this DockerEngine engine, IReadOnlyList<ContainerListResponse> containers, CancellationToken cancel)
+    {
+        if (engine.Kind != EngineKind.Podman) return;
+        // In this order, a container that turns unhealthy between the requests is in one of them.
+        string[] results = ["starting", "unhealthy"];
+        foreach (var result in results)
+        {
+            var matching = await engine.ListMatchingAsync("health", result, cancel);
+            foreach (var container in containers.IntersectBy(matching.Select(match => match.ID), listed => listed.ID))
+                container.Status += $" ({result})";
+        }
+    }
+
+    /// <returns>Null if the container is gone, if a socket proxy denies the request, or if the container hangs.
+    /// </returns>
+    public static async Task<ContainerDetails?> TryInspectAsync(
+        this DockerEngine engine, string id, CancellationToken cancel)
+    {
+        try
+        {
+            return await engine.InspectAsync(id, cancel);
+        }
+        catch (DockerException failure)
+            when (failure.Status is not null || failure.InnerException is TimeoutException or JsonException)
+        {
+            return null;
+        }
+    }
+}

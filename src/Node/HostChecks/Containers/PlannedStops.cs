@@ -1,0 +1,41 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Containers;
+
+/// <summary>The stops that count as planned once the engine has answered a new connection. Docker sends the event
+/// <c>stop</c> in its own shutdown too, but has closed its API by then. No I/O, and one caller at a time.</summary>
+internal sealed class PlannedStops(EngineRecord record)
+{
+    /// <summary>The time of the event, by container. It can come before or after the exit.</summary>
+    private readonly Dictionary<string, long> _stoppedAt = [];
+
+    public void Clear() => _stoppedAt.Clear();
+
+    public void NoteStop(string id, long at)
+    {
+        if (_stoppedAt.Count >= ContainerLives.ContainersMax) Clear();
+        _stoppedAt[id] = at;
+    }
+
+    public void Forget(string id) => _stoppedAt.Remove(id);
+
+    /// <returns>The times of the stops, by container.</returns>
+    public Dictionary<string, long> ListUnconfirmed() => _stoppedAt.Where(IsUnconfirmed).ToDictionary();
+
+    /// <param name="stops">As they were listed before the connection was opened.</param>
+    public void Confirm(Dictionary<string, long> stops)
+    {
+        foreach (var (id, _) in stops.Intersect(ListUnconfirmed()))
+        {
+            record.Containers[id].IsStopPlanned = true;
+            Forget(id);
+        }
+    }
+
+    private bool IsUnconfirmed(KeyValuePair<string, long> stop)
+    {
+        var container = record.Containers.GetValueOrDefault(stop.Key);
+        return container?.Phase == ContainerPhase.Stopping
+            && Math.Abs(container.PhaseSince - stop.Value) < PhaseRules.ConfirmAfterMs;
+    }
+}

@@ -1,0 +1,60 @@
+using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Containers;
+
+/// <summary>Keeps the crashes, restarts and failed one-off runs in an <see cref="EngineRecord"/>. It has no I/O and no
+/// clock. One caller at a time.</summary>
+internal sealed class ServiceEvents(EngineRecord record)
+{
+    /// <summary>A crash loop must not displace the events of other services.</summary>
+    private const int PerServiceMax = 100;
+
+    /// <summary>About 60 KB of the record.</summary>
+    private const int EventsMax = 1000;
+
+    public void NoteRestart(ContainerRecord container, long at) => Add(new ServiceEvent
+    {
+        Kind = ServiceEventKind.Restart, Project = container.Project, Service = container.Service,
+        Instance = container.Name, At = at,
+    });
+
+    public void NoteExit(ContainerRecord container, ClassifiedEvent exit, long at)
+    {
+        if (exit.Verdict == ExitVerdict.Intended) return;
+        var key = container.Kind == OwnerKind.ComposeRun
+            ? ContainerOwner.GetServiceOfRun(exit.Message) : container.GetServiceKey();
+        var isRun = !container.MayBeService() && container.Kind != OwnerKind.Swarm;
+        if (isRun) SupersedeLastRun(key);
+        if (exit.Verdict == ExitVerdict.Finished) return;
+        var kind = exit.Verdict == ExitVerdict.OutOfMemory ? ServiceEventKind.OutOfMemory : ServiceEventKind.Crash;
+        Add(new ServiceEvent
+        {
+            Kind = isRun ? ServiceEventKind.FailedRun : kind, Project = key.Scope, Service = key.Name,
+            Instance = container.Name, At = at, ExitCode = container.ExitCode, IsLastRun = isRun,
+        });
+    }
+
+    private static ServiceKey GetKey(ServiceEvent known) => new(known.Project, known.Service);
+
+    private void SupersedeLastRun(ServiceKey key)
+    {
+        for (var i = 0; i < record.Events.Count; i++)
+        {
+            // Other threads may be reading the event.
+            var known = record.Events[i];
+            if (known.IsLastRun && GetKey(known) == key) record.Events[i] = new(known) { IsLastRun = false };
+        }
+    }
+
+    private void Add(ServiceEvent added)
+    {
+        var all = record.Events;
+        while (all.Count > 0 && added.At - all[0].At >= Deploys.KeptMs) all.RemoveAt(0);
+        var own = all.Where(known => GetKey(known) == GetKey(added) && !known.IsLastRun).ToList();
+        if (own.Count >= PerServiceMax) all.Remove(own[0]);
+        if (all.Count >= EventsMax) all.RemoveAt(0);
+        all.Add(added);
+    }
+}
