@@ -73,6 +73,8 @@ internal static class CheckRun
             ServiceCondition.Crashed => $"crashed{age} with exit code {container.ExitCode}",
             ServiceCondition.FailedToStart => $"failed to start: {container.StartError}",
             ServiceCondition.NotBack => "has not come back after a restart of the host or the engine",
+            ServiceCondition.Ended => $"ended by itself{age} with exit code 0, although it is a server",
+            ServiceCondition.Removed => $"was removed without a planned stop or a success. {container.Remedy}",
             ServiceCondition.Created => "is created, and has not started",
             ServiceCondition.Starting => "is still starting",
             ServiceCondition.Unknown when objection.IsUnit => "is being stopped or restarted",

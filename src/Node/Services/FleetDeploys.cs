@@ -48,7 +48,7 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
             .Where(known => known.Host == origin.Host || !nodeNames.Contains(origin.Host))
             .Where(known => IsOfContainer(known) || IsOfProject(known.Deploy)).Select(known => known.Deploy);
         var seenAt = kind.First / UnixNanoseconds.PerMillisecond;
-        var deploy = Deploys.FindBefore(own, seenAt);
+        var deploy = Deploys.FindBeforeError(own, seenAt, origin.Container);
         if (deploy is null || kind.IsOld || readFrom / UnixNanoseconds.PerMillisecond >= deploy.At) return null;
         return Deploys.DescribeOnset(deploy, seenAt);
 

@@ -39,15 +39,29 @@ internal sealed class FleetServices(
             live, new ParallelOptions { MaxDegreeOfParallelism = ServiceLimits.NodesAtOnceMax },
             (node, _) => AskAsync(node, node.Id == cluster.Self.Id ? cancel : late.Token));
 
-        var absent = _roster.Absences.Where(absence => absence.IsUnexpected).Select(absence => absence.Describe());
+        var showsDetails = IsCheck || wanted.Name.Length > 0;
+        var rows = ServiceRows.Merge(_answers, findings, showsDetails, wanted.Name, IsCheck);
+        var absent = IsCheck && wanted.Tenants.Count == 0 ? ListGapsOfCheck(rows)
+            : _roster.Absences.Where(absence => absence.IsUnexpected).Select(absence => absence.Describe());
         var missing = _missing.Union(absent).Concat(_roster.Gaps).Order(StringComparer.Ordinal).ToList();
         if (missing.Count > ServiceLimits.NamesMax)
             missing = [.. missing.Take(ServiceLimits.NamesMax), $"and {missing.Count - ServiceLimits.NamesMax} more"];
-        var showsDetails = IsCheck || wanted.Name.Length > 0;
-        var rows = ServiceRows.Merge(_answers, findings, showsDetails, wanted.Name, IsCheck);
         return new ServiceList(
             [.. rows.Take(ServiceLimits.RowsMax)], Math.Max(0, rows.Count - ServiceLimits.RowsMax), missing,
             [.. ListNotes(rows)]) { Platforms = [.. ListPlatforms()] };
+    }
+
+    private IEnumerable<string> ListGapsOfCheck(List<ServiceRow> rows)
+    {
+        var scope = new CheckScope(wanted.Name, rows, _answers);
+        var remedy = cluster.Members.Inventory is null ? "" : ": start it, or retire it with `weir cluster forget`";
+        foreach (var absence in _roster.Nodes.Where(scope.Lacks).Select(node => node.Absence!))
+            yield return absence.Describe() + (absence.IsUnexpected ? "" : $", and may run these services{remedy}");
+        foreach (var node in _answers)
+        {
+            foreach (var kind in scope.ListUnchecked(node.Report))
+                yield return $"node {node.Host} cannot check {PlatformRow.GetName(kind)}";
+        }
     }
 
     private IEnumerable<PlatformRow> ListPlatforms()

@@ -39,6 +39,12 @@ internal sealed record ServiceRow(string Name)
     /// <summary>The newest first. Only those of the last hour, unless the service was requested.</summary>
     public IReadOnlyList<DeployRow>? Deploys { get; init; }
 
+    /// <summary>The newest first. Only if the service was requested.</summary>
+    public IReadOnlyList<EventRow>? Events { get; init; }
+
+    /// <summary>Set if its last one-off run on a host has failed. That is no trouble.</summary>
+    public EventRow? FailedRun { get; init; }
+
     /// <summary>The engine's word for its containers. Without any: logging, quiet or unknown.</summary>
     public string State { get; init; } = "";
 
@@ -94,6 +100,10 @@ internal sealed record ServiceRow(string Name)
 internal sealed record DeployRow(
     long FirstMs, long LastMs, string FromImage, string ToImage, string Change, int HostCount,
     IReadOnlyList<string> Hosts);
+
+/// <param name="Kind">crash, out_of_memory, restart or failed_run.</param>
+/// <param name="AtMs">Since the epoch.</param>
+internal sealed record EventRow(string Kind, long AtMs, string Host, string Instance, string ExitCode);
 
 /// <summary>A finding of the host checks about containers.</summary>
 /// <param name="Service">By the labels of the engine, which the lines need not share.</param>

@@ -43,6 +43,17 @@ internal sealed class ServiceIndex
         }
     }
 
+    /// <summary>The lines of a run that was removed stay in its project.</summary>
+    public void AddRuns(List<ServiceEvent> events)
+    {
+        foreach (var run in events.Where(known => known.IsLastRun && known.Project.Length > 0))
+        {
+            _projectOfContainer.TryAdd(run.Instance, run.Project);
+            var projects = GetProjects(run.Service);
+            if (projects.Count == 0) projects.Add(run.Project);
+        }
+    }
+
     public string GetProject(InstancePart container) => _projectOfContainer[container.Name];
 
     public string GetProject(ServiceOrigin origin)

@@ -3,6 +3,7 @@ using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Status;
 using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Text;
 
@@ -13,6 +14,15 @@ internal sealed class ServicePrinter(Screen screen)
 {
     /// <summary>The tenant to which the list is limited; "" for all.</summary>
     public string Tenant { get; init; } = "";
+
+    public static string DescribePlatforms(IReadOnlyList<PlatformRow> platforms)
+    {
+        var seen = platforms.Where(platform => platform.CheckedCount > 0)
+            .Select(platform => $"{platform.Name} on {Amount.Of(platform.CheckedCount, "node")}");
+        var unseen = platforms.Where(platform => platform.UncheckedHosts.Count > 0).Select(platform =>
+            $" Not checked: {platform.Name} on {PathGroups.Abbreviate([.. platform.UncheckedHosts])}.");
+        return $"Platforms checked: {string.Join(", ", seen.DefaultIfEmpty("none"))}.{string.Concat(unseen)}";
+    }
 
     public void PrintNames(IEnumerable<ServiceRow> services)
     {
@@ -72,6 +82,7 @@ internal sealed class ServicePrinter(Screen screen)
     private void PrintDetails(ServiceRow service)
     {
         screen.WriteWrapped(DescribeState(service), service.Trouble.Length > 0 ? Tone.Bad : Tone.Heading);
+        PrintFailedRun(service.FailedRun);
         foreach (var finding in service.Findings)
         {
             screen.WriteLine();
@@ -101,6 +112,7 @@ internal sealed class ServicePrinter(Screen screen)
         ServiceTrouble.Crashing => $"{service.GetId()} keeps crashing.",
         ServiceTrouble.Crashed when UnitNames.IsService(service.Name) => $"{service.GetId()} has crashed.",
         ServiceTrouble.Crashed => $"A container of {service.GetId()} has crashed.",
+        ServiceTrouble.Ended => $"A container of {service.GetId()} has ended by itself.",
         ServiceTrouble.OutOfMemory => $"{service.GetId()} has run out of memory.",
         ServiceTrouble.NotBack => $"{service.GetId()} has not come back.",
         ServiceTrouble.FailedToStart => $"A container of {service.GetId()} failed to start.",
@@ -147,7 +159,7 @@ internal sealed class ServicePrinter(Screen screen)
             Cell[] cells =
             [
                 row.Project?.Length > 0 ? row.Project : "-", showsProjects ? row.Name : row.GetId(),
-                new Cell(FormatState(row), row.Trouble.Length > 0 ? Tone.Bad : Tone.Plain),
+                CreateStateCell(row),
                 hidesHosts ? "" : Readable.Count(row.HostCount), FormatNumber(row.LinesPerMinute),
                 row.BytesPerDay is { } bytes ? Readable.Bytes(bytes) : Readable.Unknown,
                 new Cell(FormatNumber(row.Errors, row.HasMoreErrors), row.Errors > 0 ? Tone.Warning : Tone.Plain),
@@ -157,6 +169,24 @@ internal sealed class ServicePrinter(Screen screen)
         }
 
         table.Print(screen);
+    }
+
+    private void PrintFailedRun(EventRow? run)
+    {
+        if (run is null) return;
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(run.AtMs);
+        screen.WriteWrapped(
+            $"Its last run failed with exit code {run.ExitCode}: {run.Instance} on {run.Host}, at {time:u}.",
+            Tone.Warning);
+    }
+
+    /// <summary>Scripts rely on the piped words, so only a terminal gets the exit of a failed run.</summary>
+    private Cell CreateStateCell(ServiceRow row)
+    {
+        if (row.Trouble.Length > 0) return new Cell(FormatState(row), Tone.Bad);
+        if (row.FailedRun is null || screen.Width is null) return new Cell(FormatState(row), Tone.Plain);
+        var failure = $"run failed ({row.FailedRun.ExitCode})";
+        return new Cell(row.RunningCount > 0 ? $"{FormatState(row)}, {failure}" : failure, Tone.Warning);
     }
 
     private void PrintDeploys(ServiceRow service)

@@ -49,11 +49,19 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         await Task.WhenAll(listing, wanted.OnlyNames ? Task.CompletedTask : _scans.RefreshAsync());
         var containers = await listing;
         index.AddContainers(containers);
+        List<ServiceEvent> events =
+            wanted.Tenants.Count > 0 ? [] : [.. ListPlatforms().SelectMany(platform => platform.ListEvents())];
+        index.AddRuns(events);
 
         var parts = new Parts(index, _meter.Read(IsOfTenant, index.GetProject));
         foreach (var origin in origins) parts.GetOrAdd(origin);
         foreach (var container in containers) parts.GetOrAdd(container).Containers.Add(container);
-        if (wanted.Tenants.Count == 0) AddDeploys(parts, wanted);
+        if (wanted.Tenants.Count == 0)
+        {
+            AddDeploys(parts, wanted);
+            AddEvents(parts, events, wanted);
+        }
+
         if (!wanted.OnlyNames)
         {
             AddErrors(parts, stored);
@@ -71,6 +79,9 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         bool IsOfTenant(string destination, string tenant) =>
             IsWanted(wanted, destinations.GetValueOrDefault(destination)?.TenantOf(tenant) ?? tenant);
     }
+
+    /// <summary>Any thread.</summary>
+    public List<ServiceOrigin> ListOrigins() => _meter.ListOrigins((_, _) => true);
 
     public static bool IsWanted(ListServices wanted, string tenant) =>
         wanted.Tenants.Count == 0 || wanted.Tenants.Contains(tenant);
@@ -130,6 +141,22 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         }
     }
 
+    private void AddEvents(Parts parts, List<ServiceEvent> events, ListServices wanted)
+    {
+        // A run of Compose that has failed may have left neither a container nor a line.
+        var from = (time.GetUtcNow() - ServiceLimits.ListedFor).ToUnixTimeMilliseconds();
+        var lastRuns = events.FindAll(known => known.IsLastRun);
+        foreach (var run in lastRuns.Where(run => run.Project.Length > 0))
+        {
+            var isWanted = run.At > from || ServiceSelection.HasName(wanted.Name, run.Service);
+            var hasRow = parts.All.SelectMany(part => part.Containers)
+                .Any(instance => instance.Project == run.Project && instance.Owner == run.Service);
+            if (isWanted && !hasRow) parts.GetOrAdd(new ServiceKey(run.Project, run.Service));
+        }
+
+        EventRows.AddTo(parts.All, wanted.Name.Length > 0 && !wanted.OnlyNames ? events : lastRuns);
+    }
+
     private void AddErrors(Parts parts, List<TenantService> stored)
     {
         // A store that no longer gets all lines must give no all-clear.
@@ -175,7 +202,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         public ServicePart GetOrAdd(InstancePart container) =>
             GetOrAdd(new ServiceKey(index.GetProject(container), index.GetName(container)));
 
-        private ServicePart GetOrAdd(ServiceKey key) => _parts.TryGetValue(key, out var part)
+        public ServicePart GetOrAdd(ServiceKey key) => _parts.TryGetValue(key, out var part)
             ? part : _parts[key] = new ServicePart { Project = key.Scope, Name = key.Name };
     }
 }

@@ -39,7 +39,6 @@ internal static class ServiceRows
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
-        var isNamed = wanted.Length > 0 && best != NameMatch.Project;
         var rows = new List<ServiceRow>();
         foreach (var namesakes in shares.GroupBy(share => share.Part.Name))
         {
@@ -47,6 +46,8 @@ internal static class ServiceRows
             foreach (var project in projects.Where(project => wanted.Length == 0 || project.Any(IsSelected)))
             {
                 List<Share> own = [.. project];
+                var isNamed = wanted.Length > 0 && own.Exists(share =>
+                    ServiceSelection.Match(wanted, share.Part) is not (NameMatch.Project or NameMatch.None));
                 var row = showsDetails ? CreateDetailed(namesakes.Key, own, isNamed) : Create(namesakes.Key, own);
                 rows.Add(Identify(row with { Project = project.Key }, own, hasNamesake: projects.Count > 1));
             }
@@ -54,7 +55,8 @@ internal static class ServiceRows
 
         return Sort(rows);
 
-        bool IsSelected(Share share) => best != NameMatch.None && ServiceSelection.Match(wanted, share.Part) == best;
+        bool IsSelected(Share share) => (isCheck && ServiceSelection.IsServiceOrProject(wanted, share.Part))
+            || (best != NameMatch.None && ServiceSelection.Match(wanted, share.Part) == best);
     }
 
     public static long[] AddUp(IEnumerable<IList<long>> trends)
@@ -129,6 +131,7 @@ internal static class ServiceRows
 
     private static ServiceRow CreateDetailed(string name, List<Share> shares, bool isNamed) => Create(name, shares) with
     {
+        Events = EventRows.Merge(ListEvents(shares)),
         ByHost = Sort(SelectHosts(shares).GroupBy(share => share.Host).Select(host => Create(host.Key, [.. host]))),
         Containers =
         [
@@ -137,6 +140,9 @@ internal static class ServiceRows
                 .ThenBy(row => $"{row.Host} {row.Name}", StringComparer.Ordinal).Take(ServiceLimits.RowsMax),
         ],
     };
+
+    private static IEnumerable<(string Host, ServiceEvent Event)> ListEvents(List<Share> shares) =>
+        shares.SelectMany(share => share.Part.Events, (share, known) => (share.Host, known));
 
     private static List<Share> SelectHosts(List<Share> shares) =>
         shares.TrueForAll(share => share.IsOnlyStored) ? shares : shares.FindAll(share => !share.IsOnlyStored);
@@ -175,6 +181,7 @@ internal static class ServiceRows
             LastLineAgeSeconds = parts.Min(part => ToSeconds(part.HasLastLineAgeMs, part.LastLineAgeMs)),
             LineTrend = AddUp(parts.Select(part => part.Lines)),
             Deploys = Rollouts.Merge(shares.SelectMany(share => share.Part.Deploys, (share, own) => (share.Host, own))),
+            FailedRun = EventRows.Merge(ListEvents(shares).Where(known => known.Event.IsLastRun)).FirstOrDefault(),
             Findings = [.. findings.Take(ServiceLimits.NamesMax)],
         });
     }

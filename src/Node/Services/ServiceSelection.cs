@@ -26,6 +26,11 @@ internal static class ServiceSelection
         return container.Aliases.Contains(wanted) ? NameMatch.Alias : NameMatch.None;
     }
 
+    /// <summary>A check of a name that is both a service and a project covers both.</summary>
+    public static bool IsServiceOrProject(string wanted, ServicePart part) =>
+        part.Containers.Any(instance => part.Project == wanted || instance.Project == wanted
+            || (instance.Owner == wanted && !instance.IsJudgedByName));
+
     /// <summary>Whether that is its name in any project.</summary>
     public static bool HasName(string wanted, string service) =>
         service == wanted || service == wanted.Split('/', 2)[^1];

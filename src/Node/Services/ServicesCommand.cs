@@ -76,6 +76,9 @@ internal sealed class ServicesCommand
         var notes = client.Screen.Width is null ? client.Screen with { Output = client.Errors } : client.Screen;
         var scope = tenant.Length > 0 ? $" of tenant {tenant}" : "";
         if (isUnknown) notes.WriteWrapped($"weir: no service{scope} is named {name}: {Suggest(name, client.Screen)}");
+        var hasReader = client.Screen.Width is not null || isCheck;
+        if (hasReader && !isQuiet && !parsed.GetValue(_json) && tenant.Length == 0 && list.Platforms is not null)
+            notes.WriteWrapped(ServicePrinter.DescribePlatforms(list.Platforms));
         foreach (var note in list.Notes) notes.WriteWrapped(note);
         foreach (var missing in list.Missing) notes.WriteWrapped($"The list is partial: {missing}", Tone.Warning);
         if (check is not null) return check.ExitCode;

@@ -90,11 +90,14 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         var cluster = new ClusterPart(
             identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(ties),
             searches, IsPromtail) { Exits = new UncleanExits(Spool.Directory, Log, time) };
+        var services = CreateReporter(spool, delivery, search.Coverage, () => alerts);
         await using var alerting = alerts = Ties.IsTrial ? null : new AlertService(
             new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff)
-                { Traces = FollowContainers(delivery, search.Coverage, isWriter: links.HasSingleton is not null) },
-            Ties.Machine);
-        CreateReporter(spool, delivery, search.Coverage, alerts).AddTo(cluster.Service);
+            {
+                Traces = FollowContainers(delivery, search.Coverage, isWriter: links.HasSingleton is not null),
+                ListOrigins = services.ListOrigins,
+            }, Ties.Machine);
+        services.AddTo(cluster.Service);
         ties = ServedPath is null ? ties : ties with
         {
             Links = links,
@@ -147,8 +150,11 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         };
 
     private ServiceReporter CreateReporter(
-        SqliteSpool spool, NodeDelivery delivery, StoreCoverage? coverage, AlertService? alerts) =>
-        new(spool, delivery, Store, Time) { Coverage = coverage, ListPlatforms = () => alerts?.Hosts.Platforms ?? [] };
+        SqliteSpool spool, NodeDelivery delivery, StoreCoverage? coverage, Func<AlertService?> getAlerts) =>
+        new(spool, delivery, Store, Time)
+        {
+            Coverage = coverage, ListPlatforms = () => getAlerts()?.Hosts.Platforms ?? [],
+        };
 
     private StoreSearch? OpenStore() => Store is null ? null : new StoreSearch(Store, Labels);
 

@@ -59,6 +59,32 @@ public sealed class ProjectTests
         Assert.Equal(name, Assert.Single(rows).Name);
     }
 
+    [Theory]
+    [InlineData("blog", "blog blog/db")]
+    [InlineData("blog/blog", "blog")]
+    [InlineData("api", "api")]
+    public void A_check_covers_both_the_service_and_the_project_of_a_name(string wanted, string ids) =>
+        Assert.Equal(ids, string.Join(' ', List(wanted, isCheck: true).Select(row => row.Id)));
+
+    [Fact]
+    public void A_failed_run_shows_in_the_row_and_the_details_and_is_no_trouble()
+    {
+        var report = new ServiceReport { HasProjects = true, Services = { Create("shop", "db"), Create("x", "db") } };
+        var run = new ServiceEvent
+        {
+            Kind = ServiceEventKind.FailedRun, Project = "shop", Service = "db", At = 1, ExitCode = "23",
+            IsLastRun = true,
+        };
+
+        EventRows.AddTo(report.Services, [run]);
+        var list = new ServiceList(ServiceRows.Merge([new("web-1", report)], [], showsDetails: true), 0, [], []);
+
+        Assert.Equal([("23", ""), (null, "")], list.Services.Select(row => (row.FailedRun?.ExitCode, row.Trouble)));
+        Assert.Matches(@"\b23\b", Print(100, printer => printer.PrintList(list)));
+        Assert.Matches(@"\b23\b", Print(null, printer => printer.Print(list, "db")));
+        Assert.DoesNotMatch(@"\b23\b", Print(null, printer => printer.PrintList(list)));
+    }
+
     [Fact]
     public void An_older_node_and_a_central_store_join_the_row_of_a_project()
     {
@@ -105,7 +131,7 @@ public sealed class ProjectTests
         return $"{output}";
     }
 
-    private static List<ServiceRow> List(string wanted)
+    private static List<ServiceRow> List(string wanted, bool isCheck = false)
     {
         string[] runs = ["zen_wu", "shop-api-run-0123456789ab", "nightly_backup"];
         List<ServicePart> parts =
@@ -116,7 +142,7 @@ public sealed class ProjectTests
         ];
         var report = new ServiceReport { HasProjects = true };
         report.Services.Add(ServiceSelection.SelectCandidates(wanted, parts));
-        return ServiceRows.Merge([new("web-1", report)], [], showsDetails: wanted.Length > 0, wanted);
+        return ServiceRows.Merge([new("web-1", report)], [], showsDetails: wanted.Length > 0, wanted, isCheck);
     }
 
     private static ServicePart Create(string project, string name) => new()

@@ -1,3 +1,4 @@
+using Weir.Node.Docker;
 using Weir.Node.HostChecks.Containers;
 using Weir.Node.Services;
 using Weir.Node.Tests.HostChecks;
@@ -34,6 +35,43 @@ public sealed class ServiceCheckTests
     public void The_current_containers_decide(
         string steps, int exitCode, string policy = "no", string labels = Compose) =>
         Assert.Equal(exitCode, ServiceCheck.Decide(Play(steps, policy, labels), isNamed: false).ExitCode);
+
+    /// <summary>Another service runs throughout, and Weir restarts after each step.</summary>
+    [Theory]
+    [InlineData("start stop destroy start=2 die=0", 1)]
+    [InlineData("start stop destroy start=2 die=0 destroy start=3 900 die=0 60", 1)]
+    [InlineData("start off stop destroy start=2 die=0 on", 1)]
+    [InlineData("start stop destroy off start=2 die=0 forget on", 2)]
+    [InlineData("start stop destroy start=2 stop", 0)]
+    [InlineData("start die=0 start stop destroy start=2 die=0", 0)]
+    [InlineData("start 900 die=0 11 start stop start die=0", 0)]
+    [InlineData("next:create start stop start die=0 next:start", 0)]
+    [InlineData("start stop destroy 601 start die=0", 0)]
+    [InlineData("start die=1 prune 3599", 1)]
+    [InlineData("start b:start die=1 prune", 1)]
+    [InlineData("start stop start die=0 prune", 1)]
+    [InlineData("start stop destroy create=2 prune", 2)]
+    [InlineData("start die=1 prune 3601", 0)]
+    [InlineData("start die=1 prune start", 0)]
+    [InlineData("start die=0 prune", 0)]
+    [InlineData("start stop=137 prune", 0)]
+    [InlineData("start die=1 destroy 599", 2)]
+    [InlineData("start die=1 destroy 601", 0)]
+    [InlineData("start b:start die=1 destroy", 0)]
+    [InlineData("start cut 61 destroy", 0)]
+    public void The_expected_services_decide(string steps, int exitCode) => Assert.All(
+        ContainerLivesTests.Play($"web:start {steps}"),
+        life => Assert.Equal(exitCode, ServiceCheck.Decide(List(life), isNamed: true).ExitCode));
+
+    [Fact]
+    public void A_long_start_error_keeps_its_cause()
+    {
+        var state = new InspectedState("created", false, 0, null, null, $"mount {new string('x', 400)}: no such file");
+
+        var cause = ContainerConditions.GetCause(new ContainerDetails(default, 0, null, state, null));
+
+        Assert.Matches("^mount .{0,230}: no such file$", cause);
+    }
 
     [Theory]
     [InlineData("Up 2 seconds (healthy)", "Up")]
@@ -80,7 +118,12 @@ public sealed class ServiceCheckTests
     {
         var life = new SimulatedLife(labels, policy);
         foreach (var step in steps.Split(' ')) life.Play(step);
-        var containers = new ContainerListing(life.List(), life.Record, life.Now, isPodman: labels.EndsWith('='));
+        return List(life, isPodman: labels.EndsWith('='));
+    }
+
+    internal static ServiceList List(SimulatedLife life, bool isPodman = false)
+    {
+        var containers = new ContainerListing(life.List(), life.Record.Clone(), life.Now, isPodman);
         var part = new ServicePart { Name = "db", Containers = { containers.Complete() } };
         var report = new ServiceReport { HasProjects = true, Services = { part } };
         return new ServiceList(ServiceRows.Merge([new("web-1", report)], [], showsDetails: true), 0, [], []);

@@ -92,6 +92,21 @@ public sealed class RosterTests
         Assert.Equal(["alive", "older"], fleet.Asked.Distinct().Order());
     }
 
+    [Theory]
+    [InlineData(false, "olderstopped")]
+    [InlineData(true, "olderstopped unknown lostwriter")]
+    public async Task A_deploy_check_lacks_the_nodes_that_may_run_its_service(bool isRestarted, string unknown)
+    {
+        await using var before = await RosterFleet.StartAsync();
+        await using var after = isRestarted ? await before.RestartAsync() : null;
+
+        foreach (var node in "stopped missing stoppedwriter retired".Split(' '))
+        {
+            var answer = await AskAsync(after ?? before, $"/api/v1/services/status?check=true&name=of-{node}");
+            AssertNames($"{unknown} {node}".Split(' ').Except(["retired"]), Select(answer, "missing"));
+        }
+    }
+
     [Fact]
     public async Task Nodes_that_have_had_no_time_to_reconnect_are_not_listed_as_gone()
     {
