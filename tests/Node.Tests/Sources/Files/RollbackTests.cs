@@ -32,6 +32,7 @@ public sealed class RollbackTests : IAsyncLifetime
         if (restarts)
         {
             await Files.KillAsync();
+            Files.Timings = Files.Timings with { RenamedQuiet = TimeSpan.Zero };
             await Files.StartAsync(Log);
         }
 
@@ -41,6 +42,24 @@ public sealed class RollbackTests : IAsyncLifetime
         await Files.Receiver.UntilLineAsync("back");
 
         Assert.Equal(["back"], Files.Receiver.Texts.Skip(restarts ? 0 : 3));
+    }
+
+    [Fact]
+    public async Task A_link_that_moves_during_a_stop_loses_and_repeats_no_line()
+    {
+        await Files.StartAsync(Log);
+        await DeployAsync("1", isLink: true);
+        await DeployAsync("22", isLink: true);
+        await Files.KillAsync();
+
+        Files.Write(Log, "unread\n");
+        Switch("1", isLink: true);
+        Files.Write(Log, "back\n");
+        await Files.StartAsync(Log);
+        await Files.Receiver.UntilLineAsync("back");
+
+        Assert.Equal(["unread", "back"], Files.Receiver.Texts);
+        Assert.Equal(0, Files.Counter("weir_source_file_files_lost_total", Log));
     }
 
     [Fact]

@@ -139,7 +139,9 @@ internal sealed class FileRecovery(
             if (TryResumeAmong(siblings, known, isLatest)) return true;
         }
 
-        return isLatest && TryResume(siblings, known, FileVerdict.CutShort);
+        if (!isLatest) return false;
+        return TryResume(siblings, known, FileVerdict.CutShort)
+            || TryResume(OtherReleases.List(path.Name, path.FileSystem), known, FileVerdict.Same);
     }
 
     /// <summary>Resumes in the position's inode, or else in a copy.</summary>

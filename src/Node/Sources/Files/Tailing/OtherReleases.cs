@@ -1,0 +1,42 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
+using Weir.Node.Sources.Files.Reading;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Finds the files that a path may have named before a deploy moved a link in it. If <c>current</c> points at
+/// <c>releases/3</c>, those of <c>current/app.log</c> are <c>releases/*/app.log</c>.</summary>
+internal static class OtherReleases
+{
+    /// <summary>A folder with more names is no folder of releases, and would slow down the start.</summary>
+    private const int NamesMax = 256;
+
+    public static List<Sibling> List(string path, LogFileSystem fileSystem)
+    {
+        var files = new List<Sibling>();
+        for (var link = Path.GetDirectoryName(path); link is not null; link = Path.GetDirectoryName(link))
+        {
+            foreach (var release in ListBesideTarget(link, fileSystem))
+            {
+                var name = release + path[link.Length..];
+                if (fileSystem.TryStat(name, out var facts, out _)) files.Add(new Sibling(name, facts));
+            }
+        }
+
+        return files;
+    }
+
+    private static string[] ListBesideTarget(string link, LogFileSystem fileSystem)
+    {
+        try
+        {
+            var releases = Path.GetDirectoryName(SymbolicLink.FindTarget(link));
+            var names = releases is null ? [] : fileSystem.List(releases);
+            return names.Length <= NamesMax ? names : [];
+        }
+        catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+        {
+            return []; // the file then counts as missing
+        }
+    }
+}
