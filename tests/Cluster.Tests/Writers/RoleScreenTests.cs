@@ -53,7 +53,8 @@ public sealed class RoleScreenTests(ITestOutputHelper output)
             await Expect(link).ToHaveAttributeAsync("aria-current", "page");
             await Expect(page.Locator("main .waiting")).ToHaveCountAsync(0);
 
-            var isClosed = closed.Contains((await link.InnerTextAsync()).Trim());
+            var title = await link.InnerTextAsync();
+            var isClosed = closed.Contains(title.Trim());
             await Expect(page.Locator("main .failure")).ToHaveCountAsync(isClosed ? 1 : 0);
             await Expect(page.Locator("main h1")).ToHaveCountAsync(isClosed ? 0 : 1);
             await Expect(page.Locator(".locked")).ToHaveCountAsync(0);
