@@ -52,6 +52,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         SpoolParts Open(FileStream gate)
         {
             var files = ListFiles();
+            if (files.Count == 0 && !File.Exists(_databasePath)) SpoolDefaults.RecordNew(options.Directory);
             var database = Hold(OpenDatabase(SaltOf(files), out var isNew));
             var reserve = database.Reserve(_databasePath);
             var salt = (uint)database.Number("SELECT salt FROM spool");

@@ -1,4 +1,7 @@
 using Weir.Node.Features;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Spool;
+using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Enriching;
 using Weir.Routing.Pipeline.Process;
 using Weir.Routing.Pipeline.Relabeling;
@@ -14,9 +17,16 @@ internal sealed class ProcessingFeature : Feature
     {
         ["loki.enrich"] = host => new EnrichComponent(host),
         ["loki.process"] = host => new ProcessComponent(
-            host, new StageProcess(File.ReadAllBytes, Environment.GetEnvironmentVariable)),
+            host, new StageProcess(File.ReadAllBytes, Environment.GetEnvironmentVariable)
+            {
+                GetFileVersion = GetFileVersion,
+                IsUpgraded = !string.IsNullOrEmpty(node.StoragePath) && SpoolDefaults.IsUpgraded(node.StoragePath),
+            }),
         ["loki.relabel"] = host => new LokiRelabelComponent(host),
         ["loki.secretfilter"] = host => new SecretFilterComponent(
-            host, File.ReadAllBytes, new Random(Random.Shared.Next())),
+            host, File.ReadAllBytes, new Random(Random.Shared.Next())) { GetFileVersion = GetFileVersion },
     };
+
+    private static FileVersion GetFileVersion(string path) => FileFacts.TryRead(path, out var facts, out _)
+        ? new FileVersion(facts.Identity.GetHashCode(), facts.Size, facts.Changed) : default;
 }

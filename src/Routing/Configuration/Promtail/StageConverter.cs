@@ -112,6 +112,8 @@ internal static class StageConverter
         var (target, fields) = StageFields.All[name];
         var block = parent.Add("stage." + target);
         section.CopyAll(fields, block);
+        // Promtail's stage sets labels by itself, and Alloy's does not.
+        if (name == "geoip" && !block.Has("set_labels")) block.Set("set_labels", Literal.Text("auto"));
         if (name == "drop" && block.Has("value") && block.Has("expression"))
             section.Diagnostics.Error(section.Place, "drop has both a value and an expression", "remove one of them");
         if (name == "tenant" && new[] { "label", "source", "value" }.Count(block.Has) != 1)

@@ -63,7 +63,7 @@ internal static class StageFields
                 new("drop_counter_reason", Text) { Default = "sampling_stage" },
             ]),
             ["geoip"] = ("geoip",
-                [new("db", Text) { IsRequired = true }, NeededSource, new("db_type", Text)]),
+                [new("db", Text) { IsRequired = true }, NeededSource, new("db_type", Text), new("set_labels", Text)]),
             ["eventlogmessage"] = ("eventlogmessage",
             [
                 new("source", Text) { Default = "message" }, new("overwrite_existing", Flag) { Default = "false" },

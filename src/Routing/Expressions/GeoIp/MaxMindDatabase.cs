@@ -105,6 +105,24 @@ public sealed class MaxMindDatabase
         return Data.TryRead(ref at, out record);
     }
 
+    /// <summary>Whether every branch of the tree leads to a node or to a map. Reads the whole tree.</summary>
+    internal bool IsConsistent()
+    {
+        for (var node = 0u; node < _nodes; node++)
+            if (!IsValidBranch(Child(node, 0)) || !IsValidBranch(Child(node, 1))) return false;
+        return true;
+    }
+
+    private bool IsValidBranch(uint target)
+    {
+        // No branch leads back to the root, but the unwritten part of a preallocated file does.
+        if (target <= _nodes) return target > 0;
+        var place = (long)target - _nodes - SeparatorBytes;
+        if (place < 0 || place >= Data.Bytes.Length) return false;
+        var at = (int)place;
+        return Data.TryRead(ref at, out var record) && record.Kind == MaxMindKind.Map;
+    }
+
     /// <summary>The record of a node that an address goes to by its next bit.</summary>
     private uint Child(uint node, int side)
     {

@@ -35,6 +35,26 @@ internal static class ComponentFaults
         Remedy = "renew the certificate[[{is_inline:unless}; Weir loads the new files without a reload]]",
     };
 
+    public static readonly FaultKind FileStale = new("component.file_stale", FaultLevel.Warning)
+    {
+        Meaning = "The database of `stage.geoip` or the rule file of `loki.secretfilter` has become unreadable or "
+            + "invalid. Its last valid version stays in use until Weir stops.",
+        Cause = "the last valid version of a file is still used: {error}",
+        Remedy = "fix {subject} before Weir restarts, then run `weir reload`",
+    };
+
+    public static readonly FaultKind GeoIpLabelsOff = new("component.geoip_labels_off", FaultLevel.Note)
+    {
+        Meaning = "Promtail's `geoip` stage sets labels by itself. On storage from 0.8.0 or earlier, Weir does so only "
+            + "on request, because these labels multiply streams.",
+        Cause = "the geoip stage does not set Promtail's geoip_* labels, because this storage is from Weir 0.8.0 or "
+            + "earlier, and they would multiply its streams",
+        Remedy = "to get the labels, write `set_labels = \"always\"` in the stage; to keep the streams and end this "
+            + "note, write `set_labels = \"never\"`",
+        PromtailRemedy = "to get the labels, add `set_labels: always` to the stage; to keep the streams and end this "
+            + "note, add `set_labels: never`",
+    };
+
     public static readonly FaultKind Unclassified = new("component.unclassified", FaultLevel.Error)
     {
         Meaning = "A problem that was reported as text without a code, as nodes of 0.3.0 and earlier do. It is a "

@@ -1,5 +1,7 @@
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Expressions.GeoIp;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Stages;
@@ -20,12 +22,17 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     private ProcessOptions? _options;
     private CompiledPipeline? _pipeline;
     private IReadOnlyList<ILogsReceiver> _receivers = [];
+    private volatile GeoIpDatabases? _databases;
+    private volatile IReadOnlyList<Fault> _notes = [];
 
     /// <summary>Lines as they come in.</summary>
     public LineSampler Incoming { get; } = new();
 
     /// <summary>A plan seeds it, so that an unchanged <c>stage.sampling</c> keeps the same lines twice.</summary>
     internal Func<Random> CreateRandom { get; init; } = () => new Random();
+
+    private FileUpdates<MaxMindDatabase> Updates =>
+        field ??= new(Time, faults => Host.Report([.. faults, .. _notes], "arguments applied"));
 
     public ILogsInlet Open() => new ProcessInlet(
         () => Volatile.Read(ref _pipeline)!, new FanOut(() => Volatile.Read(ref _receivers)), Incoming, Time)
@@ -47,17 +54,24 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     {
         var events = new NodeEvents(Events.Log, new MetricRegistry());
         var allowed = isTrusted ? process : process with { Variable = _ => null };
-        var compiler = new StageCompiler(Id, Labels, events, new Random(), Time, allowed);
+        var compiler = new StageCompiler(Id, Labels, events, new Random(), Time, allowed)
+        {
+            Databases = new GeoIpDatabases(allowed, _databases),
+        };
         return StageTrace.Run(
             stages ?? Volatile.Read(ref _options)!.Stages, entry, compiler, Time, UnixNanoseconds.Of(Time.GetUtcNow()));
     }
 
-    public override void Reloaded() => _downstream = ListDownstream(Volatile.Read(ref _receivers));
+    public override void Reloaded()
+    {
+        _downstream = ListDownstream(Volatile.Read(ref _receivers));
+        Updates.Reload();
+    }
 
     public override Task RunAsync(CancellationToken cancel)
     {
         Reloaded();
-        return base.RunAsync(cancel);
+        return Updates.RunAsync(cancel);
     }
 
     public override async ValueTask DisposeAsync()
@@ -72,7 +86,10 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     {
         if (_options is null || !OptionEquality.AreEqual(_options.Stages, options.Stages))
         {
-            var compiler = new StageCompiler(Id, Labels, Events, CreateRandom(), Time, process);
+            var compiler = new StageCompiler(Id, Labels, Events, CreateRandom(), Time, process)
+            {
+                Databases = new GeoIpDatabases(process, _databases),
+            };
             var before = _pipeline;
             var pipeline = CompiledPipeline.Compile(options.Stages, compiler);
             var isKept = !_downstream.Except(ListDownstream(options.ForwardTo), ReferenceEqualityComparer.Instance)
@@ -80,12 +97,21 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
             pipeline.DownstreamVersion = (before?.DownstreamVersion ?? 0) + (isKept ? 0 : 1);
             Volatile.Write(ref _pipeline, pipeline);
             before?.Dispose();
+            FollowDatabases(compiler);
         }
 
         Volatile.Write(ref _options, options);
         Volatile.Write(ref _receivers, options.ForwardTo);
         Host.Export(new ProcessExports { Receiver = this });
         return ValueTask.CompletedTask;
+    }
+
+    private void FollowDatabases(StageCompiler compiler)
+    {
+        compiler.Databases.ReleaseUnused();
+        _databases = compiler.Databases;
+        _notes = [.. compiler.Notes.Distinct()];
+        Updates.Follow(compiler.Databases.Files);
     }
 
     /// <summary>The arguments of the components that lines pass between these receivers and the destinations. The

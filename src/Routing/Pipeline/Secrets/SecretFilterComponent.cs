@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Secrets;
@@ -14,7 +15,8 @@ public sealed record SecretFilterOptions : IValidated
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>File with rules in the format of Gitleaks. When it is empty, the built-in rules are used.</summary>
+    /// <summary>File with rules in the format of Gitleaks. When it is empty, the built-in rules are used. Weir loads a
+    /// changed file within 20 seconds, and at a reload.</summary>
     [Argument("gitleaks_config")]
     public string GitleaksConfig { get; init; } = "";
 
@@ -76,6 +78,12 @@ public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte
 {
     private SecretFilterSetting? _setting;
     private IReadOnlyList<ILogsReceiver> _receivers = [];
+    private volatile RuleSource? _source;
+
+    /// <summary>By default, files never change.</summary>
+    internal Func<string, FileVersion> GetFileVersion { get; init; } = _ => default;
+
+    private FileUpdates<SecretFinder> Updates => field ??= new(Time, Publish);
 
     public ILogsInlet Open()
     {
@@ -90,15 +98,27 @@ public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte
 
     int ILogsReceiver.GetLinesMax() => FanOut.GetLinesMax(Volatile.Read(ref _receivers));
 
+    public override void Reloaded() => Updates.Reload();
+
+    public override Task RunAsync(CancellationToken cancel) => Updates.RunAsync(cancel);
+
     protected override ValueTask ApplyAsync(SecretFilterOptions options, CancellationToken cancel)
     {
-        var finder = options.GitleaksConfig.Length == 0
-            ? new SecretFinder(BuiltInRules.All, []) : Read(options.GitleaksConfig);
-        Volatile.Write(ref _setting, new SecretFilterSetting(options, finder, options.Placeholder));
+        var path = options.GitleaksConfig;
+        var file = path.Length == 0 ? null : new WatchedFile<SecretFinder>(path, GetFileVersion, _ => Read(path));
+        _source = new RuleSource(options, file);
+        Updates.Follow(file is null ? [] : [file]);
         Volatile.Write(ref _receivers, options.ForwardTo);
         Host.Export(new SecretFilterExports { Receiver = this });
-        Host.Report(HealthState.Healthy, $"{finder.Rules.Count} rules");
         return ValueTask.CompletedTask;
+    }
+
+    private void Publish(IReadOnlyList<Fault> faults)
+    {
+        var (options, file) = _source!;
+        var finder = file?.Value ?? new SecretFinder(BuiltInRules.All, []);
+        Volatile.Write(ref _setting, new SecretFilterSetting(options, finder, options.Placeholder));
+        Host.Report(faults, $"{finder.Rules.Count} rules");
     }
 
     private SecretFinder Read(string path)
@@ -116,6 +136,9 @@ public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte
             throw new ComponentException($"{path}: {wrong.Message}");
         }
     }
+
+    /// <param name="File">Null for the built-in rules.</param>
+    private sealed record RuleSource(SecretFilterOptions Options, WatchedFile<SecretFinder>? File);
 }
 
 /// <summary>What inlets follow, swapped whole.</summary>

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.GeoIp;
 using Weir.Routing.Expressions.Json;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -13,7 +14,7 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.geoip")]
 public sealed record GeoIpOptions : IStageOptions, IValidated
 {
-    /// <summary>Path of the database. It is read when the configuration is loaded.</summary>
+    /// <summary>Path of the database. Weir loads a changed file within 20 seconds, and at a reload.</summary>
     [Argument("db", Required = true)]
     public string Database { get; init; } = "";
 
@@ -31,6 +32,12 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
     [Argument("custom_lookups")]
     public IReadOnlyDictionary<string, string> CustomLookups { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Whether the stage also sets the labels that Promtail sets: <c>never</c>, <c>always</c>, or <c>auto</c>,
+    /// which sets them unless the storage is from Weir 0.8.0 or earlier. In a Promtail file, the default is
+    /// <c>auto</c>.</summary>
+    [Argument("set_labels")]
+    public string SetLabels { get; init; } = "never";
+
     public void Validate(OptionProblems problems)
     {
         if (Database.Length == 0) problems.Add("db", "is empty", "specify the path of a MaxMind database");
@@ -43,24 +50,29 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
 
         if (Kind is not ("" or "city" or "asn" or "country"))
             problems.Add("db_type", "must be \"city\", \"asn\" or \"country\"");
+        if (SetLabels is not ("never" or "always" or "auto"))
+            problems.Add("set_labels", "must be \"never\", \"always\" or \"auto\"");
         foreach (var (name, expression) in CustomLookups)
             JsonOptions.CheckExpression("custom_lookups", expression.Length == 0 ? name : expression, problems);
     }
 
     public Stage Compile(StageCompiler compiler)
     {
-        if (!MaxMindDatabase.TryOpen(compiler.ReadFile(Database), out var database, out var error))
-            throw new ComponentException($"stage.geoip: {Database}: {error}");
+        var database = compiler.Databases.Open(Database);
         var lookups = new List<(int Slot, JmesPath Path)>();
         foreach (var (name, expression) in CustomLookups.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
-            if (!JmesPath.TryCompile(expression.Length == 0 ? name : expression, out var path, out error))
+            if (!JmesPath.TryCompile(expression.Length == 0 ? name : expression, out var path, out var error))
                 throw new ComponentException($"stage.geoip: {error}");
             lookups.Add((compiler.Slots.Add(name), path));
         }
 
+        // Promtail has no db_type "country".
+        var isAutomatic = SetLabels == "auto" && Kind is "city" or "asn";
+        if (isAutomatic && compiler.IsUpgraded) compiler.Notes.Add(ComponentFaults.GeoIpLabelsOff.Create());
+        var setsLabels = SetLabels == "always" || (isAutomatic && !compiler.IsUpgraded);
         return new GeoIpStage(
-            compiler.Slots.Add(Source), database, [.. GeoIpField.Of(Kind, compiler.Slots)], [.. lookups],
+            compiler.Slots.Add(Source), database, [.. GeoIpField.Of(Kind, setsLabels, compiler)], [.. lookups],
             compiler.Failed("geoip", "not_an_address"));
     }
 }
@@ -68,9 +80,10 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
 /// <summary>One value that the stage takes from a record.</summary>
 /// <param name="Path">Names of maps, one in another; "" for an array's last member.</param>
 /// <param name="IsPlace">A coordinate: both are set when either is not zero.</param>
-internal sealed record GeoIpField(int Slot, byte[][] Path, bool IsPlace)
+/// <param name="Label">Null if the value is only extracted.</param>
+internal sealed record GeoIpField(int Slot, byte[][] Path, bool IsPlace, LabelTransitions? Label)
 {
-    public static IEnumerable<GeoIpField> Of(string kind, SlotTable slots)
+    public static IEnumerable<GeoIpField> Of(string kind, bool setsLabels, StageCompiler compiler)
     {
         (string Name, string Path)[] country =
         [
@@ -95,52 +108,58 @@ internal sealed record GeoIpField(int Slot, byte[][] Path, bool IsPlace)
             _ => [],
         };
         return fields.Select(field => new GeoIpField(
-            slots.Add("geoip_" + field.Name),
+            compiler.Slots.Add("geoip_" + field.Name),
             [.. field.Path.Split('.').Select(System.Text.Encoding.UTF8.GetBytes)],
-            field.Name.StartsWith("location_", StringComparison.Ordinal)));
+            field.Name.StartsWith("location_", StringComparison.Ordinal),
+            // Only Alloy knows the country's code.
+            setsLabels && field.Name != "country_code" ? compiler.Transitions("geoip_" + field.Name) : null));
     }
 }
 
 /// <summary>Unknown addresses, and texts that are not addresses, set nothing.</summary>
 internal sealed class GeoIpStage(
-    int source, MaxMindDatabase database, GeoIpField[] fields, (int Slot, JmesPath Path)[] lookups, Metric failed)
-    : Stage
+    int source, WatchedFile<MaxMindDatabase> file, GeoIpField[] fields, (int Slot, JmesPath Path)[] lookups,
+    Metric failed) : Stage
 {
     private const int NumberBytesMax = 20;
 
     public override void Apply(StageBatch batch)
     {
         Span<byte> address = stackalloc byte[IpAddressText.BytesMax];
+        var database = file.Value;
         var unreadable = 0;
         foreach (var entry in batch.Live)
         {
             var value = batch.Get(entry, source);
             if (!value.HasText) continue;
             if (!IpAddressText.TryParse(batch.Text(value), address, out var length)) unreadable++;
-            else if (database.TryFind(address[..length], out var record)) Extract(batch, entry, record);
+            else if (database.TryFind(address[..length], out var record)) Extract(database.Data, batch, entry, record);
         }
 
         if (unreadable > 0) failed.Add(unreadable);
     }
 
-    private void Extract(StageBatch batch, int entry, MaxMindValue record)
+    private void Extract(MaxMindData data, StageBatch batch, int entry, MaxMindValue record)
     {
-        var hasPlace = HasPlace(record);
+        var hasPlace = HasPlace(data, record);
         foreach (var field in fields)
         {
             if (field.IsPlace && !hasPlace) continue;
-            if (TryFind(record, field.Path, out var value)) Set(batch, entry, field, value);
+            if (!TryFind(data, record, field.Path, out var value)) continue;
+            if (!TrySet(data, batch, entry, field, value) || field.Label is null) continue;
+            ref var labels = ref batch.Lines[entry].Labels;
+            labels = field.Label.Apply(labels, batch.Text(batch.Get(entry, field.Slot)));
         }
 
-        if (lookups.Length > 0) Search(batch, entry, record);
+        if (lookups.Length > 0) Search(data, batch, entry, record);
     }
 
-    private bool HasPlace(MaxMindValue record)
+    private bool HasPlace(MaxMindData data, MaxMindValue record)
     {
         foreach (var field in fields)
         {
-            if (field.IsPlace && TryFind(record, field.Path, out var value)
-                && database.Data.TryReal(value, out var number) && number != 0)
+            if (field.IsPlace && TryFind(data, record, field.Path, out var value)
+                && data.TryReal(value, out var number) && number != 0)
             {
                 return true;
             }
@@ -149,14 +168,14 @@ internal sealed class GeoIpStage(
         return false;
     }
 
-    private bool TryFind(MaxMindValue record, byte[][] path, out MaxMindValue value)
+    private static bool TryFind(MaxMindData data, MaxMindValue record, byte[][] path, out MaxMindValue value)
     {
         value = record;
         foreach (var name in path)
         {
             var found = name.Length == 0
-                ? database.Data.TryLast(value, out var member)
-                : database.Data.TryMember(value, name, out member);
+                ? data.TryLast(value, out var member)
+                : data.TryMember(value, name, out member);
             if (!found) return false;
             value = member;
         }
@@ -164,18 +183,17 @@ internal sealed class GeoIpStage(
         return true;
     }
 
-    private void Set(StageBatch batch, int entry, GeoIpField field, MaxMindValue value)
+    private static bool TrySet(MaxMindData data, StageBatch batch, int entry, GeoIpField field, MaxMindValue value)
     {
-        var data = database.Data;
         if (value.Kind == MaxMindKind.Text)
         {
-            if (value.Size == 0) return;
+            if (value.Size == 0) return false;
             batch.Set(entry, field.Slot, ExtractedValue.Text(
                 batch.Lines.Append(data.Bytes.Slice(value.Start, value.Size)), value.Size));
         }
         else if (data.TryWhole(value, out var whole))
         {
-            if (whole == 0) return;
+            if (whole == 0) return false;
             Utf8Formatter.TryFormat(whole, batch.Lines.Reserve(NumberBytesMax).Span, out var length);
             batch.Set(entry, field.Slot,
                 new ExtractedValue(ExtractedKind.Number, batch.Lines.Advance(length), length));
@@ -186,14 +204,17 @@ internal sealed class GeoIpStage(
             batch.Set(entry, field.Slot,
                 new ExtractedValue(ExtractedKind.Number, batch.Lines.Advance(length), length));
         }
+        else return false;
+
+        return true;
     }
 
     /// <summary>Evaluates expressions over the record as JSON; one that fails or finds nothing sets nothing.</summary>
-    private void Search(StageBatch batch, int entry, MaxMindValue record)
+    private void Search(MaxMindData data, StageBatch batch, int entry, MaxMindValue record)
     {
         var json = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(json);
-        if (!MaxMindJson.TryWrite(database.Data, record, writer)) return;
+        if (!MaxMindJson.TryWrite(data, record, writer)) return;
         writer.Flush();
         var result = new ArrayBufferWriter<byte>();
         foreach (var (slot, path) in lookups)

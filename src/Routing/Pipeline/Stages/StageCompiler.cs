@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Templates;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -20,7 +21,14 @@ public delegate byte[] FileReader(string path);
 /// <summary>What stages may read of the process they run in.</summary>
 /// <param name="Files">By their paths.</param>
 /// <param name="Variable">A variable of the environment; null when it is not set.</param>
-public sealed record StageProcess(FileReader Files, Func<string, string?> Variable);
+public sealed record StageProcess(FileReader Files, Func<string, string?> Variable)
+{
+    /// <summary>By default, files never change.</summary>
+    internal Func<string, FileVersion> GetFileVersion { get; init; } = _ => default;
+
+    /// <summary>The node's storage is from 0.8.0 or earlier.</summary>
+    internal bool IsUpgraded { get; init; }
+}
 
 /// <summary>What stages are made with: slots for the names they mention, the label sets, metrics,
 /// randomness.</summary>
@@ -48,6 +56,13 @@ public sealed class StageCompiler(
 
     /// <summary>The compiled rate limits that apply backpressure.</summary>
     internal List<LimitStage> WaitingLimits { get; } = [];
+
+    internal bool IsUpgraded => process.IsUpgraded;
+
+    /// <summary>Notes about the compiled stages, for the status.</summary>
+    internal List<Fault> Notes { get; } = [];
+
+    internal GeoIpDatabases Databases { get; init; } = new(process, inUse: null);
 
     /// <summary>The time zone of the host.</summary>
     internal TimeZoneInfo LocalZone => time.LocalTimeZone;
@@ -83,7 +98,10 @@ public sealed class StageCompiler(
     public Metric Own(MetricFamily family) => family.With(component);
 
     /// <exception cref="ComponentException">It cannot be read.</exception>
-    public byte[] ReadFile(string path)
+    public byte[] ReadFile(string path) => ReadFile(process, path);
+
+    /// <inheritdoc cref="ReadFile(string)"/>
+    internal static byte[] ReadFile(StageProcess process, string path)
     {
         try
         {

@@ -60,7 +60,9 @@ public sealed class StageConversionTests
         "stage.pack { | labels = [\"a\"] | ingest_timestamp = false | }")]
     [InlineData("- sampling: {rate: 0.25}", "stage.sampling { | rate = 0.25 | }")]
     [InlineData("- geoip: {db: /g.mmdb, source: ip, db_type: city}",
-        "stage.geoip { | db = \"/g.mmdb\" | source = \"ip\" | db_type = \"city\" | }")]
+        "stage.geoip { | db = \"/g.mmdb\" | source = \"ip\" | db_type = \"city\" | set_labels = \"auto\" | }")]
+    [InlineData("- geoip: {db: /g.mmdb, source: ip, db_type: asn, set_labels: never}",
+        "stage.geoip { | db = \"/g.mmdb\" | source = \"ip\" | db_type = \"asn\" | set_labels = \"never\" | }")]
     [InlineData("- eventlogmessage:", "stage.eventlogmessage { }")]
     [InlineData("- eventlogmessage: {source: m, overwrite_existing: true}",
         "stage.eventlogmessage { | source = \"m\" | overwrite_existing = true | }")]

@@ -166,4 +166,26 @@ public sealed class SecretFilterTests
 
         public override long GetTimestamp() => Interlocked.Increment(ref _now);
     }
+
+    [Fact]
+    public async Task A_reload_applies_a_changed_rule_file_unless_it_is_invalid()
+    {
+        var rules = Rules;
+        var component = new SecretFilterComponent(_host, _ => Encoding.UTF8.GetBytes(rules), new Random(1))
+        {
+            GetFileVersion = _ => new FileVersion(0, rules.Length, 0),
+        };
+        var options = new SecretFilterOptions { ForwardTo = [_receiver], GitleaksConfig = "x", RedactPercent = 100 };
+        await component.ApplyAsync(options, default);
+        using var inlet = component.Open();
+
+        foreach (var content in (string[])[Rules, Rules.Replace("tok_", "ticket_"), "["])
+        {
+            rules = content;
+            component.Reloaded();
+            await inlet.SendAsync(Batch("ticket_abc"), default);
+        }
+
+        Assert.Equal(["ticket_abc", "ticket_REDACTED", "ticket_REDACTED"], _receiver.Lines);
+    }
 }

@@ -276,12 +276,13 @@ public sealed class StageArgumentTests
               source         = "ip"
               db_type        = "asn"
               custom_lookups = {x = "site"}
+              set_labels     = "always"
             }
             stage.labels { values = {x = "", asn = "geoip_autonomous_system_number"} }
             """);
         File.Delete(file);
 
-        Assert.Equal("asn=3320 x=north", rig.One("ip=10.1.2.3").Labels);
+        Assert.Equal("asn=3320 geoip_autonomous_system_number=3320 x=north", rig.One("ip=10.1.2.3").Labels);
     }
 
     [Theory]

@@ -1,0 +1,25 @@
+using Weir.Node.Spool;
+
+namespace Weir.Node.Tests.Spool;
+
+public sealed class SpoolDefaultsTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_spool_keeps_its_defaults_across_restarts_and_the_loss_of_its_index(bool isUpgraded)
+    {
+        await using var rig = new SpoolRig();
+        rig.Open();
+        await rig.CommitAsync(SpoolRig.Fragment(1));
+        if (isUpgraded) File.Delete(Path.Combine(rig.Directory, "defaults"));
+
+        await rig.ReopenAsync();
+        Assert.Equal(isUpgraded, SpoolDefaults.IsUpgraded(rig.Directory));
+
+        await rig.Spool.DisposeAsync();
+        foreach (var file in Directory.GetFiles(rig.Directory, "spool.db*")) File.Delete(file);
+        rig.Open();
+        Assert.Equal(isUpgraded, SpoolDefaults.IsUpgraded(rig.Directory));
+    }
+}
