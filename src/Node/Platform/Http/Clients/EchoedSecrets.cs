@@ -22,7 +22,8 @@ internal static partial class EchoedSecrets
         if (text.Length == 0 || response.RequestMessage is null) return text;
         var isDenied = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
         bool[]? hidden = null;
-        foreach (var (prefix, value) in ListHeaders(response.RequestMessage).Concat(ListParameters(query)))
+        var parameters = ListParameters(query).Concat(ListParameters(FindQueryInPath(response.RequestMessage)));
+        foreach (var (prefix, value) in ListHeaders(response.RequestMessage).Concat(parameters))
         {
             if (value.Length < LengthMin) continue;
             var needsName = !isDenied && OrdinaryWord().IsMatch(value);
@@ -38,6 +39,16 @@ internal static partial class EchoedSecrets
         foreach (var label in Label().EnumerateMatches(isDenied ? "" : text))
             hidden.AsSpan(label.Index, label.Length).Clear();
         return DisplayUrl.Replace(text, hidden);
+    }
+
+    /// <summary>Without its question mark, a query is part of the path, which the page for a 404 often repeats.
+    /// </summary>
+    private static string FindQueryInPath(HttpRequestMessage request)
+    {
+        var path = request.RequestUri is { IsAbsoluteUri: true } url ? url.AbsolutePath : "";
+        var sign = path.AsSpan().IndexOfAny("&;=");
+        if (sign < 0) return "";
+        return path[sign] == '=' ? path[sign..] : path[(sign + 1)..];
     }
 
     private static IEnumerable<int> FindWords(string text, string value)

@@ -26,4 +26,23 @@ public sealed class EchoedSecretsTests
 
         Assert.Equal(shown, answer.Detail);
     }
+
+    [Theory]
+    [InlineData("/push&token=Key-1234", "/push&token=***")]
+    [InlineData("/push;token=secret&sig=other", "/push;token=***&sig=***")]
+    [InlineData("/pushtoken=secret", "/pushtoken=***")]
+    [InlineData("/loki/api/v1/pusg", "/loki/api/v1/pusg")]
+    public async Task A_response_that_repeats_the_path_loses_a_query_in_it(string path, string shown)
+    {
+        await using var server = await LoopbackServer.StartAsync(async context =>
+        {
+            context.Response.StatusCode = 404;
+            await context.Response.WriteAsync($"Cannot POST {context.Request.Path}");
+        });
+        using var client = LokiPushClientTests.Client(new Uri(server.Url, path));
+
+        var answer = await client.PushAsync([new byte[1]], "", default);
+
+        Assert.Equal($"Cannot POST {shown}", answer.Detail);
+    }
 }
