@@ -33,7 +33,9 @@ public sealed partial class RemedySettingsTests
         scrape_configs:
           - job_name: a
             syslog: {listen_address: "127.0.0.1:1", idle_timeout: 1m, use_incoming_timestamp: true}
-            pipeline_stages: [{structured_metadata: {id: id}}]
+            pipeline_stages:
+              - structured_metadata: {id: id}
+              - geoip: {db: /city.mmdb, source: ip, db_type: city, set_labels: always}
           - job_name: k
             kubernetes_sd_configs: [{role: pod, api_server: "https://api"}, {role: pod, kubeconfig_file: /k}]
           - job_name: b
@@ -63,6 +65,7 @@ public sealed partial class RemedySettingsTests
         ["listener.too_many", "loki.source.syslog"],
         ["listener.", Listeners],
         ["source.", $"{Files} {Listeners} loki.source.journal loki.source.docker loki.source.kafka"],
+        ["component.geoip", "stage.geoip"],
         ["journal.", "loki.source.journal"],
         ["kafka.", "loki.source.kafka"],
         ["docker.", "loki.source.docker discovery.docker"],
@@ -93,7 +96,7 @@ public sealed partial class RemedySettingsTests
     [
         "", "loki.write", "loki.source.file", "loki.source.api", "loki.source.syslog", "loki.source.gelf",
         "loki.source.heroku", "loki.source.journal", "loki.source.docker", "loki.source.kafka", "discovery.docker",
-        "discovery.kubernetes",
+        "discovery.kubernetes", "stage.geoip",
     ];
 
     /// <summary>These need a setting or a feature that no Promtail file has.</summary>
