@@ -1,5 +1,4 @@
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;
 using Weir.Routing.Pipeline.Stages;
@@ -30,7 +29,7 @@ public sealed class GeoIpComponentTests
         await ApplyAsync(component, setLabels);
 
         Assert.Equal(hasLabel ? "{geoip_city_name=\"Oldtown\"}" : "{}", await SendAsync(component));
-        Assert.Equal(hasNote, _host.Codes.Contains(ComponentFaults.GeoIpLabelsOff.Code));
+        Assert.Equal(hasNote, _host.Codes.Contains("component.geoip_labels_off"));
     }
 
     [Theory]
@@ -46,7 +45,7 @@ public sealed class GeoIpComponentTests
         await ApplyAsync(component, "auto");
         component.Reloaded();
         Assert.Contains("Oldtown", await SendAsync(component));
-        Assert.Equal([ComponentFaults.FileStale.Code], _host.Codes);
+        Assert.Equal(["component.file_stale"], _host.Codes);
 
         _file = next;
         component.Reloaded();
