@@ -18,6 +18,9 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
     /// id.</summary>
     public const string WatchedSinceKey = "watched-since";
 
+    /// <summary>Key of the position which records that an optional engine has existed.</summary>
+    public const string EngineSeenKey = "engine-seen";
+
     /// <summary>The keys of container events begin with this.</summary>
     public const string EventsKey = "events";
 
@@ -108,7 +111,7 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
         }
     }
 
-    private bool IsUnused(string key) => !_followed.Contains(key) && key != WatchedSinceKey
+    private bool IsUnused(string key) => !_followed.Contains(key) && key is not (WatchedSinceKey or EngineSeenKey)
         && !key.StartsWith(EventsKey, StringComparison.Ordinal)
         && !key.StartsWith(OpenLogs.Prefix, StringComparison.Ordinal);
 }

@@ -19,6 +19,13 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     /// <summary>Whether the built-in configuration found the engine's socket, and nobody named it.</summary>
     internal Func<bool> IsDefault { get; init; } = () => false;
 
+    /// <summary>Null without a storage that could remember the engine.</summary>
+    internal OptionalEngine? Optional { get; init; }
+
+    /// <summary>The engine is optional, and this host has never had it.</summary>
+    internal bool LacksEngine =>
+        _arguments.Current is { Optional: true } options && Optional?.IsAbsent(options.Host) == true;
+
     /// <inheritdoc/>
     public override object? Status => _running?.Status;
 
@@ -26,6 +33,8 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync(
         async (options, either) =>
         {
+            if (LacksEngine) Host.NoteListed(); // no engine means no containers, so nobody has to wait for a list
+            if (options.Optional && Optional is not null) await Optional.WaitAsync(options.Host, either);
             using var engine = open(options);
             // The targets of the one before stay until the first listing.
             var running = new DiscoveryRun(Host, options, engine, _running) { IsOptional = IsDefault() };

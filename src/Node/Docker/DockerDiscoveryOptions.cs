@@ -12,6 +12,11 @@ public sealed record DockerDiscoveryOptions : IValidated
     [Argument("host", Required = true)]
     public string Host { get; init; } = "";
 
+    /// <summary>Stays idle and healthy until the <c>unix://</c> socket exists for the first time. After that, a missing
+    /// engine is a problem. Alloy does not have this argument.</summary>
+    [Argument("optional")]
+    public bool Optional { get; init; }
+
     /// <summary>Port to use for containers that do not expose one.</summary>
     [Argument("port")]
     [Range(Min = "0", Max = "65535")]

@@ -9,7 +9,10 @@ internal sealed class DockerFeature(AlloyStorage alloy, Func<bool> isBuiltIn) : 
     public override ComponentMakers CreateMakers(ComponentContext node) => new()
     {
         ["discovery.docker"] = host => new DockerDiscovery(
-            host, options => DockerEngine.Connect(options.Host, options.Http, node.Time)) { IsDefault = IsDefault },
+            host, options => DockerEngine.Connect(options.Host, options.Http, node.Time))
+        {
+            IsDefault = IsDefault, Optional = new OptionalEngine(host, node.Positions),
+        },
         ["loki.source.docker"] = host => new DockerSource(
             host, node.Positions, options => DockerEngine.Connect(options.Host, options.Http, node.Time),
             OwnContainer.Read()) { Alloy = alloy, IsDefault = IsDefault },

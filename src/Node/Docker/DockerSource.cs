@@ -22,6 +22,7 @@ public sealed class DockerSource(
 {
     private readonly DockerMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
+    private readonly OptionalEngine _optional = new(host, positions);
     private volatile SourceRun? _run;
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -33,6 +34,10 @@ public sealed class DockerSource(
     /// <summary>Whether the built-in configuration found the engine's socket, and nobody named it.</summary>
     internal Func<bool> IsDefault { get; init; } = () => false;
 
+    /// <summary>The engine is optional, and this host has never had it.</summary>
+    internal bool LacksEngine =>
+        _arguments.Current?.Options is { Optional: true } options && _optional.IsAbsent(options.Host);
+
     SourceProgress IProgressSource.ReadProgress() => _run?.ReadProgress() ?? SourceProgress.None;
 
     /// <inheritdoc/>
@@ -41,6 +46,7 @@ public sealed class DockerSource(
         var watchedSince = await PositionKeeper.ReadWatchedSinceAsync(Host, positions, cancel);
         await _arguments.RunAsync(async (arguments, either) =>
         {
+            if (arguments.Options.Optional) await _optional.WaitAsync(arguments.Options.Host, either);
             using var engine = open(arguments.Options);
             var context = new TailContext(
                 Host, engine, positions, _metrics, () => _arguments.Current!.Options.ForwardTo, watchedSince, ownId,
@@ -69,7 +75,7 @@ public sealed class DockerSource(
         }
 
         var goesOn = _arguments.Current?.Options is { } before && before.SameEngine(options)
-            && before.Events == options.Events;
+            && before.Events == options.Events && before.Optional == options.Optional;
         await _arguments.ReplaceAsync(new Arguments(options, targets), goesOn);
         if (goesOn) _run?.Look();
     }

@@ -14,6 +14,11 @@ public sealed record DockerSourceOptions : IValidated
     [Argument("host", Required = true)]
     public string Host { get; init; } = "";
 
+    /// <summary>Stays idle and healthy until the <c>unix://</c> socket exists for the first time. After that, a missing
+    /// engine is a problem. Alloy does not have this argument.</summary>
+    [Argument("optional")]
+    public bool Optional { get; init; }
+
     /// <summary>Containers from <c>discovery.docker</c>. Targets without
     /// <c>__meta_docker_container_id</c> are ignored.</summary>
     [Argument("targets", Required = true)]

@@ -15,6 +15,8 @@ internal static class PlatformList
     /// <returns>Null if the component implies none.</returns>
     public static PlatformSource? Find(ComponentState component) => component.Options switch
     {
+        _ when component.Component is DockerSource { LacksEngine: true } or DockerDiscovery { LacksEngine: true } =>
+            null,
         DockerSourceOptions source => FindEngine(source.Host, source.Http),
         DockerDiscoveryOptions discovery => FindEngine(discovery.Host, discovery.Http),
         ContainerExporterOptions exporter => FindEngine(exporter.DockerHost, exporter.DockerClient),

@@ -19,6 +19,7 @@ internal static class SourceAccess
         FileSourceOptions => newInputs.Select(FindFileObstacle).FirstOrDefault(obstacle => obstacle is not null),
         JournalSourceOptions journal when journal.Path != (former as JournalSourceOptions)?.Path =>
             new HostInspection().FindJournalFault(journal.Path)?.Cause,
+        DockerSourceOptions { Optional: true } docker when OptionalEngine.IsMissing(docker.Host) => null,
         DockerSourceOptions docker when docker.Host != (former as DockerSourceOptions)?.Host
             && docker.Host.StartsWith(UnixScheme, StringComparison.Ordinal) =>
             new HostInspection().FindSocketFault(docker.Host[UnixScheme.Length..])?.Cause,

@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
@@ -15,10 +16,13 @@ internal sealed class DockerSocketCheck(IHostInspection host) : IConfigurationCh
         foreach (var component in configuration.Components.Where(one => Components.Contains(one.Name)))
         {
             var engine = component.Body.Text("host");
-            if (!engine.StartsWith(UnixScheme, StringComparison.Ordinal) || !told.Add(engine)) continue;
+            if (!engine.StartsWith(UnixScheme, StringComparison.Ordinal) || told.Contains(engine)) continue;
             var path = engine[UnixScheme.Length..];
-            if (host.FindSocketFault(path) is { } fault)
-                findings.Add("docker-socket", component.Body.PlaceOf("host"), fault.Cause, fault.Remedy);
+            var fault = host.FindSocketFault(path);
+            if (fault is null) continue;
+            if (fault.Kind == DockerFaults.SocketMissing && component.Body.Value("optional") is true) continue;
+            told.Add(engine);
+            findings.Add("docker-socket", component.Body.PlaceOf("host"), fault.Cause, fault.Remedy);
         }
     }
 }
