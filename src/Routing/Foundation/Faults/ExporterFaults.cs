@@ -59,6 +59,7 @@ internal static class ExporterFaults
     {
         Meaning = "prometheus.exporter.cadvisor cannot list Docker's containers.",
         Cause = "cgroup metrics have no container names: {error}",
-        Remedy = "check that Docker is running and that Weir's user can access its socket (group docker)",
+        Remedy = "check that Docker is running and that Weir's user can access its socket (group docker); "
+            + FaultText.RestartForGroup,
     };
 }

@@ -11,7 +11,7 @@ internal static class FileFaults
             + "no readable file.",
         Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]permission denied",
         Remedy = "let the user that runs weir read the file, and give it execute permission on the folders above; "
-            + "Weir then catches up by itself, unless the file was rotated away",
+            + "Weir then catches up by itself, unless the file was rotated away; " + FaultText.RestartForGroup,
         Summary = Unread,
     };
 
@@ -19,7 +19,7 @@ internal static class FileFaults
     {
         Meaning = "Weir's user cannot enter or list a folder that a glob needs.",
         Cause = "{subject}: permission denied",
-        Remedy = "let the user that runs weir list and enter this folder",
+        Remedy = "let the user that runs weir list and enter this folder; " + FaultText.RestartForGroup,
         Summary = "{count:folder} cannot be read",
         Effect = HealthEffect.None,
     };
@@ -28,7 +28,8 @@ internal static class FileFaults
     {
         Meaning = "A wildcard found a file or folder that Weir's user cannot read.",
         Cause = "{subject} is skipped: permission denied",
-        Remedy = "to collect it, let the user that runs weir read it; otherwise exclude it from the glob",
+        Remedy = "to collect it, let the user that runs weir read it; otherwise exclude it from the glob; "
+            + FaultText.RestartForGroup,
     };
 
     public static readonly FaultKind Missing = new("file.missing", FaultLevel.Warning)
