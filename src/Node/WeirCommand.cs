@@ -5,6 +5,8 @@ using Weir.Node.Checking.Planning;
 using Weir.Node.Cluster.Commands;
 using Weir.Node.Hosting;
 using Weir.Node.Migration;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Terminal;
 using Weir.Node.Wiring;
@@ -23,7 +25,7 @@ internal static class WeirCommand
             ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
             .. FeatureList.Create(new NodeTies()).SelectMany(feature => feature.CreateCommands()),
             ConfigCommand.Create(PlanCommand.Create(), PlanCommand.ReviewAsync),
-            .. CheckingFeature.CreateCommands(),
+            .. CheckingFeature.CreateCommands(ServiceFinder.HasSystemd ? ServiceCommand.AdoptAsync : null),
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),
         ];

@@ -15,9 +15,9 @@ namespace Weir.Node.Checking;
 /// <summary>Checks a configuration: before it runs, and on a node that runs.</summary>
 internal static class CheckingFeature
 {
-    public static IEnumerable<Command> CreateCommands() =>
+    public static IEnumerable<Command> CreateCommands(AdoptService? adoptService) =>
     [
-        ValidateCommand.Create(new HostInspection()), TestCommand.Create(),
+        ValidateCommand.Create(new HostInspection(), adoptService), TestCommand.Create(),
         DoctorCommand.Create(new HostInspection { ChecksNetwork = true }),
     ];
 

@@ -17,6 +17,7 @@ using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Actors;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
@@ -46,6 +47,7 @@ internal sealed class NodeProcess(
     private readonly MetricRegistry _metrics = new();
     private readonly LabelSets _labels = new();
     private readonly ServiceManager _manager = new(Environment.GetEnvironmentVariable, TimeProvider.System);
+    private readonly UnitFileCheck? _unitFile = UnitFileCheck.Find("/", TimeProvider.System);
     private readonly DockerSocketWatch _docker =
         new(Environment.GetEnvironmentVariable, Path.Exists, TimeProvider.System);
 
@@ -159,7 +161,7 @@ internal sealed class NodeProcess(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
                 identity, spool, actors.System, events, _time),
             Address = () => server.Address,
-            Shown = () => state.Shown.Concat(managed?.Shown ?? []),
+            Shown = () => state.Shown.Concat(managed?.Shown ?? []).Concat(_unitFile?.Check() ?? []),
             Committed = new GarbagePace(_time).Look,
             ServedPath = Path.Combine(settings.StoragePath, StorageFolder.Served),
         };
@@ -200,7 +202,9 @@ internal sealed class NodeProcess(
         if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
         await node.Fleet.StartAsync(node.Cluster, stop);
         using var localToken = LocalTokenFile.Create(server.Address, access, log);
+        using var serviceToken = _manager.IsPresent ? ServiceToken.Publish(access.LocalToken) : null;
         _unready = "";
+        _manager.PublishAddress(server.Address);
         _manager.Ready();
 
         var announcements = new StartAnnouncements(settings, log, _metrics, _time);

@@ -2,19 +2,27 @@ using System.CommandLine;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
+using Weir.Node.Settings;
 using Weir.Node.Terminal;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Doctor;
+
+/// <summary>Gives this process the environment of the local service.</summary>
+/// <returns>The service's settings; null if there is no service.</returns>
+/// <exception cref="IOException">Its command line is invalid or unknown.</exception>
+internal delegate Task<NodeSettings?> AdoptService(TextWriter warnings);
 
 /// <summary><c>weir validate PATH</c>: every mistake at once, also those that do not keep a configuration from
 /// running; exit code 1 if there is an error.</summary>
 internal static class ValidateCommand
 {
     /// <param name="host">Answers for this host.</param>
-    public static Command Create(IHostInspection host)
+    /// <param name="adoptService">Null on a host without systemd, where the path is required.</param>
+    public static Command Create(IHostInspection host, AdoptService? adoptService = null)
     {
-        var path = new ConfigurationArgument.PathArgument("A configuration file or a folder of *.alloy files.");
+        var path = new ConfigurationArgument.PathArgument(
+            "A configuration file or a folder of *.alloy files. Default: that of the local systemd service.");
         var output = new Option<string>("--format")
         {
             Description = "Output format: text or json.",
@@ -24,17 +32,25 @@ internal static class ValidateCommand
         var stability = new ConfigurationArgument.StabilityOption();
         var format = new ConfigurationArgument.FormatOptions();
         var command = new Command("validate", "Check a configuration without running it.") { output };
-        path.AddTo(command, isRequired: true);
+        path.AddTo(command, isRequired: adoptService is null);
         stability.AddTo(command);
         format.AddTo(command);
         new IdleFlags("--log.level", "--server.http.ui-path-prefix").AddTo(command); // of `promtail -check-syntax`
         command.SetAction(async (parsed, cancel) =>
         {
-            var name = path.Value(parsed)!;
-            var read = await ComponentTrial.RunAsync(
-                new ConfigurationReader(stability.Value(parsed), format.Value(parsed), host).ReadPath(name), cancel);
-            read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
             var streams = parsed.InvocationConfiguration;
+            var service = path.Value(parsed) is null ? await FindServiceAsync(adoptService!, streams.Error) : null;
+            var name = path.Value(parsed) ?? service?.Configuration;
+            if (name is null)
+            {
+                streams.Error.WriteLine("weir: no configuration given: pass the PATH of a file or folder");
+                return ExitCodes.Misused;
+            }
+
+            var reader = new ConfigurationReader(
+                service?.Stability ?? stability.Value(parsed), service?.Format ?? format.Value(parsed), host);
+            var read = await ComponentTrial.RunAsync(reader.ReadPath(name), cancel);
+            read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
             if (parsed.GetValue(output) == "json") streams.Output.WriteLine(FindingsJson.Render(read));
             else Print(name, read, streams.Output, streams.Error);
             return read.Plans is null ? 1 : 0;
@@ -48,6 +64,19 @@ internal static class ValidateCommand
         var warnings = read.Warnings.Count == 0 ? "" : $", {Count(read.Warnings.Count, "warning")}";
         if (read.Plans is null) errors.WriteLine(Count(read.Errors.Count, "error") + warnings);
         else output.WriteLine($"{path} is valid: {Count(read.Plans.Count, "component")}{warnings}");
+    }
+
+    private static async Task<NodeSettings?> FindServiceAsync(AdoptService adopt, TextWriter errors)
+    {
+        try
+        {
+            return await adopt(errors);
+        }
+        catch (IOException unknown)
+        {
+            await errors.WriteLineAsync($"weir: {unknown.Message}");
+            return null;
+        }
     }
 
     private static string Count(int count, string word) => $"{count} {word}{(count == 1 ? "" : "s")}";

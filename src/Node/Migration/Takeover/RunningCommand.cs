@@ -15,6 +15,9 @@ internal sealed record RunningCommand(
     /// <summary><c>promtail</c> or <c>alloy</c>; null for any other program.</summary>
     public string? Dialect => GetDialect(Arguments[0]);
 
+    /// <summary>The arguments as Weir's own command line, without the program.</summary>
+    public IReadOnlyList<string> Translated => ForeignCommandLine.Translate(Dialect ?? "", [.. Arguments.Skip(1)]);
+
     /// <remarks>The binary of a release is called promtail-linux-amd64.</remarks>
     public static string? GetDialect(string program) =>
         Path.GetFileName(program).Split('-')[0] is ("alloy" or "promtail") and var dialect ? dialect : null;
@@ -47,7 +50,7 @@ internal sealed record RunningCommand(
         var (flags, idle, run) = (new RunFlags(), new IdleFlags(), new Command("run"));
         flags.AddTo(run);
         idle.AddTo(run);
-        var arguments = ForeignCommandLine.Translate(Dialect ?? "", [.. Arguments.Skip(1)]);
+        var arguments = Translated;
         var known = run.Options.Select(option => option.Name).ToHashSet(StringComparer.Ordinal);
         var parsed = run.Parse([.. ForeignFlags.WithTwoDashes([.. arguments.Skip(1)], known)]);
         if (arguments is ["run", ..] && parsed.Errors.Count == 0)

@@ -28,6 +28,13 @@ internal static partial class StartCommand
         return hostName is null ? line : Regex.Replace(line, $"(?<==){Regex.Escape(hostName)}(?=$|[ ,\"])", "%H");
     }
 
+    /// <returns>The program and its arguments. An argument with spaces comes back as several.</returns>
+    public static string[] ListWords(string shown)
+    {
+        var groups = Shown().Match(shown).Groups;
+        return [groups["path"].Value, .. groups["arguments"].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
+    }
+
     private static List<string>? Replace(string path, string arguments, RunningCommand running, string weir)
     {
         // Alloy's package starts a script that runs this command.
@@ -73,7 +80,8 @@ internal static partial class StartCommand
             text, found => found.Value == "$$" ? "$" : running.Variables.GetValueOrDefault(found.Groups[1].Value, ""));
     }
 
-    private static string Quote(string word)
+    /// <returns>One word of a command line in a unit file.</returns>
+    public static string Quote(string word)
     {
         var escaped = string.Concat(word.Select(letter => letter switch
         {

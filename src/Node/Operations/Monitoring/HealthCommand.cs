@@ -21,13 +21,17 @@ internal static class HealthCommand
             var given = new DisplayUrl(parsed.GetValue(address)!).Bare;
             try
             {
-                var url = AdminAddress.Url(given, "/-/ready");
-                using var client = new HttpClient(Dialer.CreateHandler()) { Timeout = Patience };
-                client.DefaultRequestHeaders.Authorization = AdminAddress.FindPassword(parsed.GetValue(address)!);
-                using var answer = await client.GetAsync(url, cancel);
+                using var client = await AdminConnection.CreateAsync(parsed, address, null, Patience, cancel);
+                client.Timeout = Patience;
+                using var answer = await client.GetAsync("-/ready", cancel);
                 parsed.InvocationConfiguration.Output.WriteLine(
                     (await answer.Content.ReadAsStringAsync(cancel)).TrimEnd());
                 return answer.IsSuccessStatusCode ? ExitCodes.Done : ExitCodes.Failed;
+            }
+            catch (IOException down)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"weir: {down.Message}");
+                return ExitCodes.Failed;
             }
             catch (UriFormatException)
             {

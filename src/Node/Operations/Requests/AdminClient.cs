@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
@@ -260,7 +260,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             var asked = new DisplayUrl(parsed.GetValue(address)!).Bare;
             try
             {
-                using var http = CreateClient(parsed);
+                using var http = await CreateClientAsync(parsed, ServiceWait.TimeMax, cancel);
+                if (!HasAddress(parsed)) asked = http.BaseAddress!.Authority;
                 var caller = new CallerOptions(
                     HasAddress(parsed) ? asked : null, parsed.GetValue(_token), FindTenant(parsed));
                 var client = new AdminClient(http, Screen.Of(streams.Output) with { Caller = caller }, streams.Error);
@@ -274,6 +275,10 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             {
                 await streams.Error.WriteLineAsync(AdminAddress.ProblemOf(asked));
                 return ExitCodes.Misused;
+            }
+            catch (HttpRequestException failed) when (failed.InnerException is ServiceDownException down)
+            {
+                await streams.Error.WriteLineAsync($"weir: {down.Message}");
             }
             catch (HttpRequestException untrusted)
                 when (untrusted.HttpRequestError == HttpRequestError.SecureConnectionError)
@@ -308,7 +313,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         {
             try
             {
-                using var http = CreateClient(parsed);
+                using var http = await CreateClientAsync(parsed, TimeSpan.Zero, cancel);
                 http.Timeout = within;
                 return await new AdminClient(http, Screen.Of(TextWriter.Null), TextWriter.Null)
                     .GetAsync<T>(path, cancel);
@@ -342,24 +347,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
         }
 
-        private HttpClient CreateClient(ParseResult parsed)
-        {
-            var node = AdminAddress.Url(parsed.GetValue(address)!, "/");
-            var password = AdminAddress.FindPassword(parsed.GetValue(address)!);
-            var givenToken = ReadToken(parsed.GetValue(_token));
-            var localToken = givenToken is null ? LocalTokenFile.Read(node) : null;
-            var handler = Dialer.CreateHandler();
-            handler.UseProxy = localToken is null; // that token must not leave this host
-            if (password is not null) handler.AllowAutoRedirect = false; // a redirect drops only Authorization
-            var http = new HttpClient(handler) { BaseAddress = node };
-            var headers = http.DefaultRequestHeaders;
-            headers.Authorization = password;
-            var token = givenToken ?? localToken;
-            if (token is null) return http;
-            if (password is null) headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
-            else headers.Add(RequestCredentials.TokenHeader, token);
-            return http;
-        }
+        private Task<HttpClient> CreateClientAsync(ParseResult parsed, TimeSpan startWait, CancellationToken cancel) =>
+            AdminConnection.CreateAsync(parsed, address, ReadToken(parsed.GetValue(_token)), startWait, cancel);
 
         private static string? FindTenant(ParseResult parsed)
         {

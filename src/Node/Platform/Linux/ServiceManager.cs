@@ -10,6 +10,12 @@ internal sealed class ServiceManager(Func<string, string?> variable, TimeProvide
 {
     private readonly string? _path = variable("NOTIFY_SOCKET");
 
+    /// <summary>Whether systemd runs this process as a service that reports its state.</summary>
+    public bool IsPresent => !string.IsNullOrEmpty(_path);
+
+    /// <summary>Makes the URL of the API the unit's status text, where commands look for it.</summary>
+    public void PublishAddress(Uri address) => Send($"STATUS={address}");
+
     public void Ready() => Send("READY=1");
 
     public void Stopping() => Send("STOPPING=1");

@@ -38,7 +38,8 @@ internal static class Systemctl
         return start;
     }
 
-    private static async Task<(bool IsDone, string Text)> ExecuteAsync(string program, string[] arguments)
+    /// <summary>Runs another of the system's tools, such as <c>journalctl</c>.</summary>
+    public static async Task<(bool IsDone, string Text)> ExecuteAsync(string program, params string[] arguments)
     {
         using var process = Process.Start(CreateStart(program, arguments))!;
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());

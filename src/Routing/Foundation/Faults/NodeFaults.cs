@@ -57,6 +57,16 @@ internal static class NodeFaults
             + "folder to a persistent disk, and start Weir with --storage.path=NEW_FOLDER]]",
     };
 
+    public static readonly FaultKind UnitMissing = new("node.unit_missing", FaultLevel.Warning)
+    {
+        Meaning = "Weir runs in a service that it has taken over, and the unit file is deleted or masked. Removing the "
+            + "package of Promtail or Alloy does that.",
+        Cause = "the unit file of {subject} is gone, so Weir will not start again after a crash or a reboot",
+        Remedy = "on that host, move Weir to its own service with `sudo weir takeover {name} --finish`, or restore the "
+            + "unit file",
+        Summary = "Weir will not start after a reboot",
+    };
+
     public static readonly FaultKind OtherVersion = new("node.other_version", FaultLevel.Warning)
     {
         Meaning = "Only in `weir doctor`: the running node has a different version than the binary.",

@@ -85,6 +85,9 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>What the node's own requests to itself carry; null where they need nothing.</summary>
     public string? OwnToken => NeedsToken ? token.Own : null;
 
+    /// <summary>The same token, for root's commands. It also passes a password of the <c>http</c> block.</summary>
+    internal string LocalToken => token.Own;
+
     /// <summary>Nobody can ask anything but the probes: an operator has to set a token.</summary>
     public bool IsShut => isPublic && !token.IsSet && _options.Auth?.Basic is null;
 

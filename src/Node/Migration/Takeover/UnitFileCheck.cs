@@ -1,0 +1,61 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.LocalService;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary>Reports that the unit which this node has taken over no longer has a file. systemd keeps such a service
+/// running, and never starts it again.</summary>
+internal sealed class UnitFileCheck(string root, string unit, TimeProvider time)
+{
+    private const string Id = "service";
+
+    /// <summary>In systemd's order. A file in <c>/run/systemd/system</c> does not survive a reboot.</summary>
+    private static readonly string[] Folders =
+    [
+        "run/systemd/transient", "run/systemd/generator.early", "etc/systemd/system", "etc/systemd/system.attached",
+        "run/systemd/generator", "usr/local/lib/systemd/system", "lib/systemd/system", "usr/lib/systemd/system",
+        "run/systemd/generator.late",
+    ];
+
+    private volatile ComponentState? _missing;
+
+    /// <param name="root">The root of the file system.</param>
+    /// <returns>Null unless this process runs in a unit that was taken over.</returns>
+    public static UnitFileCheck? Find(string root, TimeProvider time)
+    {
+        if (!new HostFiles().TryReadText($"{root}/proc/self/cgroup", out var groups)) return null;
+        var unit = groups.Split('/', '\n').FirstOrDefault(name => name.EndsWith(".service", StringComparison.Ordinal)
+            && File.Exists(Path.Join(root, ServiceFinder.UnitFolder, $"{name}.d", ServiceFinder.TakeoverDropIn)));
+        return unit is null ? null : new UnitFileCheck(root, unit, time);
+    }
+
+    /// <summary>Any thread.</summary>
+    /// <returns>Nothing while the file exists.</returns>
+    public IReadOnlyList<ComponentState> Check()
+    {
+        var missing = HasFile() ? null : _missing ?? CreateState();
+        _missing = missing;
+        return missing is null ? [] : [missing];
+    }
+
+    private bool HasFile()
+    {
+        string[] names = unit.Split('@') is [var template, _] ? [unit, $"{template}@.service"] : [unit];
+        foreach (var path in names.SelectMany(name => Folders.Select(folder => Path.Join(root, folder, name))))
+        {
+            // A masked unit is a link to /dev/null. Any other link may lead to a folder that the sandbox hides.
+            if (FileFacts.TryRead(path, out var file, out var error)) return file.Size > 0;
+            if (error == LibC.ErrorAccess && new FileInfo(path).Exists) return true;
+        }
+
+        return false;
+    }
+
+    private ComponentState CreateState()
+    {
+        var fault = NodeFaults.UnitMissing.Create(unit).With("name", Path.GetFileNameWithoutExtension(unit));
+        return new ComponentState(Id, Id, Health.Create([fault], "", time.GetUtcNow()), [], null, null, null);
+    }
+}

@@ -1,0 +1,67 @@
+using System.ComponentModel;
+using System.Net;
+
+namespace Weir.Node.Platform.LocalService;
+
+/// <summary>The unit that a command is about.</summary>
+/// <param name="HasSocket">systemd holds the port, so a connection would start the unit and wait for it.</param>
+internal sealed record FoundService(ServiceUnit Unit, bool HasSocket);
+
+/// <summary>Finds the packaged service, or a unit that Weir has taken over.</summary>
+internal static class ServiceFinder
+{
+    /// <summary>The administrator's units and drop-ins.</summary>
+    public const string UnitFolder = "/etc/systemd/system";
+
+    /// <summary>The drop-in that marks a unit as taken over.</summary>
+    public const string TakeoverDropIn = "weir.conf";
+
+    public static readonly Uri DefaultAddress = new("http://127.0.0.1:12345");
+
+    public static bool HasSystemd => Directory.Exists("/run/systemd/system");
+
+    /// <param name="given">The address from the command line; null if there is none.</param>
+    /// <returns>Null if no unit is concerned, or if this user cannot ask systemd.</returns>
+    public static async Task<FoundService?> FindAsync(Uri? given)
+    {
+        if (given is { IsLoopback: false } || !HasSystemd) return null;
+        try
+        {
+            var units = await ServiceUnit.ShowAllAsync(
+                [ServiceUnit.PackagedSocket, ServiceUnit.Packaged, .. ListTakenOver()]);
+            return units is [var socket, var packaged, .. var taken] ? Choose(socket, packaged, taken, given) : null;
+        }
+        catch (Exception unknown) when (unknown is IOException or UnauthorizedAccessException or Win32Exception)
+        {
+            return null;
+        }
+    }
+
+    internal static FoundService? Choose(ServiceUnit socket, ServiceUnit packaged, List<ServiceUnit> taken, Uri? given)
+    {
+        var hasSocket = socket.Phase == ServicePhase.Running
+            && socket.List("Listen").Any(listener => Accepts(listener, given ?? DefaultAddress));
+        // The packaged unit is idle on a host with a takeover, so it comes first only while it runs.
+        List<ServiceUnit> units = [.. taken];
+        if (packaged.Phase == ServicePhase.Running) units.Insert(0, packaged);
+        else if (packaged.HasFile) units.Add(packaged);
+
+        ServiceUnit? unit;
+        if (given is null) unit = units.MinBy(candidate => candidate.Phase);
+        else if (hasSocket) unit = packaged;
+        else unit = units.Find(candidate => Serves(candidate, given));
+        return unit is null ? null : new FoundService(unit, hasSocket);
+    }
+
+    private static bool Serves(ServiceUnit unit, Uri url) => unit is { Phase: ServicePhase.Running, Address: { } own }
+        && TcpListeners.GetEndpoint(own).Equals(TcpListeners.GetEndpoint(url));
+
+    /// <param name="listener">Such as <c>127.0.0.1:12345 (Stream)</c>.</param>
+    private static bool Accepts(string listener, Uri url) =>
+        listener.Split(' ') is [var address, "(Stream)"] && IPEndPoint.TryParse(address, out var bound)
+        && TcpListeners.Accepts(bound, TcpListeners.GetEndpoint(url));
+
+    private static IEnumerable<string> ListTakenOver() => Directory.EnumerateDirectories(UnitFolder, "*.service.d")
+        .Where(folder => File.Exists(Path.Combine(folder, TakeoverDropIn)))
+        .Select(folder => Path.GetFileNameWithoutExtension(folder)).Order(StringComparer.Ordinal);
+}

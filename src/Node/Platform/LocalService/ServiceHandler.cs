@@ -1,0 +1,77 @@
+using System.Net;
+using System.Net.Http.Headers;
+using Weir.Node.Platform.Http.Clients;
+
+namespace Weir.Node.Platform.LocalService;
+
+/// <summary>Sends a command's requests to the local service. It connects only while the unit runs, because a connection
+/// to <c>weir.socket</c> would start it. For root, it adds the service's token.</summary>
+internal sealed class ServiceHandler : DelegatingHandler
+{
+    private readonly string _unit;
+    private readonly IPEndPoint _endpoint;
+    private volatile string? _token;
+
+    /// <param name="unit">It runs.</param>
+    /// <param name="usesToken">False if the caller has credentials of its own.</param>
+    public ServiceHandler(ServiceUnit unit, Uri address, bool usesToken)
+    {
+        Address = address;
+        _unit = unit.Name;
+        _endpoint = TcpListeners.GetEndpoint(address);
+        _token = usesToken && Environment.IsPrivilegedProcess ? ReadToken(unit) : null;
+        var sockets = Dialer.CreateHandler();
+        sockets.UseProxy = false;
+        sockets.AllowAutoRedirect = false;
+        sockets.ConnectCallback = (_, cancel) => ConnectAsync(cancel);
+        // A certificate rarely names 127.0.0.1. With a token, the kernel has confirmed whose listener this is.
+        if (_token is not null)
+            sockets.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => _token is not null;
+        InnerHandler = sockets;
+    }
+
+    public Uri Address { get; }
+
+    /// <param name="given">The address from the command line; null if there is none.</param>
+    /// <param name="within">How long to wait for a service that starts.</param>
+    /// <returns>Null if the command is not for a service of this host.</returns>
+    /// <exception cref="ServiceDownException">The service does not run.</exception>
+    public static async Task<ServiceHandler?> FindAsync(
+        Uri? given, bool usesToken, TimeSpan within, CancellationToken cancel)
+    {
+        var found = await ServiceFinder.FindAsync(given);
+        if (found is null) return null;
+        var standard = ServiceFinder.DefaultAddress;
+        // While the service is down, a node in a terminal or a container may have the default address.
+        var isPortFree = found.Unit.Phase != ServicePhase.Running && !found.HasSocket;
+        if (isPortFree && TcpListeners.Find(TcpListeners.GetEndpoint(standard)).Count > 0) return null;
+        var unit = await ServiceWait.UntilRunningAsync(found.Unit, within, cancel);
+        return new ServiceHandler(unit, given ?? unit.Address ?? standard, usesToken);
+    }
+
+    protected override async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var sent = _token;
+        if (sent is not null) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", sent);
+        var response = await base.SendAsync(request, cancellationToken);
+        if (response.StatusCode != HttpStatusCode.Unauthorized || _token == sent) return response;
+
+        // The service has restarted, and the new connection has found its new token.
+        response.Dispose();
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
+        return await base.SendAsync(request, cancellationToken);
+    }
+
+    /// <summary>Commands such as <c>weir top</c> outlast a stop, so each connection looks at the unit again.</summary>
+    private async ValueTask<Stream> ConnectAsync(CancellationToken cancel)
+    {
+        var unit = await ServiceWait.UntilRunningAsync(await ServiceUnit.ShowAsync(_unit), ServiceWait.TimeMax, cancel);
+        if (_token is not null)
+            _token = ReadToken(unit) ?? throw new ServiceDownException($"{_unit} no longer listens on {_endpoint}");
+        return await Dialer.DialAsync([_endpoint.Address], _endpoint.Port, tick: null, cancel);
+    }
+
+    private string? ReadToken(ServiceUnit unit) => unit.ListProcesses()
+        .Select(process => ServiceToken.Read(process, _endpoint)).FirstOrDefault(token => token is not null);
+}

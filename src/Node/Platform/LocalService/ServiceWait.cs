@@ -1,0 +1,73 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Platform.LocalService;
+
+/// <summary>The local service does not run. The message says why, with the end of its log.</summary>
+internal sealed class ServiceDownException(string message) : IOException(message);
+
+/// <summary>Waits out a restart of the service, and explains a service that stays down.</summary>
+internal static class ServiceWait
+{
+    public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(20);
+
+    private const int FailureLinesMax = 25;
+    private const int LastLinesMax = 4;
+
+    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(250);
+
+    /// <returns>The unit when it runs.</returns>
+    /// <exception cref="ServiceDownException">It is stopped, cannot start, or takes too long.</exception>
+    public static async Task<ServiceUnit> UntilRunningAsync(
+        ServiceUnit first, TimeSpan within, CancellationToken cancel)
+    {
+        var deadline = new Deadline(TimeProvider.System, within);
+        var unit = first;
+        while (unit.Phase != ServicePhase.Running)
+        {
+            if (!MayComeUp(first, unit) || deadline.Left <= TimeSpan.Zero)
+                throw new ServiceDownException($"{Describe(unit)}{await ReadLogAsync(unit)}");
+            await Task.Delay(AskEvery, cancel);
+            unit = await ServiceUnit.ShowAsync(unit.Name);
+        }
+
+        return unit;
+    }
+
+    /// <summary>After a crash, the service gets one start. A start that fails during the wait ends it.</summary>
+    internal static bool MayComeUp(ServiceUnit first, ServiceUnit now) => now.Phase switch
+    {
+        ServicePhase.Changing => true,
+        ServicePhase.AwaitsRestart => first.Phase == now.Phase && first["NRestarts"] == now["NRestarts"],
+        _ => false,
+    };
+
+    /// <returns>Lines to append to a message.</returns>
+    public static async Task<string> ReadLogAsync(ServiceUnit unit)
+    {
+        var run = unit["InvocationID"];
+        var log = unit.Phase == ServicePhase.Stopped || run.Length == 0 ? ""
+            : await QueryAsync(FailureLinesMax, $"_SYSTEMD_INVOCATION_ID={run}");
+        // If no process has run, as with a missing mount, only systemd has something to say.
+        if (log.Length == 0) log = await QueryAsync(LastLinesMax, $"--unit={unit.Name}");
+        if (log.Length == 0) return $"\n`sudo journalctl -u {unit.Name}` shows its log.";
+        return "\nIts log ends with:" + string.Concat(log.Split('\n').Select(line => $"\n  {TerminalText.Line(line)}"));
+    }
+
+    private static string Describe(ServiceUnit unit) => unit.Phase switch
+    {
+        _ when !unit.HasFile => $"the unit file of {unit.Name} is gone, so Weir does not run: restore it or reinstall "
+            + $"its package, start it, and run `sudo weir takeover {unit.Name} --finish`",
+        ServicePhase.Stopped => $"{unit.Name} is stopped: start it with `sudo systemctl start {unit.Name}`",
+        ServicePhase.Changing => $"{unit.Name} is still starting or stopping: try again in a moment",
+        _ => $"{unit.Name} has failed: fix the cause, and run `sudo systemctl restart {unit.Name}`",
+    };
+
+    private static async Task<string> QueryAsync(int lines, string match)
+    {
+        var (isDone, text) = await Systemctl.ExecuteAsync(
+            "journalctl", "--quiet", "--boot", "--output=cat", $"--lines={lines}", match);
+        return isDone ? text : "";
+    }
+}

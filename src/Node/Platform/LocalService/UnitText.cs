@@ -1,0 +1,61 @@
+using System.Buffers;
+using System.Text.RegularExpressions;
+
+namespace Weir.Node.Platform.LocalService;
+
+/// <summary>Reads and writes systemd's environment files, and its lists of quoted words.</summary>
+/// <seealso href="https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html#EnvironmentFile="/>
+internal static partial class UnitText
+{
+    private static readonly SearchValues<char> Special = SearchValues.Create(" \t\r\n\"'\\");
+
+    public static IEnumerable<KeyValuePair<string, string>> ReadEnvironment(string text) =>
+        Assignment().Matches(text).Select(line => KeyValuePair.Create(
+            line.Groups["name"].Value,
+            string.Concat(line.Groups["quoted"].Captures.Select(part => UnquoteValue(part.Value)))
+                + Unescape(line.Groups["bare"].Value.Replace("\\\n", "", StringComparison.Ordinal)).TrimEnd()));
+
+    public static string WriteEnvironment(IEnumerable<KeyValuePair<string, string>> variables) =>
+        string.Concat(variables.Select(variable => $"{variable.Key}={Quote(variable.Value)}\n"));
+
+    /// <summary>Splits a value as <c>$NAME</c> in a command line does.</summary>
+    public static IEnumerable<string> SplitWords(string text) => Word().Matches(text)
+        .Select(word => string.Concat(word.Groups["part"].Captures.Select(part => Unescape(part.Value))));
+
+    public static string JoinWords(IEnumerable<string> words) => string.Join(' ', words.Select(
+        word => word.Length == 0 || word.AsSpan().ContainsAny(Special) ? Quote(word) : word));
+
+    /// <summary>Replaces <c>$NAME</c> and <c>${NAME}</c> in the words of a command line.</summary>
+    public static IEnumerable<string> Expand(
+        IEnumerable<string> words, IReadOnlyDictionary<string, string> variables) =>
+        words.SelectMany(word => word is ['$', not ('{' or '$'), ..]
+            ? SplitWords(variables.GetValueOrDefault(word[1..], ""))
+            : [Variable().Replace(word, name => variables.GetValueOrDefault(name.Groups[1].Value, ""))]);
+
+    private static string Quote(string text) =>
+        $"\"{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
+    private static string UnquoteValue(string quoted) =>
+        quoted[0] == '\'' ? quoted[1..^1] : QuotedEscape().Replace(quoted[1..^1], "$1");
+
+    private static string Unescape(string text) => Escape().Replace(text, "$1");
+
+    [GeneratedRegex(
+        """^[ \t]*(?<name>\w+)[ \t]*=[ \t]*((?<quoted>'[^']*'|"(\\.|[^"\\])*")[ \t]*)*(?<bare>(\\.|[^\\\n])*)""",
+        RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex Assignment();
+
+    [GeneratedRegex(
+        """('(?<part>(\\.|[^'\\])*)'|"(?<part>(\\.|[^"\\])*)"|(?<part>\\.|[^ \t\r\n'"\\]))+""",
+        RegexOptions.Singleline)]
+    private static partial Regex Word();
+
+    [GeneratedRegex("""\\(?:(["\\`$])|\n)""")]
+    private static partial Regex QuotedEscape();
+
+    [GeneratedRegex(@"\\(.)", RegexOptions.Singleline)]
+    private static partial Regex Escape();
+
+    [GeneratedRegex(@"\$\{(\w+)\}")]
+    private static partial Regex Variable();
+}

@@ -1,0 +1,34 @@
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Tests.Terminal;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Migration.Takeover;
+
+public sealed class UnitFileCheckTests : CommandTrial
+{
+    [Theory]
+    [InlineData("promtail.service", "etc/systemd/system/promtail.service")]
+    [InlineData("alloy@eu.service", "usr/lib/systemd/system/alloy@.service")]
+    [Provokes("node.unit_missing")]
+    public void A_deleted_or_masked_unit_file_is_a_problem_until_it_is_back(string unit, string file)
+    {
+        Put("proc/self/cgroup", $"0::/system.slice/{unit}\n");
+        Assert.Null(UnitFileCheck.Find(Folder.FullName, new ManualTime()));
+        Put($"etc/systemd/system/{unit}.d/weir.conf", "");
+        var check = UnitFileCheck.Find(Folder.FullName, new ManualTime())!;
+        Assert.Equal("node.unit_missing", check.Check().Single().Health.Faults.Single().Code);
+
+        Put(file, "[Service]");
+        Assert.Empty(check.Check());
+
+        File.Delete($"{Folder}/etc/systemd/system/{unit}");
+        File.CreateSymbolicLink($"{Folder}/etc/systemd/system/{unit}", "/dev/null");
+        Assert.Single(check.Check());
+    }
+
+    private void Put(string name, string text)
+    {
+        Folder.CreateSubdirectory(Path.GetDirectoryName(name)!);
+        Write(name, text);
+    }
+}
