@@ -39,6 +39,8 @@ fi
 if [ "$1" -eq 1 ] && [ ! -e /etc/weir/config.alloy ] && [ ! -L /etc/weir/config.alloy ]; then
   (umask 022 && cat /usr/share/weir/config.alloy > /etc/weir/config.alloy)
 fi
+# After move-storage it is a link, which RPM itself would replace with a folder while the disk is missing.
+if [ ! -L /var/lib/weir ]; then install -d -m 0700 -o weir -g weir /var/lib/weir; fi
 
 # As usual for RPM, the first installation does not start the service.
 # An upgrade restarts it at the end of the transaction, when weir-writer has been replaced too.
@@ -75,7 +77,7 @@ if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
 %dir /etc/weir
 %ghost %config(noreplace) %attr(0644, root, root) /etc/weir/config.alloy
 %config(noreplace) %attr(0600, root, root) /etc/weir/environment
-%dir %attr(0700, weir, weir) /var/lib/weir
+%ghost %dir %attr(0700, weir, weir) /var/lib/weir
 
 %changelog
 * %{weir_date} %{packager} - %{version}-%{release}

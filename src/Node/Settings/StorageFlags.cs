@@ -1,5 +1,8 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Spool;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Settings;
 
@@ -11,6 +14,8 @@ internal sealed class StorageFlags
     private readonly Option<string?> _storage = new("--storage.path")
     {
         Description = $"Folder for the spool and the read positions. Default: {StorageFolder.Default}.",
+        Arity = ArgumentArity.OneOrMore,
+        CustomParser = ReadOneFolder,
     };
 
     private readonly Option<string?> _alloy = new("--storage.alloy-path")
@@ -39,5 +44,18 @@ internal sealed class StorageFlags
             _ => given ?? StorageFolder.Default,
         };
         return (storage, parsed.GetValue(_alloy) ?? (dialect == Dialect.Alloy ? given ?? OfAlloy : storage));
+    }
+
+    /// <summary>The packaged unit has the flag, and operators repeat it in <c>WEIR_OPTIONS</c>. To follow the second
+    /// one would leave the backlog and the positions behind.</summary>
+    private static string? ReadOneFolder(ArgumentResult given)
+    {
+        var paths = given.Tokens.Select(token => token.Value)
+            .DistinctBy(path => FileOwnership.Find(path)?.RealPath ?? path).ToList();
+        if (paths.Count == 1) return paths[0];
+        var remedy = paths[0] != StorageFolder.OfService ? "remove one"
+            : $"to move the service's storage, run `sudo /usr/share/weir/move-storage {ShellWord.Quote(paths[1])}`";
+        given.AddError($"--storage.path names both {paths[0]} and {paths[1]}: {remedy}");
+        return null;
     }
 }

@@ -13,6 +13,9 @@ internal static partial class StorageFolder
     /// <summary>Where a node stores unless it is told.</summary>
     public const string Default = "data-weir/";
 
+    /// <summary>Where the packaged service stores. After a move to another disk, it is a link.</summary>
+    public const string OfService = "/var/lib/weir";
+
     private const string Part = "node";
     private const uint OthersBits = 0x3f; // octal 077
     private const uint Root = 0;
@@ -38,7 +41,8 @@ internal static partial class StorageFolder
 
     private const string Spool = "spool";
 
-    private static readonly string[] Kept =
+    /// <summary>The entries that are Weir's. The folder may have others.</summary>
+    public static readonly IReadOnlyList<string> Kept =
     [
         Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
         "store.db-index-shm", CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog,

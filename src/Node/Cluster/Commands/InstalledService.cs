@@ -8,7 +8,7 @@ namespace Weir.Node.Cluster.Commands;
 /// <summary>The service of the package. Where it is installed, <c>weir cluster</c> means that node.</summary>
 internal static partial class InstalledService
 {
-    public const string Storage = "/var/lib/weir";
+    public const string Storage = StorageFolder.OfService;
 
     private const uint Root = 0;
 
