@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Configuration;
+using Weir.Node.Migration.Finishing;
 using Weir.Node.Migration.Promtail;
 using Weir.Node.Migration.Shadow;
 using Weir.Node.Migration.Takeover;
@@ -13,8 +14,8 @@ internal static class MigrationFeature
 {
     public static IEnumerable<Command> CreateCommands() =>
     [
-        ConvertCommand.Create(), ShadowCommand.Create(), PositionsCommand.Create(), TakeoverCommand.CreateTakeover(),
-        TakeoverCommand.CreateGiveback(),
+        ConvertCommand.Create(), ShadowCommand.Create(), PositionsCommand.Create(),
+        TakeoverCommand.CreateTakeover(TakeoverFinish.RunAsync), TakeoverCommand.CreateGiveback(),
     ];
 
     public static IEnumerable<IAdminRoutes> CreateRoutes(

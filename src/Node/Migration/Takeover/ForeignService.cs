@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Net;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.LocalService;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -20,9 +20,16 @@ internal sealed class ForeignService(string name) : IForeignService
     public string Name => name;
 
     /// <summary>The file that makes the service start Weir.</summary>
-    public string DropIn => $"/etc/systemd/system/{_unit}.d/weir.conf";
+    public string DropIn => $"{ServiceFinder.UnitFolder}/{_unit}.d/{ServiceFinder.TakeoverDropIn}";
+
+    /// <summary>The file that keeps the service from starting once <c>weir.service</c> does its work.</summary>
+    public string FinishedDropIn => $"{ServiceFinder.UnitFolder}/{_unit}.d/weir-finished.conf";
+
+    public string Unit => _unit;
 
     public bool StartsWeir => File.Exists(DropIn);
+
+    public bool IsFinished => File.Exists(FinishedDropIn);
 
     public async Task<bool> IsRunningAsync() => await ShowAsync("SubState") == "running";
 
@@ -30,16 +37,8 @@ internal sealed class ForeignService(string name) : IForeignService
     /// </summary>
     public async Task<bool> HasDisconnectedTmpAsync() => await ShowAsync("PrivateTmpEx") == "disconnected";
 
-    /// <returns>The folders below <c>/proc</c> of the main process and, as that may be a shell, of its children.
-    /// </returns>
-    public async Task<IEnumerable<string>> ListProcessesAsync()
-    {
-        var main = await ShowAsync("MainPID");
-        if (!int.TryParse(main, CultureInfo.InvariantCulture, out var id) || id == 0) return [];
-        var file = $"/proc/{main}/task/{main}/children";
-        var children = File.Exists(file) ? await File.ReadAllTextAsync(file) : "";
-        return $"{main} {children}".Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(one => $"/proc/{one}");
-    }
+    /// <inheritdoc cref="ServiceUnit.ListProcesses"/>
+    public async Task<IEnumerable<string>> ListProcessesAsync() => (await ServiceUnit.ShowAsync(_unit)).ListProcesses();
 
     /// <returns>The <c>ExecStart</c> for Weir; null if the service's own does not name the program.</returns>
     public async Task<string?> TranslateCommandAsync(RunningCommand running)

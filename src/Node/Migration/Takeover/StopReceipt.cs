@@ -23,14 +23,21 @@ internal sealed class StopReceipt(SafeFileHandle spool) : IDisposable
     /// <returns>Null if the process has no spool open.</returns>
     public static StopReceipt? Find(string process)
     {
+        var path = FindSpool(process);
+        if (path is null) return null;
+        var folder = LibC.Open($"{process}/root{path}", LibC.OpenReadOnly | LibC.OpenCloseOnExec, 0);
+        return folder < 0 ? null : new StopReceipt(new SafeFileHandle(folder, ownsHandle: true));
+    }
+
+    /// <returns>The folder of the spool that the process has open, as the process sees it; null for none.</returns>
+    public static string? FindSpool(string process)
+    {
         try
         {
             var database = Directory.EnumerateFileSystemEntries(Path.Combine(process, "fd"))
                 .Select(descriptor => new FileInfo(descriptor).LinkTarget).FirstOrDefault(
                     target => target?.EndsWith($"/{SpoolSchema.FileName}", StringComparison.Ordinal) == true);
-            var folder = database is null ? -1 : LibC.Open(
-                $"{process}/root{Path.GetDirectoryName(database)}", LibC.OpenReadOnly | LibC.OpenCloseOnExec, 0);
-            return folder < 0 ? null : new StopReceipt(new SafeFileHandle(folder, ownsHandle: true));
+            return Path.GetDirectoryName(database);
         }
         catch (IOException)
         {

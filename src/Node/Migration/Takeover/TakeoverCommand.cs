@@ -5,6 +5,7 @@ using System.Net;
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Diagnostics;
@@ -26,10 +27,20 @@ internal static class TakeoverCommand
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    public static Command CreateTakeover() => Create(
-        "takeover", "Switch a Promtail or Alloy systemd service to Weir. It keeps its configuration, user and "
-            + "positions. If Weir fails to start, the service is restored.", [],
-        (_, service, output) => TakeAsync(service, output));
+    /// <param name="finishAsync">Implements <c>--finish</c>. It returns why it failed, or "".</param>
+    public static Command CreateTakeover(Func<ForeignService, TextWriter, Task<string>> finishAsync)
+    {
+        var finish = new Option<bool>("--finish")
+        {
+            Description = "Move a service that was taken over to weir.service, with its configuration, credentials, "
+                + "environment and storage. The old package can then be removed.",
+        };
+        return Create(
+            "takeover", "Switch a Promtail or Alloy systemd service to Weir. It keeps its configuration, user and "
+                + "positions. If Weir fails to start, the service is restored.", [finish],
+            (parsed, service, output) => parsed.GetValue(finish)
+                ? finishAsync(new ForeignService(service), output) : TakeAsync(service, output));
+    }
 
     public static Command CreateGiveback()
     {
@@ -75,6 +86,7 @@ internal static class TakeoverCommand
     private static async Task<string> TakeAsync(string name, TextWriter output)
     {
         var service = new ForeignService(name);
+        if (service.IsFinished) return $"the takeover of {name} is finished: Weir runs as weir.service";
         if (service.StartsWeir) return $"{name} already runs Weir: {service.DropIn}";
         if (!await service.IsRunningAsync()) return $"{name} is not running: start it first";
         var running = (await service.ListProcessesAsync()).Select(RunningCommand.Read)
@@ -107,12 +119,16 @@ internal static class TakeoverCommand
             : " No lines delivered yet.";
         output.WriteLine(
             $"{name} runs Weir, from where {settings.Dialect} stopped.{delivery}\nTo undo: weir giveback {name}");
+        output.WriteLine($"Before you remove the package of {settings.Dialect}: weir takeover {name} --finish");
         return "";
     }
 
     private static async Task<string> GiveAsync(string name, bool isForced, TextWriter output)
     {
         var service = new ForeignService(name);
+        if (service.IsFinished) return $"the takeover of {name} is finished: Weir runs as weir.service";
+        if (service.StartsWeir && !isForced && !(await ServiceUnit.ShowAsync(service.Unit)).HasFile)
+            return $"the unit file of {name} is gone, so it could not start again: reinstall its package first";
         return service.StartsWeir ? await CreateSwitch(service, output).GiveBackAsync(isForced)
             : $"{name} has not been taken over: {service.DropIn} does not exist";
     }

@@ -1,0 +1,96 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform.LocalService;
+using Weir.Node.Settings;
+using Weir.Node.Spool;
+
+namespace Weir.Node.Migration.Finishing;
+
+/// <summary>The drop-in and the environment file with which <c>weir.service</c> runs the old unit's command.</summary>
+/// <param name="configuration">Its new path; null if the old flags still name it.</param>
+/// <param name="variables">From <see cref="SelectVariables"/>.</param>
+/// <seealso href="docs/formats/local-service.md"/>
+internal sealed partial class ServiceDefinition(
+    RunningCommand old, NodeSettings settings, string? configuration, IReadOnlyDictionary<string, string> variables)
+{
+    /// <summary>It sorts before the <c>override.conf</c> of <c>systemctl edit</c>.</summary>
+    public const string DropIn = $"{ServiceFinder.UnitFolder}/weir.service.d/10-takeover.conf";
+
+    public const string EnvironmentFile = "/etc/weir/takeover.env";
+
+    private const string Options = "TAKEOVER_OPTIONS";
+    private const string HostName = "HOSTNAME";
+
+    /// <summary>The configuration is in Promtail's format, and so has a positions file.</summary>
+    public bool HasPositionsFile { get; init; }
+
+    /// <summary>Alloy's unit sets it to <c>%H</c>, which has to stay right on a clone of this machine.</summary>
+    private bool FollowsHostName => variables.GetValueOrDefault(HostName) == Dns.GetHostName();
+
+    /// <summary>Leaves out what systemd or Weir set for one run.</summary>
+    public static Dictionary<string, string> ListLastingVariables(RunningCommand command) =>
+        command.Variables.Where(variable => !OfOneRun().IsMatch(variable.Key)).ToDictionary();
+
+    /// <summary>Also leaves out what describes the old user and unit, unless the configuration uses it.</summary>
+    public static Dictionary<string, string> SelectVariables(RunningCommand command, IReadOnlyList<string> sources) =>
+        ListLastingVariables(command).Where(variable => !OfOldUnit().IsMatch(variable.Key)
+            || sources.Any(text => Regex.IsMatch(text, $"[${{\"]{variable.Key}\\b"))).ToDictionary();
+
+    public string ComposeDropIn(string unit)
+    {
+        List<string> words = ["/usr/bin/weir", "run"];
+        if (configuration is not null) words.Add(configuration);
+        words.Add($"{RunFlags.DialectName}={settings.Dialect.ToString().ToLowerInvariant()}");
+        var isAlloy = settings.Dialect == Dialect.Alloy;
+        var storage = isAlloy ? Path.GetDirectoryName(StorageFolder.OfService) : StorageFolder.OfService;
+        words.Add($"--storage.path={storage}");
+        words.Add($"--storage.alloy-path={StorageTransfer.PositionsFolder}");
+
+        List<string> lines = [$"# Written by `weir takeover {unit} --finish`.", "[Service]"];
+        if (FollowsHostName) lines.Add($"Environment={HostName}=%H");
+        lines.Add($"EnvironmentFile={EnvironmentFile}");
+        // Relative paths of logs depend on the working directory. The package's own one is about to be deleted.
+        if (old.Folder is not ("/" or "/var/lib/alloy" or "/var/lib/promtail" or "/etc/alloy" or "/etc/promtail"))
+            lines.Add($"WorkingDirectory=-{old.Folder.Replace("%", "%%", StringComparison.Ordinal)}");
+        if (isAlloy) lines.Add("# With Alloy's flags, the storage is the folder \"weir\" in --storage.path.");
+        lines.Add("ExecStart=");
+        lines.Add($"ExecStart={string.Join(' ', words.Select(StartCommand.Quote))} ${Options} $WEIR_OPTIONS");
+        return string.Join('\n', lines) + "\n";
+    }
+
+    /// <remarks>The flags are here, because one can contain a password, and every user can read a drop-in.</remarks>
+    public string ComposeEnvironment(PathMap paths)
+    {
+        var flags = ListKeptFlags().Select(paths.Apply).ToList();
+        if (HasPositionsFile) flags.Add($"--positions.file={StorageTransfer.PromtailPositions}");
+        var all = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in variables) all[name] = paths.Apply(value);
+        if (FollowsHostName) all.Remove(HostName);
+        all[Options] = UnitText.JoinWords(flags);
+        return "# The flags and variables of the service that Weir took over. They override /etc/weir/environment.\n"
+            + UnitText.WriteEnvironment(all);
+    }
+
+    private IEnumerable<string> ListKeptFlags()
+    {
+        var words = old.Translated;
+        for (var i = 1; i < words.Count; i++)
+        {
+            var word = words[i];
+            var flag = word.StartsWith('-') ? word.TrimStart('-').Split('=')[0] : "";
+            var isReplaced = flag is "dialect" or "storage.path" or "storage.alloy-path" or "positions.file"
+                || (configuration is not null && (flag == "config.file" || word == settings.Path));
+            if (!isReplaced) yield return word;
+            else if (flag.Length > 0 && !word.Contains('=')) i++; // the next word is its value
+        }
+    }
+
+    [GeneratedRegex("^(INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|SYSTEMD_EXEC_PID|LISTEN_(PID|FDS|FDNAMES)|"
+        + @"WATCHDOG_(PID|USEC)|MEMORY_PRESSURE_\w+|WEIR_HANDED_OVER|SHLVL|OLDPWD|_)$|\W")]
+    private static partial Regex OfOneRun();
+
+    [GeneratedRegex(@"^(PATH|HOME|USER|LOGNAME|SHELL|PWD|LANG|TMPDIR|LD_\w+|CONFIG_FILE|CUSTOM_ARGS|WEIR_OPTIONS|"
+        + "(STATE|RUNTIME|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY)$")]
+    private static partial Regex OfOldUnit();
+}

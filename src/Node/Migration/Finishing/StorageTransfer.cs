@@ -1,0 +1,149 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources;
+using Weir.Node.Spool;
+
+namespace Weir.Node.Migration.Finishing;
+
+/// <summary>Moves the spool, the positions and the membership of a stopped node to the storage of <c>weir.service</c>.
+/// The original stays until the move is verified, so that a power cut leaves a whole storage.</summary>
+internal sealed class StorageTransfer(TakenProcess old)
+{
+    /// <summary>Has the positions files of Promtail or Alloy. A source that has been quiet since the takeover may have
+    /// no other position.</summary>
+    public const string PositionsFolder = $"{StorageFolder.OfService}/takeover";
+
+    public const string PromtailPositions = $"{PositionsFolder}/positions.yaml";
+
+    private readonly string _target = FileOwnership.Find(StorageFolder.OfService)?.RealPath
+        ?? throw new IOException($"{StorageFolder.OfService} does not exist: create it, or mount its disk");
+
+    private readonly Dictionary<string, byte[]> _positions = [];
+
+    /// <summary>Has what <c>weir.service</c> had stored earlier; null if it had nothing.</summary>
+    public string? SetAside { get; private set; }
+
+    /// <summary>A Promtail that runs as root with its positions in <c>/var/lib</c> already stores there.</summary>
+    private bool IsInPlace => old.Storage == _target;
+
+    /// <summary>The old process has to run, because the files may be in its private <c>/tmp</c>.</summary>
+    public async Task ReadPositionsAsync()
+    {
+        if (old.Configuration.PositionsFile is { } file) await ReadAsync(file, PromtailPositions);
+        var alloy = new AlloyStorage(old.Settings.AlloyPath);
+        if (!Directory.Exists(alloy.Folder)) return;
+        // The components of a module have their folders in that of the module.
+        var search = new EnumerationOptions
+        {
+            RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        foreach (var folder in Directory.EnumerateDirectories(alloy.Folder, "*", search))
+        {
+            var component = Path.GetRelativePath(alloy.Folder, folder);
+            await ReadAsync(alloy.FileOf(component), new AlloyStorage(PositionsFolder).FileOf(component));
+        }
+    }
+
+    public async Task MoveAsync(HostChanges changes)
+    {
+        SpoolLock.Check($"{_target}/spool");
+        changes.AddUndo(() => ChangeOwnerAsync(old.Storage, old.Owner));
+        if (!IsInPlace)
+        {
+            var staged = await StageAsync(old.Storage, _target);
+            await SetAsideEarlierAsync(changes);
+            Unstage(staged, _target);
+            changes.AddUndo(MoveBackAsync);
+        }
+
+        changes.AddUndo(() => DeleteAsync([PositionsFolder]));
+        await DeleteAsync([PositionsFolder]);
+        Directory.CreateDirectory(PositionsFolder);
+        foreach (var (path, content) in _positions)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            WholeFile.ReplaceBytes(path, content, WholeFile.Private);
+        }
+
+        await HostChanges.RunAsync("chown", "-hR", "weir:weir", PositionsFolder);
+        await ChangeOwnerAsync(_target, "weir:weir");
+        await HostChanges.RunAsync("sync", "--file-system", _target);
+    }
+
+    public async Task DeleteOriginalAsync()
+    {
+        if (IsInPlace) return;
+        await DeleteAsync(ListEntries(old.Storage));
+        _ = await Systemctl.ExecuteAsync("rmdir", old.Storage); // a mount point, or a folder with other files, stays
+    }
+
+    private async Task ReadAsync(string file, string copy)
+    {
+        var content = await old.ReadAsync(Path.GetFullPath(file));
+        if (content is not null) _positions[copy] = content;
+    }
+
+    private async Task SetAsideEarlierAsync(HostChanges changes)
+    {
+        var entries = ListEntries(_target);
+        if (entries.Count == 0) return;
+        var folder = await HostChanges.RunAsync("mktemp", "-d", $"{_target}/before-takeover.XXXXXX");
+        changes.AddUndo(() => Task.Run(() => Unstage(folder, _target)));
+        await HostChanges.RunAsync("mv", ["-t", folder, "--", .. entries]);
+        SetAside = folder;
+    }
+
+    /// <summary>The new service has read, received and sent lines, so the original is out of date.</summary>
+    private async Task MoveBackAsync()
+    {
+        try
+        {
+            SpoolLock.Check($"{_target}/spool");
+            var staged = await StageAsync(_target, old.Storage);
+            await DeleteAsync(ListEntries(old.Storage));
+            Unstage(staged, old.Storage);
+        }
+        catch (IOException failed)
+        {
+            throw new IOException($"{failed.Message}\nThe newer spool stays in {_target}. Lines that were read in the "
+                + "last seconds can be duplicated, and pushed ones that were not delivered yet are only there", failed);
+        }
+
+        await DeleteAsync(ListEntries(_target));
+    }
+
+    /// <returns>A new folder in the target, with a whole copy.</returns>
+    private static async Task<string> StageAsync(string source, string target)
+    {
+        var staged = await HostChanges.RunAsync("mktemp", "-d", $"{target}/incoming.XXXXXX");
+        try
+        {
+            await HostChanges.RunAsync("cp", ["-a", "--reflink=auto", "-t", staged, "--", .. ListEntries(source)]);
+            await HostChanges.RunAsync("sync", "--file-system", staged);
+            return staged;
+        }
+        catch (IOException)
+        {
+            await DeleteAsync([staged]);
+            throw;
+        }
+    }
+
+    private static void Unstage(string staged, string target)
+    {
+        foreach (var entry in ListEntries(staged)) Directory.Move(entry, Path.Join(target, Path.GetFileName(entry)));
+        Directory.Delete(staged);
+    }
+
+    private async Task ChangeOwnerAsync(string storage, string owner)
+    {
+        // Any other folder may be shared, and has kept its owner.
+        if (storage == _target) await HostChanges.RunAsync("chown", owner, storage);
+        await HostChanges.RunAsync("chown", ["-hR", owner, "--", .. ListEntries(storage)]);
+    }
+
+    private static async Task DeleteAsync(List<string> paths) =>
+        await HostChanges.RunAsync("rm", ["-rf", "--", .. paths]);
+
+    private static List<string> ListEntries(string storage) =>
+        [.. StorageFolder.Kept.Select(name => Path.Join(storage, name)).Where(Path.Exists)];
+}
