@@ -13,6 +13,8 @@ public sealed class LokiOtlpTests : IPushClient
     private readonly List<ReceivedEntry> _held = [];
     private int _requests;
     private string? _fault;
+    private string? _error;
+    private string _addedLabels = "";
 
     private LokiRules Loki => field ??= new LokiRules(_fixture.Time) { LineBytesMax = 100, StreamsMax = 100 };
 
@@ -48,6 +50,31 @@ public sealed class LokiOtlpTests : IPushClient
         Assert.Equal((2, 1, 1), (_held.Count, Rejected, _requests));
     }
 
+    [Theory]
+    [InlineData("web", "")]
+    [InlineData("shop", "")]
+    [InlineData("shop", ", team=\"a\"")]
+    public void The_oversized_record_is_found_although_Loki_has_other_labels(string neighbour, string addedLabels)
+    {
+        _addedLabels = addedLabels;
+
+        Send("/otlp/v1/logs", AddInstance(Records("shop", new('x', 101), 0)), Records(neighbour, "x", 0, 1));
+
+        Assert.Equal((2, 1), (_held.Count, Rejected));
+    }
+
+    [Theory]
+    [InlineData("entry for stream '{service_name=\"shop\"}' has 9 label names; limit 8")]
+    [InlineData("2 errors like: max entry size '0' bytes exceeded for stream '{service_name=\"shop\"}'")]
+    public void Without_a_matching_count_every_stream_with_the_named_labels_is_suspect(string error)
+    {
+        _error = error;
+
+        Send("/otlp/v1/logs", AddInstance(Records("shop", "x", 0)), Records("shop", "", 0), Records("web", "", 0));
+
+        Assert.Equal(("partly_stored", 2), (Assert.Single(_fixture.Spool.DeadLetters).Letter.Reason, Rejected));
+    }
+
     [Fact]
     public void Oversized_records_in_many_streams_are_the_only_dead_letters()
     {
@@ -78,11 +105,12 @@ public sealed class LokiOtlpTests : IPushClient
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel, Func<bool>? mayLeave)
     {
         _requests++;
+        if (_error is not null) return new(ScriptedPushClient.Status(400, _error));
         var request = LogsRequest.Parser.ParseFrom(OtlpEndpoint.Decode([.. body.SelectMany(piece => piece.ToArray())]));
         var entries =
             from resource in request.ResourceLogs
             from record in resource.ScopeLogs[0].LogRecords
-            let stream = $"{{service_name=\"{resource.Resource.Attributes[0].Value.StringValue}\"}}"
+            let stream = $"{{service_name=\"{resource.Resource.Attributes[0].Value.StringValue}\"{_addedLabels}}}"
             select new ReceivedEntry("", stream, (long)record.TimeUnixNano, record.Body.StringValue);
         if (entries.Any(entry => entry.Line == "bad name"))
             return new(ScriptedPushClient.Status(400, "symbolizer lookup: label name is empty"));
@@ -90,6 +118,13 @@ public sealed class LokiOtlpTests : IPushClient
     }
 
     void IDisposable.Dispose() => _held.Clear();
+
+    /// <summary>A label by default, but not in this Loki.</summary>
+    private static ResourceLogs AddInstance(ResourceLogs logs)
+    {
+        logs.Resource.Attributes.Add(new KeyValue { Key = "service.instance.id", Value = new() { StringValue = "1" } });
+        return logs;
+    }
 
     private long Ago(int minutes) => UnixNanoseconds.Of(_fixture.Time.GetUtcNow().AddMinutes(-minutes));
 

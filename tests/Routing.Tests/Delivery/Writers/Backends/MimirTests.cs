@@ -84,6 +84,17 @@ public sealed class MimirTests
     }
 
     [Theory]
+    [InlineData(400, "otlp parse error: invalid temporality and type combination for metric \"a\"")]
+    [InlineData(400, "received a metric whose attribute value length of 9 exceeds the limit of 8, attribute: 'a'")]
+    [InlineData(200, "received a metric whose attribute value length of 9 exceeds the limit of 8, attribute: 'a'")]
+    public void Two_errors_over_OTLP_have_no_id_and_keep_the_other_metrics(int status, string text)
+    {
+        var answer = ScriptedPushClient.Status(status, text) with { IsWarning = status == 200 };
+
+        Assert.Equal("partly_stored", OtlpAnswerTable.Decide(answer).Reason);
+    }
+
+    [Theory]
     [InlineData("up{a=\"1\", b=\"2\"}", true)]
     [InlineData("up{a=\"x=\\\"1\\\"\"}", false)]
     [InlineData("build_info{a=\"1\", b=\"2\"}", false)]

@@ -80,7 +80,7 @@ internal sealed class LokiOtlpBackend(BackendContext lane, IPushPort port) : IBa
         }
 
         OtlpSizes.Measure(entries);
-        var named = RefusalText.Find(text, entries, entries.All, settled.LongDetail);
+        var named = RefusalText.Find(text, entries, entries.All, settled.LongDetail, isOtlp: true);
         if (named.IsWhole) return new RejectedRecords(named.Refused, []);
         return named.Suspects is null ? null : new RejectedRecords([], named.Suspects);
     }

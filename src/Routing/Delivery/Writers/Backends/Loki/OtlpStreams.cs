@@ -9,6 +9,8 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki;
 /// <summary>Reads OTLP log records as Loki does with its default settings.</summary>
 internal static class OtlpStreams
 {
+    private const string ServiceName = "service_name";
+    private const string UnknownService = "unknown_service";
     private const int ResourceField = 1;
     private const int AttributesField = 1;
     private const int TimeField = 1;
@@ -23,7 +25,22 @@ internal static class OtlpStreams
         "k8s.replicaset.name", "k8s.statefulset.name", "service.instance.id", "service.name", "service.namespace",
     ];
 
+    private static readonly HashSet<string> IndexLabels = [.. IndexAttributes.Select(name => name.Replace('.', '_'))];
+
     public static bool IsLabel(string resourceAttribute) => IndexAttributes.Contains(resourceAttribute);
+
+    /// <summary>Whether a Loki that indexes fewer or further attributes may give a stream these labels.</summary>
+    /// <param name="expected">Its labels with Loki's default settings.</param>
+    public static bool MayBeNamed(
+        IReadOnlyDictionary<string, string> expected, IReadOnlyDictionary<string, string> named)
+    {
+        // Without a service.name, Loki copies the value of another label.
+        var service = named.GetValueOrDefault(ServiceName, UnknownService);
+        var isUnnamed = expected.GetValueOrDefault(ServiceName, UnknownService) == UnknownService;
+        var mayBeAdded = isUnnamed && (service == UnknownService || named.Values.Count(value => value == service) > 1);
+        return named.Where(label => IndexLabels.Contains(label.Key) && !(label.Key == ServiceName && mayBeAdded))
+            .All(label => expected.GetValueOrDefault(label.Key) == label.Value);
+    }
 
     /// <summary>Gives each record its stream and its timestamp.</summary>
     /// <param name="now">The timestamp of a record that has none.</param>
@@ -51,7 +68,7 @@ internal static class OtlpStreams
     {
         var labels = IndexAttributes
             .Select(name => new Label(name.Replace('.', '_'), FormattableString.Invariant($"{attributes.Get(name)}")))
-            .Where(label => label.Value.Length > 0).DefaultIfEmpty(new Label("service_name", "unknown_service"));
+            .Where(label => label.Value.Length > 0).DefaultIfEmpty(new Label(ServiceName, UnknownService));
         var text = new ArrayBufferWriter<byte>();
         LabelText.Write([.. labels], text);
         return Encoding.UTF8.GetString(text.WrittenSpan);

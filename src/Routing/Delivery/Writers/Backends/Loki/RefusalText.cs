@@ -1,10 +1,8 @@
 using System.Buffers;
 using System.Globalization;
-using System.Text;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Answers;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Writers.Bodies;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -48,17 +46,21 @@ internal static class RefusalText
 
     /// <summary>Finds what a 400 names among the entries of a part.</summary>
     /// <param name="complete">The <see cref="PushAnswer.LongDetail"/> after <see cref="Condense"/>.</param>
-    public static NamedEntries Find(string detail, PushEntries entries, int[] part, string? complete = null)
+    /// <param name="isOtlp">Loki has chosen the labels, so a name can stand for several of the expected streams.
+    /// </param>
+    public static NamedEntries Find(
+        string detail, PushEntries entries, int[] part, string? complete = null, bool isOtlp = false)
     {
         var namesAllStreams = complete is not null || detail.Length <= UncutLengthMax;
-        var streams = ListStreams(entries, part);
+        var streams = new SentStreams(entries, part);
+        var isAmbiguous = false;
         var stated = 0L;
-        HashSet<int> certain = [], counted = [], examined = [];
+        HashSet<int> certain = [], counted = [], examined = [], overLimit = [];
         foreach (var (text, errors) in Groups(complete ?? detail))
         {
             var error = ValidationError.Read(text);
-            var stream = error.Kind == ValidationKind.Unknown ? [] : FindStream(error.Stream, streams);
-            if (stream.Length == 0)
+            var stream = isOtlp ? streams.FindPossible(error.Stream) : streams.Find(error.Stream);
+            if (error.Kind == ValidationKind.Unknown || stream.Length == 0)
             {
                 namesAllStreams = false;
                 continue;
@@ -67,8 +69,15 @@ internal static class RefusalText
             var (matching, _) = entries.Separate(stream, error.Rejects);
             if (error.IsCertain) certain.UnionWith(matching);
             examined.UnionWith(stream); // Loki looks at the entries of a stream only when it is not blocked
-            if (error.Kind == ValidationKind.Labels) continue;
+            if (error.Kind == ValidationKind.Labels)
+            {
+                // Loki counts this error by stream, so no count of entries can confirm the choice.
+                isAmbiguous |= isOtlp && stream.Length != streams.Find(error.Stream).Length;
+                continue;
+            }
 
+            // A label can also come from an attribute of a scope or a record, in any stream.
+            if (isOtlp) overLimit.UnionWith(entries.Separate(part, error.Rejects).Matching);
             stated += errors;
             counted.UnionWith(matching);
             if (error.Kind != ValidationKind.TooOld) continue;
@@ -79,8 +88,12 @@ internal static class RefusalText
         }
 
         if (!namesAllStreams) return new NamedEntries([.. certain.Order()], [], IsWhole: false);
-        if (stated != counted.Count || certain.Count + counted.Count == 0)
-            return new NamedEntries([.. certain.Order()], [], IsWhole: false) { Suspects = [.. examined.Order()] };
+        if (isAmbiguous || stated != counted.Count || certain.Count + counted.Count == 0)
+        {
+            int[] suspects = [.. examined.Union(overLimit).Order()];
+            return new NamedEntries([.. certain.Order()], [], IsWhole: false) { Suspects = suspects };
+        }
+
         certain.UnionWith(counted);
         return new NamedEntries([.. certain.Order()], [.. examined.Except(certain).Order()], IsWhole: true);
     }
@@ -114,7 +127,7 @@ internal static class RefusalText
     /// <summary>The entries of the stream that a 429 for the stream limit names.</summary>
     public static int[] FindNewStream(string detail, PushEntries entries, int[] part) =>
         AnswerText.Between(detail, "create stream {", "}, reduce") is { } labels
-            ? FindStream($"{{{labels}}}", ListStreams(entries, part)) : [];
+            ? new SentStreams(entries, part).Find($"{{{labels}}}") : [];
 
     /// <summary>The text ends with <c>total ignored: 2 out of 5 for stream: {…}</c>.</summary>
     /// <param name="isOneElement">Loki has compared all entries of the stream with the same limit.</param>
@@ -125,7 +138,7 @@ internal static class RefusalText
         if (Rejections.Classify(detail) != RejectionFaults.TooFarBehind) return null;
         var at = detail.IndexOf(ForStream, StringComparison.Ordinal);
         var name = at < 0 ? null : detail[(at + ForStream.Length)..].Trim();
-        var stream = isOneElement ? part : FindStream(name, ListStreams(entries, part));
+        var stream = isOneElement ? part : new SentStreams(entries, part).Find(name);
         if (stream.Length == 0 || TimeAfter(detail, Oldest) is not { } oldest) return null;
         // Each shard has its own limit.
         if (name is null || name.Contains(AnswerText.StreamShardLabel, StringComparison.Ordinal))
@@ -146,26 +159,6 @@ internal static class RefusalText
         var isExact = isOneElement && behind.Length == ignored + unseen;
         return new BehindEntries(stream, isOneElement || behind.Length == ignored ? behind : [], isExact, oldest);
     }
-
-    /// <param name="name">As Loki writes it, with the labels that it adds.</param>
-    private static int[] FindStream(string? name, List<SentStream> streams)
-    {
-        if (name is null) return [];
-        var named = Parse(name)?.Labels;
-        var more = new Dictionary<string, string>(StringComparer.Ordinal);
-        bool IsNamed(SentStream stream) => stream.Text == name
-            || (named is not null && stream.Parsed?.IsNamedBy(named, more) == true && more.Count == 0);
-        return [.. streams.Where(IsNamed).SelectMany(stream => stream.Places).Order()];
-    }
-
-    private static List<SentStream> ListStreams(PushEntries entries, int[] part) =>
-    [
-        .. from places in entries.ByStream(part)
-           let text = entries[places[0]].Stream
-           select new SentStream(text, Parse(text), places),
-    ];
-
-    private static DoubtfulStream? Parse(string stream) => DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream));
 
     /// <summary>The texts of the groups, and how many errors each stands for. A text by itself is one error; older
     /// Lokis give only the last one of several, which the numbers then show.</summary>
@@ -212,6 +205,4 @@ internal static class RefusalText
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? UnixNanoseconds.Of(time) : null;
     }
-
-    private sealed record SentStream(string Text, DoubtfulStream? Parsed, int[] Places);
 }

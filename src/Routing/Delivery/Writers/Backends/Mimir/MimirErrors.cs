@@ -34,11 +34,17 @@ internal enum MimirEffect : byte
 /// <seealso href="docs/grafana-cloud.md"/>
 internal static partial class MimirErrors
 {
+    // Two errors over OTLP have no id. The first follows a successful push of the metrics that could be translated,
+    // and the second takes the place of label-value-too-long.
+    private static readonly string[] OtlpWords =
+        ["otlp parse error: ", "received a metric whose attribute value length"];
+
     public static MimirEffect GetEffect(int status, string text) =>
         status / 100 == 4 ? GetEffect(text) : MimirEffect.Unknown;
 
     public static MimirEffect GetEffect(string text) => FindId(text) switch
     {
+        _ when AnswerText.HasAny(Rejections.LabelValue().Replace(text, ""), OtlpWords) => MimirEffect.InvalidSeries,
         "max-active-series" or "max-series-per-user" or "max-series-per-metric" => MimirEffect.SeriesLimit,
         "tenant-max-ingestion-rate" or "tenant-max-request-rate" or "distributor-max-ingestion-rate"
             or "distributor-max-inflight-push-requests" or "distributor-max-inflight-push-requests-bytes"

@@ -1,0 +1,42 @@
+using System.Text;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Writers.Bodies;
+
+namespace Weir.Routing.Delivery.Writers.Backends.Loki;
+
+/// <summary>Finds the entries of the stream that an error names, in Loki's spelling and with the labels that it adds.
+/// </summary>
+internal sealed class SentStreams(PushEntries entries, int[] part)
+{
+    private readonly List<SentStream> _streams =
+    [
+        .. from places in entries.ByStream(part)
+           let text = entries[places[0]].Stream
+           select new SentStream(text, Parse(text), places),
+    ];
+
+    public int[] Find(string? name)
+    {
+        if (name is null) return [];
+        var named = Parse(name)?.Labels;
+        var more = new Dictionary<string, string>(StringComparer.Ordinal);
+        return Select(stream => stream.Text == name
+            || (named is not null && stream.Parsed?.IsNamedBy(named, more) == true && more.Count == 0));
+    }
+
+    /// <summary>For OTLP, where Loki's settings choose the labels: all streams that it may have given this name.
+    /// </summary>
+    public int[] FindPossible(string name)
+    {
+        var named = Parse(name)?.Labels;
+        if (named is null) return [];
+        return Select(stream => stream.Parsed is null || OtlpStreams.MayBeNamed(stream.Parsed.Labels, named));
+    }
+
+    private static DoubtfulStream? Parse(string stream) => DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream));
+
+    private int[] Select(Func<SentStream, bool> isNamed) =>
+        [.. _streams.Where(isNamed).SelectMany(stream => stream.Places).Order()];
+
+    private sealed record SentStream(string Text, DoubtfulStream? Parsed, int[] Places);
+}
