@@ -26,6 +26,20 @@ public sealed class ProofTests : LokiTrial
         Assert.Equal(stored - 8, Loki.Held.Count(entry => entry.Stream.StartsWith("{__time_shard__=")));
     }
 
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 2)]
+    public void A_late_line_among_invalid_ones_is_delivered_only_if_Loki_has_it(bool isStreamAhead, int stored)
+    {
+        var window = (TimeSpan.FromDays(7), TimeSpan.FromMinutes(10));
+        Loki = new StockLoki(Fixture.Time, new LokiRules(Fixture.Time) { Window = window });
+        if (isStreamAhead) Loki.Advance("web");
+
+        Run(Loki.CreateSettings(canRead: true), () => SendAsync(["web"], [0, 9 * 24 * 60, 180, -24 * 60, 0]));
+
+        AssertExact(stored, deadLetters: 5 - stored);
+    }
+
     [Fact]
     public void Replicas_with_equal_labels_do_not_push_each_other_out_of_the_window()
     {
