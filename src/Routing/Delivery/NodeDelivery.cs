@@ -213,7 +213,10 @@ public sealed class NodeDelivery : IAsyncDisposable
             }
             finally
             {
-                await _lanes.LoadAsync([], _stop.Token); // some letters may have been stored before a failure
+                // Some letters may have been stored before a failure.
+                var resent = letters.Select(letter => letter.Lane.Whole).ToHashSet();
+                await _lanes.LoadAsync(
+                    [], _stop.Token, backlog => resent.Contains(backlog.Lane.Whole) ? backlog.LastId : 0);
             }
         }, cancel), _stop.Token);
         letters.ForEach(_lanes.NoteResent);

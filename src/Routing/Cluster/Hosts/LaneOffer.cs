@@ -134,6 +134,11 @@ internal sealed class LaneOffer(
         }
 
         AddProgress(proposal);
+        if (proposal.Fragments.Count == 0) return proposal;
+
+        var order = lane.GetOrder([.. fragments.Take(proposal.Fragments.Count)]);
+        proposal.IsOvertaken = order == SendOrder.Overtaken;
+        proposal.IsFollowed = order == SendOrder.Followed;
         return proposal;
     }
 

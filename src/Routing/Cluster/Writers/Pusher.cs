@@ -187,6 +187,17 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
+    public SendOrder GetOrder(IReadOnlyList<Fragment> taken)
+    {
+        lock (_slot.Gate)
+        {
+            var offers = _taken.Values.Distinct().ToList();
+            if (offers.Exists(offer => offer.Proposal.IsOvertaken)) return SendOrder.Overtaken;
+            var hasMore = offers.Exists(offer => offer.Proposal.IsFollowed || offer.Unfinished.Except(taken).Any());
+            return hasMore ? SendOrder.Followed : SendOrder.Newest;
+        }
+    }
+
     public FragmentProgress? GetProgress(Fragment fragment)
     {
         lock (_slot.Gate) return _taken[fragment].Progress.Find(fragment);

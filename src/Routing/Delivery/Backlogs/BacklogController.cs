@@ -41,7 +41,7 @@ internal sealed class BacklogController(
             await change();
             if (lanes.Stale.NeedsReload) await ReloadAllAsync(cancel);
             for (var round = 0; round < RoundsMax && await PlanAsync(cancel) is [_, ..] actions; round++)
-                await ExecuteAsync(actions, cancel);
+                await ExecuteAsync(actions, mayBeOvertaken: lanes.IsInFleet, cancel);
             IsBehind = false;
         }
         finally
@@ -82,7 +82,8 @@ internal sealed class BacklogController(
                 && one.Lane.Destination == destination && one.Lane.Endpoint == from
                 && (tenant is null || one.Lane.Tenant == tenant));
             fragments = moved.Sum(one => one.BacklogFragments);
-            return ExecuteAsync([.. moved.Select(one => BacklogRouter.PlanSuccession(one.Lane, target))], cancel);
+            var actions = moved.ConvertAll<BacklogAction>(one => BacklogRouter.PlanSuccession(one.Lane, target));
+            return ExecuteAsync(actions, mayBeOvertaken: true, cancel);
         }, cancel);
         return fragments;
     }
@@ -114,8 +115,7 @@ internal sealed class BacklogController(
                 }
                 finally
                 {
-                    await committer.RunBetweenCommitsAsync(
-                        () => lanes.LoadAsync([.. lanes.ListAll().Where(move.Affects)], cancel), cancel);
+                    await committer.RunBetweenCommitsAsync(() => ReloadAsync(move, cancel), cancel);
                 }
             }, cancel);
         }
@@ -164,6 +164,11 @@ internal sealed class BacklogController(
         }
     }
 
+    private ValueTask ReloadAsync(TenantMove move, CancellationToken cancel) => lanes.LoadAsync(
+        [.. lanes.ListAll().Where(move.Affects)], cancel,
+        backlog => backlog.Lane.Destination == move.Lane.Destination && backlog.Lane.Tenant == move.Tenant
+            ? backlog.LastId : 0);
+
     private async ValueTask ReloadAllAsync(CancellationToken cancel)
     {
         await lanes.Stale.ReadAsync([], cancel); // the other lanes keep running while the disk still fails
@@ -193,8 +198,11 @@ internal sealed class BacklogController(
     }
 
     /// <summary>Lanes send in id order, so the affected lanes are stopped and then reloaded from the spool.</summary>
-    private async ValueTask ExecuteAsync(List<BacklogAction> actions, CancellationToken cancel)
+    /// <param name="mayBeOvertaken">A successor may have got newer data already, as during a rollout.</param>
+    private async ValueTask ExecuteAsync(List<BacklogAction> actions, bool mayBeOvertaken, CancellationToken cancel)
     {
+        var successors = actions.OfType<BacklogAction.Move>().Where(move => move.IsSuccession)
+            .Select(move => move.Lane.Whole with { Endpoint = move.Targets[0].Endpoint }).ToHashSet();
         var affected = actions.SelectMany(action => action.Affected).ToHashSet();
         var groups = affected.Select(lane => lane.Whole).ToHashSet();
 
@@ -214,9 +222,16 @@ internal sealed class BacklogController(
             }
             finally
             {
-                await lanes.LoadAsync(affected, CancellationToken.None);
+                await lanes.LoadAsync(affected, CancellationToken.None, GetOvertakenTo);
             }
         }, cancel, afterAcknowledgements: true);
+
+        // Even in order, the fragments in doubt were sent to another URL, which explains no rejection at this one.
+        long GetOvertakenTo(LaneBacklog backlog)
+        {
+            if (!successors.Contains(backlog.Lane.Whole)) return 0;
+            return mayBeOvertaken ? backlog.LastId : backlog.BegunTo;
+        }
     }
 
     private async ValueTask ExecuteAsync(BacklogAction action)

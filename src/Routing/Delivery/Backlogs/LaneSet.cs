@@ -37,6 +37,7 @@ internal sealed class LaneSet(
 
     private readonly TenantGates _tenants = new(context.Time);
     private readonly SetAsideLanes _aside = new(spool, committer, context.Encoders);
+    private readonly OvertakenMarks _overtaken = new(spool.PositionsAtOpen, committer);
     private readonly Window _window = new();
     private readonly Window _noWindow = new(0); // for lanes that wait long and would take memory from the others
 
@@ -226,7 +227,9 @@ internal sealed class LaneSet(
 
     /// <summary>Loads the backlogs that did not arrive through <see cref="Add"/>. Call it between commits.</summary>
     /// <param name="reset">Lanes without a runner whose fragments were moved. They are rebuilt from the spool.</param>
-    public async ValueTask LoadAsync(IReadOnlyCollection<LaneKey> reset, CancellationToken cancel)
+    /// <param name="getOvertakenTo">The last fragment of a backlog that newer ones may have overtaken, or 0.</param>
+    public async ValueTask LoadAsync(
+        IReadOnlyCollection<LaneKey> reset, CancellationToken cancel, Func<LaneBacklog, long>? getOvertakenTo = null)
     {
         var backlogs = await Stale.ReadAsync(reset, cancel);
         lock (_gate)
@@ -235,6 +238,7 @@ internal sealed class LaneSet(
             foreach (var backlog in backlogs)
             {
                 var lane = _lanes.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane);
+                if (getOvertakenTo is not null) _overtaken.Raise(lane.Key, getOvertakenTo(backlog));
                 lane.TakeOver(backlog);
                 _aside.Track(lane);
             }
@@ -349,6 +353,7 @@ internal sealed class LaneSet(
         lock (_gate)
         {
             Discards.Remove(mark => !_lanes.TryGetValue(mark.Lane, out var lane) || lane.SettledTo >= mark.LastId);
+            _overtaken.Keep(_lanes.Keys);
             // Their fragments were moved, or delivered by a release that ignores the record.
             foreach (var key in Progress.ListLanes())
                 if (_lanes.GetValueOrDefault(key)?.IsEmpty != false) Progress.Forget(key, long.MaxValue);
@@ -432,7 +437,10 @@ internal sealed class LaneSet(
         _tenants.Lanes.Add(key.Destination, key.Tenant);
         var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted || key.IsSetAside ? _noWindow : _window;
         if (!_groups.TryGetValue(key.Whole, out var group)) _groups[key.Whole] = group = new LaneGroup();
-        var lane = new Lane(key, spool, committer, window, context.Time) { Group = group, Progress = Progress };
+        var lane = new Lane(key, spool, committer, window, context.Time)
+        {
+            Group = group, Progress = Progress, Overtaken = _overtaken,
+        };
         group.Add(lane);
         return _lanes[key] = lane;
     }

@@ -56,6 +56,9 @@ internal interface ILaneQueue
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
         IReadOnlyList<UnverifiedLines>? unverified = null);
 
+    /// <param name="taken">The fragments of the current push; at least one.</param>
+    SendOrder GetOrder(IReadOnlyList<Fragment> taken) => SendOrder.Followed;
+
     /// <returns>Null unless an earlier push of this taken fragment has left its progress.</returns>
     FragmentProgress? GetProgress(Fragment fragment) => null;
 

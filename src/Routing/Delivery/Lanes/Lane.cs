@@ -72,6 +72,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// <summary>Null if the progress of its pushes is not kept.</summary>
     public ProgressStore? Progress { get; init; }
 
+    public OvertakenMarks? Overtaken { get; init; }
+
     public bool KeepsProgress => Progress is not null;
 
     /// <summary>Its runner sends nothing, so the order does not matter. Set it while the lane has no runner.</summary>
@@ -270,6 +272,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         committer.Acknowledge(acknowledgements, []);
         Remove(fragments);
+    }
+
+    public SendOrder GetOrder(IReadOnlyList<Fragment> taken)
+    {
+        if (Overtaken?.Covers(key, taken[0].Id) == true) return SendOrder.Overtaken;
+        lock (_gate) return _cursors.IsInDoubt(taken[^1].Id + 1) ? SendOrder.Followed : SendOrder.Newest;
     }
 
     public FragmentProgress? GetProgress(Fragment fragment) => Progress?.Find(key, fragment);

@@ -30,6 +30,11 @@ internal interface IBackend
     /// <summary>The age from which entries need a request for each stream; null if age does not matter.</summary>
     TimeSpan? LateAfter => null;
 
+    /// <param name="fragments">Valid until the push ends.</param>
+    void BeginPush(List<Fragment> fragments)
+    {
+    }
+
     /// <returns>Requests with the same entries. Those with a common stream are sent in this order.</returns>
     List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt);
 
@@ -65,6 +70,11 @@ internal interface IBackend
 
     /// <summary>Whether a rejection shows that the endpoint has stored a later entry of the stream.</summary>
     bool IsOvertaken(in Settlement settled) => false;
+
+    /// <summary>Adds to the result what only the push as a whole can show. Also called when it is stopped.</summary>
+    void ConcludePush(PushResult result)
+    {
+    }
 
     /// <returns>The wait before the next push.</returns>
     TimeSpan EndPush(PushResult result) => TimeSpan.Zero;

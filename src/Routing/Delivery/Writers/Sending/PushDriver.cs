@@ -59,6 +59,7 @@ internal sealed class PushDriver : IPushPort
     /// <returns>Null if the queue has taken the fragments back, to leave a set-aside stream out.</returns>
     public async ValueTask<PushResult?> RunAsync(List<Fragment> fragments, bool isInDoubt, CancellationToken stop)
     {
+        Backend.BeginPush(fragments);
         var push = new Push(_context, fragments, isInDoubt ? Doubt.Open : Doubt.None, _queue.GetProgress, Now)
         {
             IsResumable = _queue.KeepsProgress,
@@ -66,7 +67,9 @@ internal sealed class PushDriver : IPushPort
         using var grace = new StopGrace(IsFinishing, _time, stop);
         try
         {
-            if (await RunStepsAsync(push, stop, grace.Token) is PushStep.Finish) return push.Result;
+            var last = await RunStepsAsync(push, stop, grace.Token);
+            Backend.ConcludePush(push.Result);
+            if (last is PushStep.Finish) return push.Result;
 
             // Entries that are fresh now can be late at the next start, and doubt about those is costly.
             if (push.IsSplit || Backend.LateAfter is not null) _queue.NoteProgress(push.GetProgress());

@@ -142,6 +142,8 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         return _scan is null ? null : await _scan.FindNextAsync(cancel);
     }
 
+    public SendOrder GetOrder(IReadOnlyList<Fragment> taken) => lane.GetOrder(taken);
+
     public void NoteBegun(long to) => lane.NoteBegun(to);
 
     public void Rewind(List<Fragment> fragments)

@@ -16,9 +16,19 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
     private static readonly TimeSpan LetterCommitTime = TimeSpan.FromMilliseconds(250);
 
     private readonly SampleMemory _memory = new(lane.Time);
+    private List<Fragment> _fragments = []; // of the current push, as the next field
+    private RepeatPremise? _premise;
     private bool _hasLoggedExemplars;
 
     public ServerErrorRule ServerErrors => ServerErrorRule.RetryInOrder;
+
+    private RepeatPremise Premise => _premise ??= new(_fragments, lane.Queue.GetOrder(_fragments), lane.Decode);
+
+    public void BeginPush(List<Fragment> fragments)
+    {
+        _fragments = fragments;
+        _premise = null;
+    }
 
     public List<PushRequest> Compose(List<Fragment> fragments, Doubt doubt)
     {
@@ -44,7 +54,7 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
     {
         var entries = lane.Decode(part.Request.Fragments);
         if (entries is null) return null;
-        var isSent = await new SampleSearch(entries, port, _memory, part.IsRetaken).TrySendApartAsync(cancel);
+        var isSent = await new SampleSearch(entries, port, _memory, Premise, part.IsRetaken).TrySendApartAsync(cancel);
         return isSent ? Conclusion.From(entries) : null;
     }
 
@@ -58,7 +68,7 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
 
         var entries = settled.Verdict == Verdict.Refused ? null : lane.Decode(part.Request.Fragments);
         if (entries is null) return Conclusion.Reject(part.Request, settled, lane.Decode);
-        await new SampleSearch(entries, port, _memory, part.IsRetaken).RunAsync(settled, cancel);
+        await new SampleSearch(entries, port, _memory, Premise, part.IsRetaken).RunAsync(settled, cancel);
         return Conclusion.From(entries);
     }
 
@@ -70,6 +80,13 @@ internal sealed class PrometheusBackend(BackendContext lane, IPushPort port) : I
             "the endpoint stores all samples but rejects some exemplars or metadata, which are not kept",
             new("endpoint", lane.Lane.Endpoint), new("tenant", lane.Tenant),
             new("detail", LaneErrors.Describe(settled.Status, settled.Detail)));
+    }
+
+    public void ConcludePush(PushResult result)
+    {
+        if (_premise is not null) result.Rejected.AddRange(_premise.RejectDisproved());
+        _fragments = [];
+        _premise = null;
     }
 
     public TimeSpan EndPush(PushResult result)

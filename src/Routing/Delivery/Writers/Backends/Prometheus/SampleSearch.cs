@@ -18,6 +18,7 @@ internal sealed class SampleSearch : EntrySearch
 
     private readonly bool _isRetaken;
     private readonly SampleMemory _memory;
+    private readonly RepeatPremise _premise;
     private readonly SampleRequests _requests;
     private readonly SampleSplits _splits;
     private readonly RepeatCheck _repeats;
@@ -30,14 +31,15 @@ internal sealed class SampleSearch : EntrySearch
     private int? _overdraftMax; // of the resend budget; null while the search is not charged to it
 
     /// <param name="isRetaken">An earlier writer may have sent these samples, and later ones too.</param>
-    public SampleSearch(PushEntries entries, IPushPort port, SampleMemory memory, bool isRetaken)
+    public SampleSearch(PushEntries entries, IPushPort port, SampleMemory memory, RepeatPremise premise, bool isRetaken)
         : base(entries, port, memory)
     {
-        _isRetaken = isRetaken;
+        _isRetaken = isRetaken && !premise.IsOvertaken;
+        _premise = premise;
         _memory = memory;
         _requests = new SampleRequests(entries, port, memory.Time);
         _splits = new SampleSplits(entries, memory);
-        _repeats = new RepeatCheck(entries, _requests, isRetaken);
+        _repeats = new RepeatCheck(entries, _requests, _isRetaken);
         _ageLimit = new AgeLimitSearch(entries, _requests, _splits, memory);
         _grace = new GracePeriodSearch(entries, _requests);
         _rollback = new RollbackSearch(this, entries, _requests, _splits, memory);
@@ -48,6 +50,7 @@ internal sealed class SampleSearch : EntrySearch
         await base.RunAsync(settled, cancel);
         await ProveRepeatedAsync(cancel);
         NoteStored(Entries.All);
+        _premise.EndSearch(Entries);
     }
 
     /// <summary>Sends the series that were rejected recently, and samples that are out of order, in requests of their
@@ -71,6 +74,7 @@ internal sealed class SampleSearch : EntrySearch
         await ProveRepeatedAsync(cancel);
         NoteOutcomes(suspects);
         NoteStored(suspects);
+        _premise.EndSearch(Entries);
         return true;
     }
 
@@ -161,7 +165,7 @@ internal sealed class SampleSearch : EntrySearch
 
     /// <summary>The endpoint accepts a repeat of a series' newest sample, so only older ones can be the cause.
     /// </summary>
-    private bool MayBeRepeated(int[] part, in Settlement answer) => answer.IsInDoubt
+    private bool MayBeRepeated(int[] part, in Settlement answer) => answer.IsInDoubt && !_premise.IsOvertaken
         && SampleRefusal.IsOutOfOrder(answer) && (_isRetaken || Array.Exists(part, _repeats.IsFollowed));
 
     private async ValueTask SkipTooOldAsync(int[] part, Settlement answer, CancellationToken cancel)
@@ -307,6 +311,13 @@ internal sealed class SampleSearch : EntrySearch
         await RefuseTooOldAsync(Older(Entries.NotRefused(part)), settled.IsInDoubt, areSeriesValid: true, cancel);
 
         var isOutOfOrder = SampleRefusal.IsOutOfOrder(settled);
+        if (_premise.IsOvertaken && (isOutOfOrder || SampleRefusal.IsTooOld(settled)))
+        {
+            // The newest sample of a series may have joined older ones that the endpoint has never accepted.
+            Entries.Refuse(Older(part), settled.AsUnconfirmed());
+            return;
+        }
+
         var suspects = named.Length > 0 ? named : part;
         var left = Entries.NotRefused(suspects);
         var isExplained = (isOutOfOrder && settled.IsInDoubt) || (left.Length < suspects.Length
@@ -337,18 +348,27 @@ internal sealed class SampleSearch : EntrySearch
             SampleRefusal.IsTooOld(refusal) ? Judge(refusal, isInDoubt) : refusal.AsUnconfirmed());
     }
 
-    private ValueTask ProveAsync(int[] part, bool isInDoubt, CancellationToken cancel) => ProveAsync(
-        part,
-        refuse: (series, answer) => Refuse(IsOvertaken(answer) ? [] : series, Judge(answer, isInDoubt)),
-        giveUp: (series, answer) => Entries.Refuse(IsOvertaken(answer) ? [] : series, AsUnproven(answer, isInDoubt)),
-        cancel);
+    private async ValueTask ProveAsync(int[] part, bool isInDoubt, CancellationToken cancel)
+    {
+        // A lane sends in order: where its earlier writer came to later samples, it had stored these.
+        var sides = Entries.ByStream(part).ToLookup(series => _isRetaken && _premise.IsFollowed(Entries[series[^1]]));
+        await ProveAsync(Join(sides[false]), Reject, GiveUp, cancel);
+        await ProveAsync(Join(sides[true]), PresumeOr(Reject), PresumeOr(GiveUp), cancel);
+
+        void Reject(int[] series, Settlement answer) => Refuse(series, Judge(answer, isInDoubt));
+
+        void GiveUp(int[] series, Settlement answer) => Entries.Refuse(series, AsUnproven(answer, isInDoubt));
+    }
+
+    private Action<int[], Settlement> PresumeOr(Action<int[], Settlement> refuse) => (series, answer) =>
+    {
+        if (SampleRefusal.IsOutOfOrder(answer)) _premise.Presume(Entries, series, answer);
+        else refuse(series, answer);
+    };
 
     /// <summary>The reason for samples among which the search could not find the rejected ones.</summary>
     private static Settlement AsUnproven(in Settlement answer, bool isInDoubt) =>
         answer.Because(isInDoubt ? DropReason.Unconfirmed : DropReason.PartlyStored);
-
-    /// <summary>A lane sends in order: where its earlier writer came to later samples, it had stored these.</summary>
-    private bool IsOvertaken(in Settlement answer) => _isRetaken && SampleRefusal.IsOutOfOrder(answer);
 
     /// <summary>The samples that a newer one of their series follows.</summary>
     private int[] Older(int[] part) => Join(Entries.ByStream(part).Select(series => series[..^1]));
