@@ -45,6 +45,7 @@ public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions 
         {
             LongDetail = text.Length > PushAnswer.DetailMax ? text : null,
             Written = written,
+            Shape = response.IsSuccessStatusCode && written is null ? SuccessShape.FromText(status, text) : null,
         };
     }
 

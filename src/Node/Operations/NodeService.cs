@@ -68,8 +68,7 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.MoveLane => await MoveAsync(request.MoveLane),
                 Request.WhatOneofCase.DiscardStreams => await DiscardAsync(request.DiscardStreams),
                 Request.WhatOneofCase.MoveTenant => Answer(await MoveAsync(request.MoveTenant)),
-                Request.WhatOneofCase.RetryLane => Answer(
-                    new LaneRetryAnswer(delivery.Pauses.Retry(request.RetryLane.Lane))),
+                Request.WhatOneofCase.RetryLane => Answer(Retry(request.RetryLane)),
                 Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
                 Request.WhatOneofCase.SearchLines when searches is not null =>
                     await searches.AnswerAsync(self.Name, request.SearchLines, cancel),
@@ -86,6 +85,14 @@ internal sealed class NodeService(
 
     private static NodeAnswer Answer<T>(T result) =>
         new("", JsonText.ToBytes(result));
+
+    private LaneRetryAnswer Retry(RetryLane wanted)
+    {
+        var accepted = wanted.AcceptsAnswer ? delivery.Successes.Accept(wanted.Lane) : [];
+        var hasWaited = delivery.Pauses.Retry(wanted.Lane);
+        foreach (var lane in accepted) delivery.Pauses.Retry(lane);
+        return new LaneRetryAnswer(hasWaited, HasAccepted: accepted.Count > 0);
+    }
 
     private NodeAnswer Drain()
     {

@@ -58,6 +58,7 @@ internal static class CommandGuide
             "weir lanes pause 5c1f0e9a7b3d2468",
             "weir lanes resume 5c1f0e9a7b3d2468",
             "weir lanes retry 5c1f0e9a7b3d2468",
+            "weir lanes accept 5c1f0e9a7b3d2468",
             "weir lanes move 5c1f0e9a7b3d2468 eu --all-tenants",
             "weir lanes move 5c1f0e9a7b3d2468 --tenant shop",
             "weir lanes discard 5c1f0e9a7b3d2468",

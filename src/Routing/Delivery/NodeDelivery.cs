@@ -61,6 +61,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         WatchDeadLetters(_unconfirmed.Note);
         SideLanes = new SideLanes(spool, _context.Committer, _lanes, time);
         SideLanes.Restore(labels);
+        Successes = new SuccessHistory(_context.Committer);
         _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, AddStored, events, time)
         {
             Storing = _lanes.Assign,
@@ -85,6 +86,8 @@ public sealed class NodeDelivery : IAsyncDisposable
         SideLanes.FindStorms);
 
     internal SideLanes SideLanes { get; }
+
+    internal SuccessHistory Successes { get; }
 
     /// <summary>The labels that <c>cardinality_guard</c> counts, in all destinations that have one.</summary>
     public IReadOnlyList<LabelCardinality> Cardinality =>

@@ -26,7 +26,7 @@ public sealed class LokiPushClientTests
 
         var answer = await client.PushAsync(Body, "team-a", default);
 
-        Assert.Equal(new PushAnswer(PushOutcome.Answered, 204, default, ""), answer);
+        Assert.Equal(new(PushOutcome.Answered, 204, default, "") { Shape = new(204, SuccessBody.Empty) }, answer);
         var seen = Assert.Single(server.Seen);
         Assert.Equal(("POST", "/loki/api/v1/push", "HTTP/1.1"), (seen.Method, seen.Path, seen.Protocol));
         Assert.Equal(Body.SelectMany(piece => piece.ToArray()), seen.Body);

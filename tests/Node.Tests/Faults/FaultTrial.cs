@@ -47,6 +47,9 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
     /// <summary>Runs before each step, for example to write more lines.</summary>
     protected Func<Task> EachStep { get; set; } = () => Task.CompletedTask;
 
+    /// <summary>Destinations push to their URLs, and not to <see cref="OpenEndpoint"/>.</summary>
+    protected bool UsesRealClients { get; set; }
+
     protected string SpoolPath => Path.Combine(Folder.FullName, "spool");
 
     private protected FaultyFileSystem FileSystem { get; } = new();
@@ -81,7 +84,7 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
             Time = Time,
             IsPromtail = () => _reader.IsPromtail,
             Ties = new() { FileSystem = FileSystem, Machine = Machine },
-            OpenEndpoint = (id, _) => OpenEndpoint(id),
+            OpenEndpoint = UsesRealClients ? null : (id, _) => OpenEndpoint(id),
         };
         _running = Task.Run(() => builder.BuildAsync(async node =>
         {

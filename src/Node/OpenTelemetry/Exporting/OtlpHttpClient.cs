@@ -66,10 +66,10 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
         }
 
         var isMessage = response.Content.Headers.ContentType?.MediaType == ContentType;
-        if (isSuccess && isMessage)
-            return OtlpAnswer.FindRejected(bytes) ?? new(PushOutcome.Answered, status, default, "");
+        if (isSuccess) return ReadSuccess(status, bytes, isMessage);
+
         // Loki answers a Status under another type. It begins with its code or its text, as no text for people does.
-        if (!isSuccess && (isMessage || bytes is [0x08 or 0x12, ..]) && RpcStatus.TryRead(bytes, out var refusal))
+        if ((isMessage || bytes is [0x08 or 0x12, ..]) && RpcStatus.TryRead(bytes, out var refusal))
         {
             return new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, LokiServer.Cut(refusal.Message))
             {
@@ -78,5 +78,23 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
         }
 
         return new(PushOutcome.Answered, status, retryAfter, PushExchange.TextOf(bytes));
+    }
+
+    private static PushAnswer ReadSuccess(int status, byte[] bytes, bool isMessage)
+    {
+        var partial = isMessage ? OtlpAnswer.FindRejected(bytes) : null;
+        if (partial is not null) return partial.Value with { Shape = new(status, SuccessBody.OptionalMessage) };
+
+        var text = PushExchange.TextOf(bytes);
+        var shape = bytes switch
+        {
+            [] when isMessage => new SuccessShape(status, SuccessBody.OptionalMessage),
+            // The OpenTelemetry Collector sends an empty partial success. Some gateways send that as JSON.
+            [0x0a, ..] when ExportResponse.TryRead(bytes, out _) => new SuccessShape(status, SuccessBody.Message),
+            _ when text.Trim() == """{"partialSuccess":{}}""" => new SuccessShape(status, SuccessBody.Message),
+            _ => SuccessShape.FromText(status, text),
+        };
+        var detail = isMessage && shape.Body != SuccessBody.Other ? "" : text;
+        return new PushAnswer(PushOutcome.Answered, status, default, detail) { Shape = shape };
     }
 }

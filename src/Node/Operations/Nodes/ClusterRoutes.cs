@@ -35,7 +35,8 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         routes.MapPost("/api/v1/shards/rebalance", RebalanceAsync);
         routes.MapPost("/api/v1/lanes/{id}/pause", context => PauseAsync(context, isPaused: true));
         routes.MapPost("/api/v1/lanes/{id}/resume", context => PauseAsync(context, isPaused: false));
-        routes.MapPost("/api/v1/lanes/{id}/retry", RetryAsync);
+        routes.MapPost("/api/v1/lanes/{id}/retry", context => RetryAsync(context, acceptsAnswer: false));
+        routes.MapPost("/api/v1/lanes/{id}/accept", context => RetryAsync(context, acceptsAnswer: true));
     }
 
     private static string Id(HttpContext context) => (string)context.Request.RouteValues["id"]!;
@@ -89,7 +90,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             : $"lane {lane} not found on the running nodes: {string.Join("; ", missing)}");
     }
 
-    private async Task RetryAsync(HttpContext context)
+    private async Task RetryAsync(HttpContext context, bool acceptsAnswer)
     {
         var id = Id(context);
         var roster = Roster.Read(cluster.Members);
@@ -100,18 +101,20 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             return;
         }
 
+        var retry = new RetryLane { Lane = id, AcceptsAnswer = acceptsAnswer };
         var answers = await Task.WhenAll(nodes.Select(async node => (
             Node: node,
-            Answer: await cluster.Requests.AskAsync(
-                node, new Request { RetryLane = new RetryLane { Lane = id } }, context.RequestAborted))));
+            Answer: await cluster.Requests.AskAsync(node, new Request { RetryLane = retry }, context.RequestAborted))));
         NodeAnswers.NameMissing(context, roster.DescribeBacklogGaps());
         await AdminServer.JsonAsync(context, new LaneRetried(
             id,
             [
-                .. answers.Where(one => !one.Answer.IsError && NodeAnswers.Read<LaneRetryAnswer>(one.Answer).HasWaited)
+                .. answers.Where(one => !one.Answer.IsError && IsDone(NodeAnswers.Read<LaneRetryAnswer>(one.Answer)))
                     .Select(one => roster.Names.Of(one.Node)),
             ],
             [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]));
+
+        bool IsDone(LaneRetryAnswer answer) => acceptsAnswer ? answer.HasAccepted : answer.HasWaited;
     }
 
     private async Task PauseAsync(HttpContext context, bool isPaused)

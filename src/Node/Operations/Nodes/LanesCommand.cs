@@ -41,6 +41,7 @@ internal static class LanesCommand
         command.Add(Steering("pause", "Pause a lane's delivery on all nodes.", options));
         command.Add(Steering("resume", "Resume a paused lane.", options));
         command.Add(Retrying(options));
+        command.Add(AcceptCommand.Create(options, terminal));
         command.Add(CreateMove(options, terminal));
         command.Add(Discarding(options, terminal));
         return command;

@@ -12,7 +12,7 @@ internal sealed record DiscardAnswer(int Discarded);
 internal sealed record LaneDiscardAnswer(long Entries, bool HasMore);
 
 /// <param name="HasWaited">Else it had nothing to try again.</param>
-internal sealed record LaneRetryAnswer(bool HasWaited);
+internal sealed record LaneRetryAnswer(bool HasWaited, bool HasAccepted = false);
 
 internal sealed record LaneMoveAnswer(long Fragments);
 

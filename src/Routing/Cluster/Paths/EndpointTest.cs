@@ -40,6 +40,10 @@ internal static class EndpointTest
         if (empty is null || large is null)
             return new PathResult { Cause = "the endpoint was reconfigured during the test" };
 
+        var shape = empty.Value.Shape;
+        if (shape is not null && endpoint.Url?.History.IsBlocking(endpoint.Url.Key, shape) == true)
+            return new PathResult { State = PathState.Failing, Cause = "another site seems to answer at its URL" };
+
         var result = Judge(empty.Value);
         var isAnswered = large.Value.Outcome == PushOutcome.Answered;
         if (isAnswered && padded is not null) record.NoteSizeProven();

@@ -180,8 +180,11 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private OpenEndpoint Open(TEndpoint endpoint, IReadOnlyList<string> formerNames, bool isSelective)
     {
-        var host = HttpAddress.Parse(endpoint.Url).Authority;
-        var settings = Open(endpoint, EndpointName.Of(endpoint), host) with { FormerNames = formerNames };
+        var url = HttpAddress.Parse(endpoint.Url);
+        var settings = Open(endpoint, EndpointName.Of(endpoint), url.Authority) with
+        {
+            FormerNames = formerNames, Url = Delivery.Successes.GetUrl(url),
+        };
         if (!isSelective) return new OpenEndpoint(endpoint, settings, null);
         var tenants = new EndpointTenants(settings, tenant => CreateClients(endpoint, tenant));
         return new OpenEndpoint(endpoint, tenants.Endpoint, tenants);

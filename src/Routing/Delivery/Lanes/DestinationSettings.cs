@@ -62,6 +62,9 @@ public sealed record EndpointSettings
     /// <summary>The path of its URL, where that can tell which backend it is.</summary>
     internal string Path { get; init; } = "";
 
+    /// <summary>Null if it has no URL, so that its successes are not compared with earlier ones.</summary>
+    internal KnownUrl? Url { get; init; }
+
     /// <summary>Whether late and fast streams get the requests and queries that prove their delivery to Loki.</summary>
     internal bool ProvesPushes { get; init; } = true;
 

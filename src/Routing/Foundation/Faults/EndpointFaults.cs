@@ -140,6 +140,17 @@ internal static class EndpointFaults
         Runbook = RefusesNode,
     };
 
+    public static readonly FaultKind AnswerChanged = new("endpoint.answer_changed", FaultLevel.Error)
+    {
+        Meaning = "The endpoint reports success in another way than before, and does not reject an invalid request. "
+            + "Another site may be answering, so the backlog is kept.",
+        Cause = "another site seems to answer in place of the endpoint: {answer}",
+        Remedy = "check the route of the ingress or proxy, and Weir sends the backlog when the usual response "
+            + "returns; only if the receiver was replaced and does store the data, [[{withheld:unless}run `weir lanes "
+            + "accept {subject}`]][[{withheld:if}accept its response on a writer]]",
+        Runbook = RefusesNode,
+    };
+
     public static readonly FaultKind StoreDisabled = new("endpoint.store_disabled", FaultLevel.Error)
     {
         Meaning = "The endpoint is a Weir node that runs without its store.",

@@ -38,6 +38,12 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The detail is the text of an OTLP partial success with a count of 0.</summary>
     internal bool IsWarning { get; init; }
 
+    /// <summary>Of a 2xx. Null if the protocol shows that a receiver has answered, as gRPC's status does.</summary>
+    internal SuccessShape? Shape { get; init; }
+
+    /// <summary>A 2xx of another shape than its URL has given before. It may be from another site.</summary>
+    internal bool IsUnusual { get; init; }
+
     /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
     public long? Written { get; init; }
 

@@ -37,6 +37,7 @@ public sealed class RosterTests
         new("overview", "problems", $"{Away} backlogged"),
         new("cluster", "missing", $"{Away} backlogged"),
         new("lanes/LANE/retry", "", $"{Away} backlogged"),
+        new("lanes/LANE/accept", "", $"{Away} backlogged"),
         new("lanes/LANE/discard?force=true", "", $"{Away} backlogged"),
         new("lanes/LANE/tenant?to=b", "", $"{Away} backlogged"),
         new("hosts?limit=100", "hosts", Hosts),

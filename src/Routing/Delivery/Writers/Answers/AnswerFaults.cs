@@ -25,6 +25,7 @@ internal static class AnswerFaults
 
     private static FaultKind Classify(in LaneKey lane, in PushAnswer answer) => answer.Status switch
     {
+        _ when answer.IsUnusual => EndpointFaults.AnswerChanged,
         0 or 425 => EndpointFaults.Failed,
         500 when lane.IsSetAside => EndpointFaults.StreamSetAside,
         >= 400 when AnswerText.IsInvalidTenant(answer.Detail) => EndpointFaults.InvalidTenant,

@@ -47,6 +47,10 @@ internal static class AnswerText
 
     public static bool IsBadName(string text) => HasAny(text, NameWords);
 
+    /// <summary>Mimir or Cortex takes these samples from the other replica of a pair. Older versions misspell "match".
+    /// </summary>
+    public static bool IsOtherReplica(string text) => text.Contains("replicas did not ma", StringComparison.Ordinal);
+
     public static bool IsStreamLimit(string text) =>
         text.Contains("active stream limit", StringComparison.OrdinalIgnoreCase);
 

@@ -11,6 +11,15 @@ internal sealed record PushBody(IReadOnlyList<ReadOnlyMemory<byte>> Pieces, Frag
     /// <summary>A valid request without entries, on every wire: a Snappy block of no bytes.</summary>
     public static readonly PushBody Empty = new([new byte[1]], default);
 
+    /// <summary>An unfinished number, which is neither a Snappy block nor a protobuf message.</summary>
+    private static readonly byte[] UnfinishedVarint = [0xff, 0xff, 0xff, 0xff];
+
+    /// <summary>A request that every receiver rejects, on every wire.</summary>
+    public static readonly PushBody Undecodable = new([UnfinishedVarint], default) { Plain = [UnfinishedVarint] };
+
+    /// <summary>It only tests the endpoint.</summary>
+    public bool IsTest => ReferenceEquals(this, Empty) || ReferenceEquals(this, Undecodable);
+
     /// <summary>It may have been sent before, and the result is not known.</summary>
     public bool IsInDoubt { get; init; }
 

@@ -23,12 +23,24 @@ internal sealed class PushContext
 
     public GatewayCheck Gateway { get; } = new();
 
+    public ReceiverCheck Receiver => field ??= new ReceiverCheck(Endpoint.Url, LanePauses.IdOf(Lane));
+
     public Backoff Backoff => new(Endpoint.BackoffMin, Endpoint.BackoffMax);
 
-    public bool CanLookUp => Backend.Lookup?.IsOn == true;
+    public bool CanLookUp => Backend.Lookup?.IsOn == true && !Receiver.IsSuspect;
+
+    /// <inheritdoc cref="ReceiverCheck.Review"/>
+    public PushAnswer Review(in PushAnswer answer, TimeSpan now)
+    {
+        // Mimir alternates between this answer and its usual one, and no other site gives it.
+        var isDeduplicated = answer.Status == 202 && AnswerText.IsOtherReplica(answer.Detail);
+        var isCompared = !isDeduplicated && Backend.Decide(answer).Verdict == Verdict.Accepted;
+        return Receiver.Review(isCompared ? answer : answer with { Shape = null }, now);
+    }
 
     public Decision Decide(in PushAnswer answer)
     {
+        if (answer.IsUnusual) return new Decision(Verdict.Misconfigured);
         var decision = Backend.Decide(answer);
         // The endpoint's own tenant_id can be corrected, unlike a tenant that is stored with the data.
         return decision == TenantIds.Invalid && Lane.Tenant.Length == 0 ? new(Verdict.Misconfigured) : decision;

@@ -41,6 +41,7 @@ internal sealed class RequestAttempts
     private Decision _decision = new(Verdict.Failed);
     private Lookup _lookup;
     private bool _wasInDoubt;
+    private bool _hasTestedReceiver; // since the last wait
     private int _sent;
     private int _failures;
     private int _throttles;
@@ -76,7 +77,7 @@ internal sealed class RequestAttempts
 
     public PushStep Step => _steps.Peek();
 
-    /// <summary>The next step sends the entries, and not an empty request.</summary>
+    /// <summary>The next step sends the entries, and not a test.</summary>
     public bool SendsEntries => Step is PushStep.Send send && ReferenceEquals(send.Body, _body);
 
     /// <summary>The last answer may have stored entries, and no further attempt is planned.</summary>
@@ -135,6 +136,12 @@ internal sealed class RequestAttempts
             return;
         }
 
+        if (_answer.IsUnusual)
+        {
+            ReceiveTest(answer, now);
+            return;
+        }
+
         var decision = _context.Gateway.Review(_decision, _answer, empty: answer, now);
         // The check has failed, and the rejection may be from a server that stores the valid entries.
         if (decision.Verdict == Verdict.Failed) NoteDoubt();
@@ -159,8 +166,29 @@ internal sealed class RequestAttempts
         _answer = answer;
         _decision = _context.Decide(answer);
         if (AnswerTable.MayBeStored(answer)) NoteDoubt();
-        if (_context.Gateway.IsNeeded(_decision, answer, now)) _steps.Enqueue(new PushStep.Send(PushBody.Empty, 0));
+        if (answer.IsUnusual && !_hasTestedReceiver) SendTest(PushBody.Undecodable);
+        else if (_context.Gateway.IsNeeded(_decision, answer, now)) SendTest(PushBody.Empty);
         else Apply(_decision, now);
+    }
+
+    private void SendTest(PushBody test) => _steps.Enqueue(new PushStep.Send(test, Repeats: 0));
+
+    private void ReceiveTest(PushAnswer test, TimeSpan now)
+    {
+        _hasTestedReceiver = true;
+        switch (_context.Receiver.NoteTest(_answer, test, now))
+        {
+            case ReceiverTest.Incomplete:
+                SendTest(PushBody.Undecodable);
+                break;
+            case ReceiverTest.Passed:
+                // The route may have returned just before the tests, so the first answer still proves nothing.
+                Send();
+                break;
+            default:
+                Apply(_decision, now);
+                break;
+        }
     }
 
     private void Apply(Decision decision, TimeSpan now)
@@ -240,6 +268,7 @@ internal sealed class RequestAttempts
 
     private void Retry(LaneState state, TimeSpan delay)
     {
+        _hasTestedReceiver = false;
         Wait(state, delay);
         if (_policy.Mode == RetryMode.Once) Finish(_decision);
         else _steps.Enqueue(new PushStep.AwaitRelease());

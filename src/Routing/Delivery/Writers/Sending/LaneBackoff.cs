@@ -50,9 +50,9 @@ internal sealed class LaneBackoff(BackendContext lane, WriterControls writer)
         }
     }
 
-    /// <summary>Some gateways answer 404 while they have no backend.</summary>
-    private static bool IsOutage(in PushAnswer answer) =>
-        answer.Status is 0 or 404 or 408 or >= 500 && answer.Failure != EndpointFaults.NoCredentials;
+    /// <summary>Some gateways answer 404, or serve another site, while they have no backend.</summary>
+    private static bool IsOutage(in PushAnswer answer) => answer.IsUnusual
+        || (answer.Status is 0 or 404 or 408 or >= 500 && answer.Failure != EndpointFaults.NoCredentials);
 
     private void NoteTimeouts(TimeSpan nextAttemptIn)
     {

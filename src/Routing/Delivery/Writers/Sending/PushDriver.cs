@@ -156,7 +156,9 @@ internal sealed class PushDriver : IPushPort
                 break;
             case PushStep.SendAll all:
                 var bodies = all.Parts.ConvertAll(part => part.CreateBody());
-                push.OnAnswers(all, await _requests.SendAllAsync(bodies, push.OnSent, cancel));
+                var answers = await _requests.SendAllAsync(bodies, push.OnSent, cancel);
+                push.OnAnswers(all, answers.ConvertAll(
+                    answer => answer is null ? answer : _context.Review(answer.Value, Now.Elapsed)));
                 break;
             case PushStep.LookUpAll lookUp:
                 push.OnLookup(lookUp, await Backend.Lookup!.FindMissingAsync(lookUp.Body, cancel));
@@ -182,7 +184,8 @@ internal sealed class PushDriver : IPushPort
         switch (attempts.Step)
         {
             case PushStep.Send send:
-                attempts.OnAnswer(await _requests.SendAsync(send.Body, send.Repeats, onSent, cancel), Now.Elapsed);
+                var answer = await _requests.SendAsync(send.Body, send.Repeats, onSent, cancel);
+                attempts.OnAnswer(send.Body.IsTest ? answer : _context.Review(answer, Now.Elapsed), Now.Elapsed);
                 return;
             case PushStep.LookUp lookUp:
                 attempts.OnLookup(await Backend.Lookup!.FindAsync(lookUp.Body, lookUp.HasFailed, cancel), Now.Elapsed);

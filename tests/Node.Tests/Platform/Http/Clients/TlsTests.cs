@@ -27,7 +27,7 @@ public sealed class TlsTests : IDisposable
 
         var answer = await client.PushAsync(Body, "", default);
 
-        Assert.Equal(new PushAnswer(PushOutcome.Answered, 204, default, ""), answer);
+        Assert.Equal(new(PushOutcome.Answered, 204, default, "") { Shape = new(204, SuccessBody.Empty) }, answer);
         Assert.Equal((protocol, 100_000), (server.Seen.First().Protocol, server.Seen.First().Body.Length));
     }
 

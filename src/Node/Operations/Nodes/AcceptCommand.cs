@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <summary><c>weir lanes accept</c>: an operator vouches for an endpoint whose response has changed.</summary>
+internal static class AcceptCommand
+{
+    private const string Question = "If another site is answering, the lane's data will be lost. Accept its response?";
+
+    public static Command Create(AdminClient.Options options, TextReader? terminal)
+    {
+        var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation on a terminal." };
+        var command = new Command("accept", "Count an endpoint's changed response as a success.") { id, yes };
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            if (terminal is not null && !parsed.GetValue(yes))
+            {
+                var isConfirmed = await Confirmation.AskAsync(Question, terminal, client, token);
+                if (!isConfirmed) throw new AdminRefusalException("nothing was accepted");
+            }
+
+            return await AcceptAsync(parsed.GetValue(id)!, client, token);
+        }, cancel));
+        return command;
+    }
+
+    private static async Task<int> AcceptAsync(string lane, AdminClient client, CancellationToken cancel)
+    {
+        var path = $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/accept";
+        var done = await client.PostAsync<LaneRetried>(path, null, cancel);
+        if (done.Nodes.Count > 0)
+            client.Output.WriteLine($"lane {lane} accepts the new response on {string.Join(", ", done.Nodes)}");
+        if (done.Errors.Count > 0) throw new AdminRefusalException(string.Join("; ", done.Errors));
+        if (done.Nodes.Count == 0)
+            throw LanesCommand.CreateRefusal(client, $"lane {lane} is not waiting because of a changed response");
+        return ExitCodes.Done;
+    }
+}
