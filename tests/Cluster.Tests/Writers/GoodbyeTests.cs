@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
@@ -29,6 +30,7 @@ public sealed class GoodbyeTests(ITestOutputHelper output)
         fleet.Sinks[0].Refusals = new Dictionary<string, (int, string)> { ["t0"] = (400, "entry too far behind") };
         fleet.Lines.Write(relay.Name, 1, "t0");
         await Eventually.SeeAsync("a dead letter", () => relay.ListAsync("/api/v1/deadletters"), all => all.Count > 0);
+        await ExpectEndpointNameAsync(writer);
         using var client = new HttpClient();
         using var push = new StringContent(
             """{"streams":[{"stream":{"job":"app"},"values":[["1767225600000000000","Exception"]]}]}""",
@@ -46,6 +48,14 @@ public sealed class GoodbyeTests(ITestOutputHelper output)
             await busy.MetricAsync("loki_source_file_read_lines_total", read => read > 30);
             await busy.StopAsync();
         }
+    }
+
+    private static async Task ExpectEndpointNameAsync(FleetNode writer)
+    {
+        var letter = (await writer.ListAsync("/api/v1/deadletters"))[0]!;
+        await writer.ShowsAsync("lanes", "endpoint", $"{letter["endpoint"]}");
+        var (_, content) = await writer.GetAsync($"/api/v1/deadletters/{letter["id"]}?node={letter["node"]}");
+        Assert.Equal($"{letter}", $"{JsonNode.Parse(content)!["letter"]}");
     }
 
     private static string DescribeRelay(int port) => $$"""

@@ -8,6 +8,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -38,7 +39,9 @@ internal sealed record ChosenLetters(IReadOnlyList<long> Ids, string? Node = nul
 /// <summary><c>/api/v1/deadletters</c>: what endpoints refused for good, on all nodes, and a second try for
 /// it.</summary>
 /// <param name="letters">Those that the broker keeps; null where there is none.</param>
-internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters? letters) : IAdminRoutes
+/// <param name="directories">Null unless this node is a writer of a fleet.</param>
+internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters? letters, Directories? directories)
+    : IAdminRoutes
 {
     /// <summary>Stands for a node where the broker keeps the letter.</summary>
     public const string Broker = "@broker";
@@ -79,7 +82,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
         var missing = answers.Where(answer => answer.IsError).Select(answer => answer.Error).ToList();
         if (wanted.Length == 0) missing.AddRange(roster.DescribeBacklogGaps());
         var found = answers.Where(answer => !answer.IsError).SelectMany(answer =>
-            NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).ToList();
+            NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).Select(NameEndpoint).ToList();
         try
         {
             if (ofBroker is not null)
@@ -120,12 +123,25 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
         if (node != Broker || letters is null)
         {
             await NodeAnswers.AskAsync(context, cluster, node.Length > 0 ? node : cluster.Self.Id,
-                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } });
+                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } }, NameEndpoint);
             return;
         }
 
         await AskBrokerAsync(context, async () => await letters.FindAsync(id, context.RequestAborted) is { } found
             ? DeadLetterContent.Of(Broker, found, from) : null);
+    }
+
+    /// <summary>Hosts know endpoints only by opaque names.</summary>
+    private DeadLetterAnswer NameEndpoint(DeadLetterAnswer letter)
+    {
+        var name = directories?.Reveal(letter.Endpoint)?.Name;
+        return name is null ? letter : letter with { Endpoint = DisplayUrl.ShowEndpoint(name) };
+    }
+
+    private DeadLetterContent NameEndpoint(NodeAnswer answer)
+    {
+        var content = NodeAnswers.Read<DeadLetterContent>(answer);
+        return content with { Letter = NameEndpoint(content.Letter) };
     }
 
     /// <param name="ask">Null: there is no such letter.</param>

@@ -20,7 +20,10 @@ internal static class NodeAnswers
     private const int AskedMax = 256;
 
     /// <param name="node">Its id, or its name.</param>
-    public static async Task AskAsync(HttpContext context, Participation cluster, string node, Request request)
+    /// <param name="convert">Makes the response; null passes the answer on unchanged.</param>
+    public static async Task AskAsync(
+        HttpContext context, Participation cluster, string node, Request request,
+        Func<NodeAnswer, object>? convert = null)
     {
         if (!TryFind(cluster, node, out var id, out var problem))
         {
@@ -32,6 +35,12 @@ internal static class NodeAnswers
         if (answer.IsError)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway, answer.Error);
+            return;
+        }
+
+        if (convert is not null)
+        {
+            await AdminServer.JsonAsync(context, convert(answer));
             return;
         }
 
