@@ -34,6 +34,9 @@ internal sealed record AlertContext(
     /// <inheritdoc cref="HostChecker.ListOrigins"/>
     public Func<List<ServiceOrigin>> ListOrigins { get; init; } = () => [];
 
+    /// <summary>The folder that operators back up. Null unless the node is a writer of a fleet.</summary>
+    public string? ClusterFolder { get; init; }
+
     public bool IsWriter => HasSingleton is not null;
 
     public bool IsHost => IsCutOff is not null;
@@ -50,7 +53,7 @@ internal sealed record AlertContext(
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
     AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication,
-    HostCoverage hosts, ReceiverPaths paths)
+    HostCoverage hosts, ReceiverPaths paths, SilenceBackup? backup)
 {
     /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
@@ -190,6 +193,7 @@ internal sealed class AlertLoop(
         if (state.TakeKinds(kindsFile.HasFailed) is { } kinds) kindsFile.Write(kinds);
         var changed = state.TakeChanges(isLast, hasFailed: file.HasFailed);
         if (changed is not null) file.Write(changed);
+        if (changed is not null || backup?.Fault is not null) backup?.Save();
         if (node.IsWriter) await replication.SendAsync(changed, state.IsEvaluating);
     }
 

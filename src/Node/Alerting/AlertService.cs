@@ -28,6 +28,7 @@ internal sealed class AlertService : IAsyncDisposable
     private readonly Lock _configuring = new();
     private readonly StateFile _stateFile, _kindsFile;
     private readonly CountReporter _reporter;
+    private readonly SilenceBackup? _backup;
     private readonly AlertLoop _loop;
     private readonly ComponentHealth _health;
     private readonly Replication _replication;
@@ -47,6 +48,13 @@ internal sealed class AlertService : IAsyncDisposable
         if (machine?.HasNewStorage == true && !node.IsHost) State.NoteNewStorage();
         _kindsFile = new StateFile(Path.Combine(node.Folder, "alert-kinds"), node.Time);
         State.MergeKinds(_kindsFile.Load(StoredKinds.Parser), isSaved: true);
+        if (node.ClusterFolder is not null)
+        {
+            _backup = new SilenceBackup(new StateFile(Path.Combine(node.ClusterFolder, "silences"), node.Time), State);
+            _backup.Restore();
+            _backup.Save(); // release 0.8.0 kept the silences only in the spool
+        }
+
         node.Delivery.Taps.Counting.IsBlocked = IsBlocked;
         _replication = new Replication(State, node.Cluster, node.Time);
         var countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
@@ -55,7 +63,7 @@ internal sealed class AlertService : IAsyncDisposable
         Hosts = new HostCoverage(node, State, machine);
         Receivers = new FleetReceivers(node, State);
         node.Cluster.TestReceivers = Receivers.ConnectAsync;
-        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication, Hosts, Receivers.Paths);
+        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication, Hosts, Receivers.Paths, _backup);
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
@@ -160,7 +168,7 @@ internal sealed class AlertService : IAsyncDisposable
     {
         var storage = _stateFile.HasFailed && HasOnlyUnsentFindings() ? null : _stateFile.Fault;
         faults.AddRange(
-            Settings.Faults.Append(storage).Append(_kindsFile.Fault).Append(_reporter.Fault).OfType<Fault>());
+            Settings.Faults.Concat([storage, _kindsFile.Fault, _backup?.Fault, _reporter.Fault]).OfType<Fault>());
         if (Context.IsHost && Settings is { IsConfigured: true, Options.WhenCutOff: false })
             faults.Add(AlertFaults.UnusedOnHost.Create("alerting settings"));
         else if (Context.IsHost && _block is { Rules.Count: > 0 } or { HasRuleFiles: true })

@@ -60,6 +60,9 @@ internal sealed record ClusterLinks(
     /// <summary>Whether this writer has the singleton of alerting; null on other nodes.</summary>
     public Func<bool>? HasSingleton { get; init; }
 
+    /// <summary>The folder that operators back up; null unless this node is a writer of a fleet.</summary>
+    public string? ClusterFolder { get; init; }
+
     /// <summary>Whether this host reaches no writer; null on other nodes.</summary>
     public Func<bool>? IsCutOff { get; init; }
 
