@@ -11,6 +11,7 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Actors;
@@ -37,6 +38,9 @@ internal sealed record AlertContext(
     /// <summary>The folder that operators back up. Null unless the node is a writer of a fleet.</summary>
     public string? ClusterFolder { get; init; }
 
+    /// <summary>Null unless the node is a writer of a fleet.</summary>
+    public CopyWatch? Copies { get; init; }
+
     public bool IsWriter => HasSingleton is not null;
 
     public bool IsHost => IsCutOff is not null;
@@ -53,7 +57,7 @@ internal sealed record AlertContext(
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
     AlertContext node, AlertState state, StateFile file, StateFile kindsFile, Replication replication,
-    HostCoverage hosts, ReceiverPaths paths, SilenceBackup? backup)
+    HostCoverage hosts, ReceiverPaths paths, SilenceBackup? backup, CopyAlerts? copies)
 {
     /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
@@ -89,7 +93,11 @@ internal sealed class AlertLoop(
             var problems = await PollProblemsAsync(settings);
             // Reading the members describes this node, which must not happen during the evaluation.
             var members = node.Cluster.Members;
-            output = state.Evaluate(node.ListDestinations(), new(reports, problems, () => ReadRoster(members)));
+            var input = new RoundInput(reports, problems, () => ReadRoster(members))
+            {
+                Abandoned = copies?.TakeAbandoned() ?? [],
+            };
+            output = state.Evaluate(node.ListDestinations(), input);
         }
 
         hosts.Judge();
@@ -194,6 +202,8 @@ internal sealed class AlertLoop(
         var changed = state.TakeChanges(isLast, hasFailed: file.HasFailed);
         if (changed is not null) file.Write(changed);
         if (changed is not null || backup?.Fault is not null) backup?.Save();
+        copies?.Save();
+        if (changed is not null) node.Copies?.NoteAlertsChanged();
         if (node.IsWriter) await replication.SendAsync(changed, state.IsEvaluating);
     }
 

@@ -29,6 +29,7 @@ internal sealed class AlertService : IAsyncDisposable
     private readonly StateFile _stateFile, _kindsFile;
     private readonly CountReporter _reporter;
     private readonly SilenceBackup? _backup;
+    private readonly CopyAlerts? _copies;
     private readonly AlertLoop _loop;
     private readonly ComponentHealth _health;
     private readonly Replication _replication;
@@ -55,6 +56,12 @@ internal sealed class AlertService : IAsyncDisposable
             _backup.Save(); // release 0.8.0 kept the silences only in the spool
         }
 
+        if (node.Copies is not null)
+        {
+            _copies = new CopyAlerts(new StateFile(Path.Combine(node.Folder, "alert-copies"), node.Time), node.Time);
+            _copies.Follow(node.Copies, State);
+        }
+
         node.Delivery.Taps.Counting.IsBlocked = IsBlocked;
         _replication = new Replication(State, node.Cluster, node.Time);
         var countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
@@ -63,7 +70,8 @@ internal sealed class AlertService : IAsyncDisposable
         Hosts = new HostCoverage(node, State, machine);
         Receivers = new FleetReceivers(node, State);
         node.Cluster.TestReceivers = Receivers.ConnectAsync;
-        _loop = new AlertLoop(node, State, _stateFile, _kindsFile, _replication, Hosts, Receivers.Paths, _backup);
+        _loop = new AlertLoop(
+            node, State, _stateFile, _kindsFile, _replication, Hosts, Receivers.Paths, _backup, _copies);
         _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
@@ -167,8 +175,8 @@ internal sealed class AlertService : IAsyncDisposable
     private void Report(List<Fault> faults)
     {
         var storage = _stateFile.HasFailed && HasOnlyUnsentFindings() ? null : _stateFile.Fault;
-        faults.AddRange(
-            Settings.Faults.Concat([storage, _kindsFile.Fault, _backup?.Fault, _reporter.Fault]).OfType<Fault>());
+        Fault?[] ofFiles = [storage, _kindsFile.Fault, _backup?.Fault, _copies?.Fault, _reporter.Fault];
+        faults.AddRange(Settings.Faults.Concat(ofFiles).OfType<Fault>());
         if (Context.IsHost && Settings is { IsConfigured: true, Options.WhenCutOff: false })
             faults.Add(AlertFaults.UnusedOnHost.Create("alerting settings"));
         else if (Context.IsHost && _block is { Rules.Count: > 0 } or { HasRuleFiles: true })

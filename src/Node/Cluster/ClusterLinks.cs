@@ -63,6 +63,9 @@ internal sealed record ClusterLinks(
     /// <summary>The folder that operators back up; null unless this node is a writer of a fleet.</summary>
     public string? ClusterFolder { get; init; }
 
+    /// <summary>Null unless this node is a writer of a fleet.</summary>
+    public CopyWatch? Copies { get; init; }
+
     /// <summary>Whether this host reaches no writer; null on other nodes.</summary>
     public Func<bool>? IsCutOff { get; init; }
 

@@ -72,6 +72,8 @@ internal sealed class SimulatedFleet : IHostInventory
     /// <summary>The same, with their receivers.</summary>
     public List<(string Receiver, Notification Message)> Delivered { get; } = [];
 
+    public CopyAlerts? Copies { get; set; }
+
     public bool IsReceiverDown { get; set; }
 
     /// <summary>Gives a receiver's status for a message.</summary>
@@ -189,7 +191,10 @@ internal sealed class SimulatedFleet : IHostInventory
         reports.ForEach(one => ChangeReport(one.Report));
         var output = State.Evaluate(Destinations, new(
             [.. reports.SelectMany(one => Enumerable.Repeat(one, 2))], Problems,
-            () => new Roster(Hosts.ConvertAll(host => host.Member), this, default)));
+            () => new Roster(Hosts.ConvertAll(host => host.Member), this, default))
+        {
+            Abandoned = Copies?.TakeAbandoned() ?? [],
+        });
         Faults = output.Faults;
         Save(isLast: false);
         foreach (var (id, order) in output.Orders) Hosts.Find(host => host.State.Name == id)!.Follow(Self, order);

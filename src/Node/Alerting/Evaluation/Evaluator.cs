@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
@@ -10,7 +11,11 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <param name="ReadRoster">Is called only in some rounds.</param>
 internal sealed record RoundInput(
     IReadOnlyList<(Member Sender, CountReport Report)> Reports, IEnumerable<Problem>? Problems,
-    Func<Roster> ReadRoster);
+    Func<Roster> ReadRoster)
+{
+    /// <summary>The open alerts of a copy of this writer that is gone.</summary>
+    public IReadOnlyList<AlertRecord> Abandoned { get; init; } = [];
+}
 
 /// <param name="Orders">To be sent after the state has been saved.</param>
 internal sealed record RoundOutput(List<Fault> Faults, List<(string Node, CountOrder Order)> Orders);
@@ -57,6 +62,7 @@ internal sealed class Evaluator
             _nodes.Review(round, input.ReadRoster());
         }
 
+        if (input.Abandoned.Count > 0) Adopt(input.Abandoned, round.Now);
         var tracker = new AlertTracker(_memory, round.Settings.Receivers, round.Now);
         var faults = _rules.Evaluate(round, tracker);
         if (input.Problems is { } problems) ProblemAlerts.Update(_memory, tracker, round, problems, _startedAt);
@@ -81,6 +87,26 @@ internal sealed class Evaluator
         }
 
         return new RoundOutput(faults, _nodes.TakeOrders());
+    }
+
+    /// <summary>The evaluation then continues or resolves these alerts like its own.</summary>
+    private void Adopt(IReadOnlyList<AlertRecord> abandoned, long now)
+    {
+        var snapshot = _memory.Snapshot;
+        // This writer ends these at the receivers itself, or has done so since the copy went.
+        var own = snapshot.Active.Values.Where(alert => alert.FiredAt > 0)
+            .Concat(snapshot.Resolved.Where(alert => now - alert.ResolvedAt <= CopyWatch.ShownFor.TotalMilliseconds))
+            .Select(alert => alert.Key).ToHashSet();
+        foreach (var alert in abandoned.Where(alert => !own.Contains(alert.Key)))
+        {
+            if (alert.ResolvedAt > 0) snapshot.Resolved.Add(alert);
+            else snapshot.Active[alert.Key] = alert;
+            // Otherwise a repetition would be due at once.
+            foreach (var receiver in alert.Notified)
+                snapshot.SentAt.TryAdd(NotificationSchedule.GetKey(receiver, alert), now);
+        }
+
+        _memory.NoteChange(Urgency.Now);
     }
 
     private void StoreRules(RuleSet rules)

@@ -103,10 +103,12 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         if (message.IsLast && message.IsPart) NoteSent(receiver, message, now);
     }
 
+    /// <returns>The key of the alerts that share a message with this one.</returns>
+    public static string GetKey(string receiver, AlertRecord alert) => $"{receiver}\n{alert.Name}\n{alert.Tenant}";
+
     private static bool IsKnown(AlertReceiver receiver, AlertRecord alert) => alert.Notified.Contains(receiver.Name);
 
-    private static string GetKey(AlertReceiver receiver, AlertRecord alert) =>
-        $"{receiver.Name}\n{alert.Name}\n{alert.Tenant}";
+    private static string GetKey(AlertReceiver receiver, AlertRecord alert) => GetKey(receiver.Name, alert);
 
     private static Rejection Identify(AlertReceiver receiver, SeriesUpdate update) =>
         new(receiver.Name, update.Head.Key, update.Head.FiredAt, update.IsFiring);

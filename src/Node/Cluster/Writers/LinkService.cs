@@ -55,7 +55,7 @@ internal sealed class LinkService(
     {
         door.RequireWriter(context);
         cluster.Meet(request);
-        return Task.FromResult(cluster.Self);
+        return Task.FromResult(cluster.Copies.AddAlerts(cluster.Self));
     }
 
     public override Task<Refusal> Probe(Hello request, ServerCallContext context) =>

@@ -88,7 +88,8 @@ internal sealed class WriterCluster(
         try
         {
             var other = await new Links.LinksClient(calls.ChannelTo(address).Grpc).IntroduceAsync(
-                Self, deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime, cancellationToken: cancel);
+                Copies.AddAlerts(Self), deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime,
+                cancellationToken: cancel);
             Copies.Compare(Self, other);
             if (other.Id != settings.Id) Note(other);
             return other;

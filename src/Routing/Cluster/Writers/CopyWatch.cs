@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
@@ -10,12 +11,20 @@ internal sealed class CopyWatch(TimeProvider time)
 {
     private const int UptimePerPause = 10;
 
+    /// <summary>A copy that has not been heard for so long is gone.</summary>
+    public static readonly TimeSpan ShownFor = TimeSpan.FromSeconds(20);
+
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan ShownFor = TimeSpan.FromSeconds(20);
 
     private readonly Signal _met = new();
     private volatile Sighting? _last;
+
+    /// <summary>The process at this address has sent its <see cref="OpenAlerts"/>.</summary>
+    public event Action<string, ByteString>? AlertsHeard;
+
+    /// <summary>Gives the encoded <see cref="OpenAlerts"/> of this writer; null unless it evaluates.</summary>
+    public Func<ByteString?> ReadAlerts { get; set; } = () => null;
 
     /// <summary>The address that the other process advertises; null if none has been heard lately.</summary>
     public string? Address => Fault?.Subject;
@@ -30,6 +39,21 @@ internal sealed class CopyWatch(TimeProvider time)
         var fault = FleetFaults.WriterCopied.Create(other.Address) with { Since = before?.Since ?? time.GetUtcNow() };
         _last = new Sighting(fault, new Deadline(time, ShownFor));
         if (before is null) _met.Set();
+        if (other.HasOpenAlerts) AlertsHeard?.Invoke(other.Address, other.OpenAlerts);
+    }
+
+    /// <summary>Adds this writer's open alerts to its introduction while there is a copy.</summary>
+    public Introduction AddAlerts(Introduction self)
+    {
+        var alerts = Fault is null ? null : ReadAlerts();
+        if (alerts is not null) self.OpenAlerts = alerts;
+        return self;
+    }
+
+    /// <summary>Tells a copy at once, because an operator who gets an alert may stop this writer right away.</summary>
+    public void NoteAlertsChanged()
+    {
+        if (Fault is not null) _met.Set();
     }
 
     /// <param name="introduce">Calls an address, and passes the answer to <see cref="Compare"/>.</param>
