@@ -135,6 +135,7 @@ internal sealed class WriterFleet : IFleet
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             FindCurrentRevision = _revisions.FindCurrent,
             HasSingleton = AlertSingleton.Register(_cluster, _sync.Ready),
+            ClusterFolder = _member.Folder, Copies = _cluster.Copies,
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),
             Front = (context, next) => proxy.HandleAsync(context, local => _access.CheckLocalAsync(local, next)),

@@ -95,7 +95,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
             new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff)
             {
                 Traces = FollowContainers(delivery, search.Coverage, isWriter: links.HasSingleton is not null),
-                ListOrigins = services.ListOrigins,
+                ListOrigins = services.ListOrigins, ClusterFolder = links.ClusterFolder, Copies = links.Copies,
             }, Ties.Machine);
         services.AddTo(cluster.Service);
         ties = ServedPath is null ? ties : ties with
