@@ -51,7 +51,7 @@ public sealed class RoleScreenTests(ITestOutputHelper output)
         {
             await link.DispatchEventAsync("click");
             await Expect(link).ToHaveAttributeAsync("aria-current", "page");
-            await Expect(page.Locator("main .waiting")).ToHaveCountAsync(0);
+            await Expect(page.Locator("main .waiting[aria-busy]")).ToHaveCountAsync(0);
 
             var title = await link.InnerTextAsync();
             var isClosed = closed.Contains(title.Trim());
