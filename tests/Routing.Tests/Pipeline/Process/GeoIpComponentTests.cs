@@ -21,6 +21,7 @@ public sealed class GeoIpComponentTests
     [InlineData("auto", true, false, true)]
     [InlineData("always", true, true, false)]
     [InlineData("never", true, false, false)]
+    [Provokes("component.geoip_labels_off")]
     public async Task Upgraded_storage_gets_the_labels_of_Promtail_only_on_request(
         string setLabels, bool isUpgraded, bool hasLabel, bool hasNote)
     {
@@ -35,6 +36,7 @@ public sealed class GeoIpComponentTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Provokes("component.file_stale")]
     public async Task The_last_valid_database_outlasts_a_half_written_file_and_a_change_of_the_stages(bool isCut)
     {
         await using var component = Create(isUpgraded: false);
