@@ -24,7 +24,7 @@ internal static class Dialer
         var isOpen = false;
         try
         {
-            await secure.AuthenticateAsClientAsync(tls, cancel);
+            await secure.AuthenticateAsClientAsync(ClientCiphers.AddTo(tls), cancel);
             isOpen = true;
             return secure;
         }

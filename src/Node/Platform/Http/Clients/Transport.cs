@@ -36,14 +36,20 @@ internal sealed class Transport : HttpMessageHandler
     /// </summary>
     public static readonly HttpRequestOptionsKey<string> ClientCertificate = new("weir.client_certificate");
 
+    /// <summary>Set on a request that got a 403 through a proxy without a tunnel: the proxy's host and port.</summary>
+    public static readonly HttpRequestOptionsKey<string> ForwardingProxy = new("weir.forwarding_proxy");
+
     private readonly ProxyOptions _options;
     private readonly ConfiguredProxy? _proxy;
     private readonly TlsMaterial _tls;
     private readonly IConnector _connector;
-    private readonly HttpMessageInvoker _dialled;
+
+    // Each pool is created for its first request, because TLS settings initialize OpenSSL.
+    private readonly Lazy<HttpMessageInvoker> _plain;
+    private readonly Lazy<HttpMessageInvoker> _secure;
 
     /// <summary>Lets the runtime talk to the proxy: for requests without a tunnel, SOCKS 4, Digest and NTLM.</summary>
-    private readonly HttpMessageInvoker? _proxied;
+    private readonly Lazy<HttpMessageInvoker> _proxied;
 
     private volatile bool _isChallenged;
 
@@ -53,8 +59,9 @@ internal sealed class Transport : HttpMessageHandler
         _proxy = ConfiguredProxy.From(options);
         _tls = tls;
         _connector = connector;
-        _dialled = CreatePool(proxy: null);
-        if (_proxy is not null) _proxied = CreatePool(_proxy);
+        _plain = new(() => CreatePool(proxy: null, usesTls: false));
+        _secure = new(() => CreatePool(proxy: null, usesTls: true));
+        _proxied = new(() => CreatePool(_proxy, usesTls: true));
     }
 
     /// <summary>The name that the runtime uses for TLS: the <c>Host</c> header, or else the URL's host.</summary>
@@ -68,9 +75,12 @@ internal sealed class Transport : HttpMessageHandler
         var proxy = FindProxy(request);
         var isProxied = proxy is not null && IsLeftToRuntime(request, attempt, proxy);
         _proxy?.Authorize(request, isProxied);
+        var dialled = IsSecure(request) ? _secure : _plain;
         try
         {
-            var response = await (isProxied ? _proxied! : _dialled).SendAsync(request, cancel);
+            var response = await (isProxied ? _proxied : dialled).Value.SendAsync(request, cancel);
+            if (response.StatusCode == HttpStatusCode.Forbidden && isProxied && !IsSecure(request))
+                request.Options.Set(ForwardingProxy, proxy!.Authority);
             if (response.StatusCode == HttpStatusCode.BadRequest && IsSecure(request) && _tls.OwnCertificate is { } own)
                 request.Options.Set(ClientCertificate, CertificateText.Describe(own));
             return response;
@@ -95,8 +105,9 @@ internal sealed class Transport : HttpMessageHandler
 
     protected override void Dispose(bool disposing)
     {
-        _dialled.Dispose();
-        _proxied?.Dispose();
+        if (_plain.IsValueCreated) _plain.Value.Dispose();
+        if (_secure.IsValueCreated) _secure.Value.Dispose();
+        if (_proxied.IsValueCreated) _proxied.Value.Dispose();
         base.Dispose(disposing);
     }
 
@@ -132,19 +143,19 @@ internal sealed class Transport : HttpMessageHandler
             ? null : new HttpRequestException(error, failure.Message, failure.InnerException);
     }
 
-    private HttpMessageInvoker CreatePool(ConfiguredProxy? proxy)
+    private HttpMessageInvoker CreatePool(ConfiguredProxy? proxy, bool usesTls)
     {
         var sockets = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
             ActivityHeadersPropagator = null,
-            SslOptions = _tls.ToClientOptions(),
             UseProxy = proxy is not null,
             Proxy = proxy,
             ConnectCallback = proxy is null ? ConnectAsync : ConnectToProxyAsync,
             PlaintextStreamFilter = (context, _) => new(Finish(context.PlaintextStream, context.InitialRequestMessage)),
         };
+        if (usesTls) sockets.SslOptions = ClientCiphers.AddTo(_tls.ToClientOptions());
         _connector.Configure(sockets);
         return new HttpMessageInvoker(sockets);
     }
