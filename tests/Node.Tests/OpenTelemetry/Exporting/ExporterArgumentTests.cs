@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
@@ -228,8 +229,11 @@ public sealed class ExporterArgumentTests : IDisposable
         var options = TelemetryText.Load<OtlpHttpOptions>($"client {{ endpoint = 'https://a'; {_own.FillIn(tls)} }}");
         var check = new TlsMaterial(options.EndpointOf(OtlpSignal.Logs)!.Http.Tls!).ToClientOptions()
             .RemoteCertificateValidationCallback!;
+        using var connection = new SslStream(Stream.Null);
+        using var chain = new X509Chain();
+        chain.Build(other.Certificate);
 
-        var refused = Record.Exception(() => check(this, other.Certificate, null, SslPolicyErrors.None));
+        var refused = Record.Exception(() => check(connection, other.Certificate, chain, SslPolicyErrors.None));
 
         Assert.Equal(isTrusted, refused is null);
     }

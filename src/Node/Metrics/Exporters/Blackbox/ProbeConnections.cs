@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Weir.Node.Platform.Http.Clients;
-using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
@@ -12,7 +11,7 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 internal sealed class ProbeConnections(
     HttpProbeOptions options, Probe probe, Uri url, IPAddress? chosen, TlsFacts facts) : HttpMessageHandler, IConnector
 {
-    private readonly TlsMaterial _tls = new(options.Client.Tls ?? new TlsOptions()) { Observer = facts };
+    private readonly TlsMaterial _tls = new(ModuleTls.Load(options.Client.Tls), facts);
     private readonly CookieContainer _cookies = new();
     private string _targetName = options.Client.Tls?.ServerName ?? "";
     private long _phaseStart;

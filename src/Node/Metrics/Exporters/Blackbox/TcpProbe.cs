@@ -85,7 +85,7 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
 
     private async ValueTask<Stream> SecureAsync(Stream stream, string host, CancellationToken cancel)
     {
-        var tls = new TlsMaterial(options.Tls) { Observer = _tls }.ToClientOptions();
+        var tls = new TlsMaterial(ModuleTls.Load(options.Tls), _tls).ToClientOptions();
         if (string.IsNullOrEmpty(tls.TargetHost)) tls.TargetHost = host;
         var secure = await Dialer.SecureAsync(stream, tls, cancel);
         _tls.Note(secure);

@@ -30,5 +30,15 @@ internal static class CertificateChain
         {
             throw new CryptographicException("the key does not match the certificate", otherKey);
         }
+        catch (CryptographicException unreadable) when (IsEncrypted(key ?? pem))
+        {
+            throw new CryptographicException(
+                "the key is encrypted: remove its passphrase with openssl pkey -in OLD.key -out NEW.key", unreadable);
+        }
     }
+
+    /// <summary>PKCS #8 has its own label, and OpenSSL's traditional format has a header.</summary>
+    private static bool IsEncrypted(string key) =>
+        key.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)
+        || key.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal);
 }

@@ -22,6 +22,10 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     /// <summary>Well below the usual 10 s of a request, so that the error names the certificate.</summary>
     private static readonly TimeSpan DownloadTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>RSA with MD2, MD4 and MD5. Such signatures can be forged, but the runtime accepts them.</summary>
+    private static readonly string?[] BrokenSignatures =
+        ["1.2.840.113549.1.1.2", "1.2.840.113549.1.1.3", "1.2.840.113549.1.1.4"];
+
     /// <summary>For the chain that the runtime builds before it calls a handshake's callback. By default, it would
     /// download issuers for that.</summary>
     public X509ChainPolicy CreatePolicy()
@@ -41,22 +45,29 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
 
     /// <summary>Verifies a server against each of the trusts. Downloads issuers only if all fail without them.
     /// </summary>
-    /// <param name="presented">The handshake's chain, which has the certificates that the peer sent.</param>
     /// <returns>When the verified chain expires.</returns>
     /// <exception cref="UntrustedCertificateException">No trust accepts it.</exception>
-    public static DateTime VerifyServer(CertificateTrust[] trusts, X509Certificate2 leaf, X509Chain? presented)
+    public static DateTime VerifyServer(CertificateTrust[] trusts, PeerCertificate server)
     {
-        var verdicts = Array.ConvertAll(trusts, trust => trust.Verify(leaf, presented, mayDownload: false));
+        var verdicts = Array.ConvertAll(trusts, trust => trust.Verify(server, mayDownload: false));
         for (var i = 0; i < trusts.Length && !verdicts.Any(verdict => verdict.IsTrusted); i++)
         {
             var trust = trusts[i];
-            if (verdicts[i].LacksIssuer)
-                verdicts[i] = IssuerDownloads.Allow(() => trust.Verify(leaf, presented, mayDownload: true));
+            if (verdicts[i].LacksIssuer && !server.MustSendIssuers)
+                verdicts[i] = IssuerDownloads.Allow(() => trust.Verify(server, mayDownload: true));
         }
 
         var best = verdicts.FirstOrDefault(verdict => verdict.IsTrusted, verdicts[0]);
         return best.IsTrusted ? best.ExpiresAt
             : throw new UntrustedCertificateException($"the server's certificate is not trusted: {best.Problem}");
+    }
+
+    /// <summary>Applies Weir's further rules to a handshake whose chain the runtime has found valid.</summary>
+    public bool TryConfirm(PeerCertificate server, out DateTime expiresAt)
+    {
+        var verdict = Judge(server, [.. server.Handshake!.ChainElements], isValidToRoot: true);
+        expiresAt = verdict.ExpiresAt;
+        return verdict.IsTrusted;
     }
 
     /// <summary>Downloads nothing: a stranger must not make a listener fetch a URL.</summary>
@@ -65,21 +76,42 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     {
         const string Rejected = "the client's certificate is not trusted: ";
         if (certificate is not X509Certificate2 leaf) return Rejected + "none was presented";
-        var verdict = Verify(leaf, presented, mayDownload: false);
+        var verdict = Verify(new PeerCertificate(leaf, presented), mayDownload: false);
         if (verdict.IsTrusted) return null;
         return Rejected + verdict.Problem + (verdict.LacksIssuer
             ? "; if that is an intermediate CA, append its certificate to the client's certificate file" : "");
     }
 
-    private Verdict Verify(X509Certificate2 leaf, X509Chain? presented, bool mayDownload)
+    private Verdict Verify(PeerCertificate peer, bool mayDownload)
     {
-        using var chain = new X509Chain { ChainPolicy = CreatePolicy() };
-        chain.ChainPolicy.DisableCertificateDownloads = !mayDownload;
-        if (presented is not null) chain.ChainPolicy.ExtraStore.AddRange(presented.ChainPolicy.ExtraStore);
+        var policy = CreatePolicy();
+        policy.DisableCertificateDownloads = !mayDownload;
+        var verdict = Build(peer, policy);
+        if (!verdict.HasOutdatedIssuer) return verdict;
+        var renewed = VerifyWithCurrentIssuers(peer);
+        return renewed.IsTrusted ? renewed : verdict;
+    }
+
+    /// <summary>The runtime looks at the peer's certificates only if those that it knows give no chain. So an expired
+    /// copy of a CA, among the anchors or in its cache, hides the renewed one that the peer sends.</summary>
+    private Verdict VerifyWithCurrentIssuers(PeerCertificate peer)
+    {
+        var all = anchors ?? [.. ReadSystemStore(StoreName.Root), .. ReadSystemStore(StoreName.CertificateAuthority)];
+        var current = new CertificateTrust([.. all.Where(IsCurrent)], purpose);
+        var policy = current.CreatePolicy();
+        // These become candidates for the chain, not anchors: Judge still requires one of the configured certificates.
+        policy.CustomTrustStore.AddRange(peer.Sent.Where(sent => sent.Subject != sent.Issuer).ToArray());
+        return current.Build(peer, policy);
+    }
+
+    private Verdict Build(PeerCertificate peer, X509ChainPolicy policy)
+    {
+        using var chain = new X509Chain { ChainPolicy = policy };
+        policy.ExtraStore.AddRange(peer.Sent);
         try
         {
-            var isValidToRoot = chain.Build(leaf);
-            return Judge([.. chain.ChainElements], isValidToRoot);
+            var isValidToRoot = chain.Build(peer.Leaf);
+            return Judge(peer, [.. chain.ChainElements], isValidToRoot);
         }
         catch (CryptographicException malformed)
         {
@@ -92,27 +124,68 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     }
 
     /// <param name="chain">The leaf comes first.</param>
-    private Verdict Judge(List<X509ChainElement> chain, bool isValidToRoot)
+    private Verdict Judge(PeerCertificate peer, List<X509ChainElement> chain, bool isValidToRoot)
     {
-        var known = anchors ?? ReadSystemIntermediates();
+        var known = anchors ?? ReadSystemStore(StoreName.CertificateAuthority);
         // Equals would compare only the issuer and the serial number, which anyone can copy.
         var anchor = chain.FindIndex(element => known.Any(
             trusted => trusted.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)));
         var path = anchor < 0 ? chain : chain[..(anchor + 1)];
-        var accepted = new Verdict(null) { ExpiresAt = path.Min(element => element.Certificate.NotAfter) };
-        if (isValidToRoot) return accepted;
+        var certificates = path.ConvertAll(element => element.Certificate);
+        if (isValidToRoot && (anchor >= 0 || anchors is null)) return JudgeValidPath(peer, certificates, known);
 
         foreach (var element in path)
         {
-            if (FindDefect(element, isIssuer: element != path[0]) is { } defect)
-                return new Verdict($"{CertificateText.Describe(element.Certificate)} {defect}");
+            var defect = FindDefect(element, isIssuer: element != path[0]);
+            if (defect is null) continue;
+            return Refuse(element.Certificate, defect) with
+            {
+                HasOutdatedIssuer = !certificates.Skip(1).All(IsCurrent),
+            };
         }
 
-        if (anchor >= 0) return accepted;
+        if (anchor >= 0) return JudgeValidPath(peer, certificates, known);
         var last = chain[^1].Certificate;
         var problem = $"{CertificateText.Describe(chain[0].Certificate)} leads to the unknown issuer "
             + CertificateText.Quote(last.Issuer);
         return new Verdict(problem) { LacksIssuer = last.Subject != last.Issuer };
+    }
+
+    /// <summary>Refuses what the runtime accepts, and Go does not.</summary>
+    /// <param name="path">From the leaf to the anchor, whose own signature vouches for nothing.</param>
+    private static Verdict JudgeValidPath(
+        PeerCertificate peer, List<X509Certificate2> path, X509Certificate2Collection known)
+    {
+        foreach (var (subject, issuer) in path.Zip(path.Skip(1)))
+        {
+            if (BrokenSignatures.Contains(subject.SignatureAlgorithm.Value))
+                return Refuse(subject, "is signed with MD5 or an older hash: issue it again with SHA-256");
+            if (peer.Host.Length > 0 && !NameConstraints.Allow(issuer, peer.Host) && !peer.HasHostAsAlternativeName)
+                return Refuse(issuer, $"has name constraints that do not allow {CertificateText.Quote(peer.Host)}");
+        }
+
+        foreach (var intermediate in path.Skip(1).SkipLast(1))
+        {
+            if (peer.MustSendIssuers && !peer.Sent.Concat(known).Any(other => CanReplace(other, intermediate)))
+                return Refuse(intermediate, "is an intermediate CA that the server does not send");
+        }
+
+        return new Verdict(null) { ExpiresAt = path.Min(certificate => certificate.NotAfter) };
+    }
+
+    private static Verdict Refuse(X509Certificate2 certificate, string defect) =>
+        new($"{CertificateText.Describe(certificate)} {defect}");
+
+    /// <summary>The runtime prefers the issuers that it has cached, so a chain can have another certificate of a CA
+    /// than the server has sent.</summary>
+    private static bool CanReplace(X509Certificate2 other, X509Certificate2 authority) =>
+        other.Subject == authority.Subject && other.GetPublicKey().SequenceEqual(authority.GetPublicKey())
+        && IsCurrent(other);
+
+    private static bool IsCurrent(X509Certificate2 certificate)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        return now >= certificate.NotBefore.ToUniversalTime() && now <= certificate.NotAfter.ToUniversalTime();
     }
 
     /// <summary>OpenSSL checks signatures and constraints even in a chain without a root. For the last certificate of
@@ -120,9 +193,7 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
     private string? FindDefect(X509ChainElement element, bool isIssuer)
     {
         var certificate = element.Certificate;
-        var now = TimeProvider.System.GetUtcNow();
-        if (now < certificate.NotBefore.ToUniversalTime() || now > certificate.NotAfter.ToUniversalTime())
-            return "is outside its validity period";
+        if (!IsCurrent(certificate)) return "is outside its validity period";
         var isAuthority = certificate.Extensions.OfType<X509BasicConstraintsExtension>()
             .Any(constraints => constraints.CertificateAuthority);
         if (isIssuer && !isAuthority) return "is not a CA, so it cannot issue certificates";
@@ -136,10 +207,11 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         };
     }
 
-    /// <summary>.NET puts the certificates of the system's bundle that are not roots into this store.</summary>
-    private static X509Certificate2Collection ReadSystemIntermediates()
+    /// <summary>.NET puts the certificates of the system's bundle that are not roots into the store
+    /// <see cref="StoreName.CertificateAuthority"/>.</summary>
+    private static X509Certificate2Collection ReadSystemStore(StoreName name)
     {
-        using var store = new X509Store(StoreName.CertificateAuthority, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+        using var store = new X509Store(name, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
         return store.Certificates;
     }
 
@@ -148,6 +220,8 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         public bool IsTrusted => Problem is null;
 
         public bool LacksIssuer { get; init; }
+
+        public bool HasOutdatedIssuer { get; init; }
 
         public DateTime ExpiresAt { get; init; }
     }

@@ -26,6 +26,9 @@ internal sealed class TlsMaterial
     private readonly SslStreamCertificateContext? _own;
     private readonly X509Certificate2Collection? _authorities;
 
+    /// <summary>Null for all clients but probes.</summary>
+    private readonly IHandshakeObserver? _probe;
+
     /// <exception cref="ComponentException">A file or a PEM text cannot be read.</exception>
     public TlsMaterial(TlsOptions options)
     {
@@ -34,8 +37,14 @@ internal sealed class TlsMaterial
         if (options.CaPem.Length > 0 || options.CaFile.Length > 0) _authorities = Load(ReadAuthorities, options.CaFile);
     }
 
-    /// <summary>Null for all clients but probes.</summary>
-    public IHandshakeObserver? Observer { get; init; }
+    /// <summary>For one probe, which shares the certificates of its module.</summary>
+    public TlsMaterial(TlsMaterial module, IHandshakeObserver probe)
+    {
+        _options = module._options;
+        _own = module._own;
+        _authorities = module._authorities;
+        _probe = probe;
+    }
 
     public X509Certificate2? OwnCertificate => _own?.TargetCertificate;
 
@@ -47,10 +56,10 @@ internal sealed class TlsMaterial
     {
         TargetHost = _options.ServerName.Length > 0 ? _options.ServerName : null,
         EnabledSslProtocols = Protocols(_options.VersionMin) & ~NewerThan(_options.VersionMax),
-        RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-            VerifyServer(certificate, chain, errors, _options.TrustsSystemToo, Observer),
+        RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+            VerifyServer(sender, certificate, chain, errors, _options.TrustsSystemToo, _probe),
         CertificateChainPolicy = SystemTrust.CreatePolicy(),
-        AllowTlsResume = Observer is null, // a resumed session would hide a renewed certificate
+        AllowTlsResume = _probe is null, // a resumed session would hide a renewed certificate
         ClientCertificateContext = _own,
         // For the broker's client library, which takes a certificate and no chain.
         LocalCertificateSelectionCallback = _own is null ? null : (_, _, _, _, _) => _own.TargetCertificate,
@@ -62,8 +71,8 @@ internal sealed class TlsMaterial
         var options = ToClientOptions();
         options.TargetHost = host;
         options.EnabledSslProtocols |= Protocols(TlsVersion.Default);
-        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-            VerifyServer(certificate, chain, errors, trustsSystemToo: true, observer: null);
+        options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+            VerifyServer(sender, certificate, chain, errors, trustsSystemToo: true, observer: null);
         return options;
     }
 
@@ -87,16 +96,21 @@ internal sealed class TlsMaterial
     /// <param name="errors">Of the name, and of the runtime's chain to the system's roots.</param>
     /// <exception cref="AuthenticationException">Says why it is rejected, which a false would not.</exception>
     private bool VerifyServer(
-        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool trustsSystemToo,
+        object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool trustsSystemToo,
         IHandshakeObserver? observer)
     {
         if (certificate is not X509Certificate2 leaf)
             throw new AuthenticationException("the server presented no certificate");
-        observer?.NotePresented(leaf, chain!.ChainPolicy.ExtraStore);
-        var trustsSystem = trustsSystemToo || _authorities is null;
-        if (trustsSystem && errors == SslPolicyErrors.None)
+        var server = new PeerCertificate(leaf, chain)
         {
-            observer?.NoteVerified(chain!.ChainElements.Min(element => element.Certificate.NotAfter));
+            Host = ((SslStream)sender).TargetHostName,
+            MustSendIssuers = observer is not null,
+        };
+        observer?.NotePresented(leaf, server.Sent);
+        var trustsSystem = trustsSystemToo || _authorities is null;
+        if (trustsSystem && errors == SslPolicyErrors.None && SystemTrust.TryConfirm(server, out var expiry))
+        {
+            observer?.NoteVerified(expiry);
             return true;
         }
 
@@ -109,7 +123,7 @@ internal sealed class TlsMaterial
 
         var own = new CertificateTrust(_authorities, CertificateTrust.ServerPurpose);
         CertificateTrust[] trusts = trustsSystem && _authorities is not null ? [own, SystemTrust] : [own];
-        var expiry = CertificateTrust.VerifyServer(trusts, leaf, chain);
+        expiry = CertificateTrust.VerifyServer(trusts, server);
         observer?.NoteVerified(expiry);
         return true;
     }
@@ -133,13 +147,13 @@ internal sealed class TlsMaterial
     }
 
     private SslStreamCertificateContext ReadCertificate() => CertificateChain.Of(
-        _options.CertificateFile.Length > 0 ? File.ReadAllText(_options.CertificateFile) : _options.CertificatePem,
-        _options.KeyFile.Length > 0 ? File.ReadAllText(_options.KeyFile) : _options.KeyPem?.Reveal());
+        _options.CertificateFile.Length > 0 ? PemFile.Read(_options.CertificateFile) : _options.CertificatePem,
+        _options.KeyFile.Length > 0 ? PemFile.Read(_options.KeyFile) : _options.KeyPem?.Reveal());
 
     private X509Certificate2Collection ReadAuthorities()
     {
         var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(_options.CaFile.Length > 0 ? File.ReadAllText(_options.CaFile) : _options.CaPem);
+        authorities.ImportFromPem(_options.CaFile.Length > 0 ? PemFile.Read(_options.CaFile) : _options.CaPem);
         return authorities.Count > 0
             ? authorities : throw new CryptographicException("the CA PEM contains no certificate");
     }

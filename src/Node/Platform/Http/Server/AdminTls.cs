@@ -105,8 +105,8 @@ internal static class AdminTls
     {
         try
         {
-            var pem = options.CertPem.Length > 0 ? options.CertPem : File.ReadAllText(options.CertFile);
-            var key = options.KeyPem.IsEmpty ? File.ReadAllText(options.KeyFile) : options.KeyPem.Reveal();
+            var pem = options.CertPem.Length > 0 ? options.CertPem : PemFile.Read(options.CertFile);
+            var key = options.KeyPem.IsEmpty ? PemFile.Read(options.KeyFile) : options.KeyPem.Reveal();
             var authorities = Authorities(options);
             // Senders often present their server certificate, so any purpose is accepted.
             var trust = new CertificateTrust(authorities.Count > 0 ? authorities : null, purpose: null);
@@ -134,13 +134,17 @@ internal static class AdminTls
     {
         var authorities = new X509Certificate2Collection();
         if (options.ClientAuthorities.Length > 0) authorities.ImportFromPem(options.ClientAuthorities);
-        else if (options.ClientCaFile.Length > 0) authorities.ImportFromPemFile(options.ClientCaFile);
+        else if (options.ClientCaFile.Length > 0) authorities.ImportFromPem(ReadAuthorities(options));
         // Without authorities, all those of the host would count.
         if (authorities.Count > 0 || !options.HasClientAuthorities || !options.VerifiesClients) return authorities;
         var place = options.ClientAuthorities.Length > 0 ? "client_ca_pem" : options.ClientCaFile;
         throw new IOException(
             $"http.tls: {place} contains no certificate: expected the client CA in PEM format");
     }
+
+    /// <summary>A listener that verifies no clients starts with any file.</summary>
+    private static string ReadAuthorities(HttpTlsOptions options) =>
+        options.VerifiesClients ? PemFile.Read(options.ClientCaFile) : File.ReadAllText(options.ClientCaFile);
 
     private sealed record Material(SslStreamCertificateContext Own, CertificateTrust Trust);
 }

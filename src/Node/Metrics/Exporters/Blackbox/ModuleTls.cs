@@ -1,0 +1,34 @@
+using System.Runtime.CompilerServices;
+using Weir.Node.Platform.Http;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>Keeps the certificates of a module between its probes, until one of their files changes. Parsing a
+/// system's CA bundle takes 200 ms.</summary>
+internal sealed class ModuleTls(TlsOptions options)
+{
+    private static readonly TlsOptions Defaults = new();
+
+    // An entry lives as long as its module.
+    private static readonly ConditionalWeakTable<TlsOptions, ModuleTls> Modules = [];
+
+    private readonly Lock _gate = new();
+    private readonly WatchedFiles _files = TlsMaterial.Watch(options);
+    private TlsMaterial? _material;
+
+    /// <exception cref="ComponentException">A certificate cannot be read.</exception>
+    public static TlsMaterial Load(TlsOptions? options) =>
+        Modules.GetValue(options ?? Defaults, module => new ModuleTls(module)).Load();
+
+    private TlsMaterial Load()
+    {
+        lock (_gate)
+        {
+            if (_files.HaveChanged()) _material = null;
+            return _material ??= new TlsMaterial(options);
+        }
+    }
+}
