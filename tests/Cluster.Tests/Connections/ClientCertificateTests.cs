@@ -1,10 +1,12 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Weir.Cluster.Tests.Support;
 using Weir.Cluster.Tests.Writers;
 using Weir.Node.Destinations;
+using Weir.Node.Platform.Http.Certificates;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Support;
@@ -52,6 +54,20 @@ public sealed class ClientCertificateTests : IAsyncLifetime
                 Assert.True(row.IsAcceptedByHttp == await IsAcceptedByHttpAsync(row), $"HTTP: {row.Name}");
             Assert.False(await IsAcceptedBySyslogAsync(released, row), $"syslog: {row.Name}");
         }
+    }
+
+    [Theory]
+    [InlineData("md5", false)]
+    [InlineData("md5-root-leaf", true)]
+    public void A_client_is_refused_for_an_MD5_signature_below_the_anchor(string name, bool isTrusted)
+    {
+        // OpenSSL does not let a client present such a certificate, so the table cannot have this row.
+        using var root = X509CertificateLoader.LoadCertificateFromFile(_network.Certificates.Join("md5-root"));
+        using var leaf = X509CertificateLoader.LoadCertificateFromFile(_network.Certificates.Join(name));
+
+        var problem = new CertificateTrust([root], purpose: null).FindClientProblem(leaf, presented: null);
+
+        Assert.Equal(isTrusted, problem is null);
     }
 
     [Fact]

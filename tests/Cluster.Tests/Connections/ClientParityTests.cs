@@ -59,7 +59,7 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact, Needs(Need.FormerRelease)]
-    public async Task No_row_that_is_refused_was_delivered_by_the_last_release()
+    public async Task Of_the_refused_rows_the_last_release_delivered_only_the_security_fixes()
     {
         var refused = Array.FindAll(All, row => !row.Delivers);
         await _network.StartAsync(refused);
@@ -67,7 +67,32 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
         var released = _network.Run(_network.CreateWeirCommand(
             Environment.GetEnvironmentVariable("WEIR_OLD")!, "weir.yaml", ToPromtail(refused)));
 
-        await ExpectAsync(released, refused, _ => false);
+        await ExpectAsync(released, refused, row => row.IsSecurityFix);
+    }
+
+    [Fact]
+    public async Task No_cipher_is_added_to_a_list_of_the_system()
+    {
+        ConnectionRow[] rows =
+        [
+            new("only in the system's list", true) { Cipher = "ECDHE-ECDSA-CAMELLIA128-SHA256" },
+            new("only in Go's list", false) { Cipher = "ECDHE-ECDSA-AES128-SHA" },
+        ];
+        await _network.StartAsync(rows);
+        var policy = _network.Write("openssl.cnf", """
+            openssl_conf = init
+            [init]
+            ssl_conf = ssl
+            [ssl]
+            system_default = policy
+            [policy]
+            CipherString = ECDHE+AESGCM:ECDHE+CAMELLIA
+            """);
+        var command = _network.CreateWeirCommand(WeirProcess.Binary, "weir.yaml", ToPromtail(rows));
+
+        var weir = _network.Run([$"OPENSSL_CONF={policy}", .. command]);
+
+        await ExpectAsync(weir, rows, row => row.Delivers);
     }
 
     [Fact]

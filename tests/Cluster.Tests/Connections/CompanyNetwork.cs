@@ -131,6 +131,20 @@ internal sealed class CompanyNetwork : IAsyncDisposable
         IssueWithLeaf("forged", "forged-root", authority with { Imitates = "issuing" }, new() { Imitates = "leaf" });
         IssueWithLeaf("walled", "root", authority with { IssuerUrl = walled }, new() { IssuerUrl = walled });
         IssueWithLeaf("published", "root", authority, new() { IssuerUrl = $"http://{GetAddress("SERVICES")}/issuer" });
+        Certificates.Issue("former", "root", authority with { Renews = "issuing", UntilDay = -1 });
+        Certificates.Issue("crossed", "root", authority with { Renews = "old-root" });
+        Certificates.Issue("adopted", "stranger", authority with { Renews = "issuing" });
+        Certificates.Issue("rsa", "issuing", new() { HasRsaKey = true });
+        IssueWithLeaf("md5-root", "md5-root", authority with { HasRsaKey = true, IsSignedWithMd5 = true });
+        IssueWithLeaf("md5-ca", "md5-root", authority with { IsSignedWithMd5 = true });
+        Certificates.Issue("md5", "md5-root", new() { IsSignedWithMd5 = true });
+        Certificates.Issue("short", "issuing", new() { CommonName = "loki" });
+        Certificates.Issue("limited", "root", authority with { Permits = ["other.test", "mimir"] });
+        Certificates.Issue("inside", "limited", new() { CommonName = "mimir" });
+        Certificates.Issue("outside", "limited", new() { CommonName = "loki" });
+        Certificates.Issue("wildcard", "limited", new() { CommonName = "*.logs.test" });
+        Certificates.Issue("subnet", "root", authority with { Permits = ["127.9.0.0/16"] });
+        Certificates.Issue("address", "subnet", new() { CommonName = "127.0.0.1" });
 
         void IssueWithLeaf(string name, string issuer, CertificateTraits traits, CertificateTraits? leaf = null)
         {
@@ -159,7 +173,10 @@ internal sealed class CompanyNetwork : IAsyncDisposable
 
     private string Describe(ConnectionRow row)
     {
-        var tls = row.Chain.Length == 0 ? "" : $"ssl http2; ssl_certificate {Certificates.Join(row.Chain)}; "
+        // HTTP/2 forbids CBC ciphers, and nginx loads a certificate with MD5 only at security level 0.
+        var protocols = row.Cipher.Length == 0 ? "http2; ssl_ciphers HIGH:!aNULL:@SECLEVEL=0"
+            : $"; ssl_protocols TLSv1.2; ssl_ciphers {row.Cipher}";
+        var tls = row.Chain.Length == 0 ? "" : $"ssl {protocols}; ssl_certificate {Certificates.Join(row.Chain)}; "
             + $"ssl_certificate_key {Certificates.GetKey(row.Chain)}";
         return $"server {{ listen {GetAddress(row.Name)} {tls}; {row.Server} location / {{ return 204; }} }}";
     }

@@ -15,6 +15,12 @@ internal sealed record ConnectionRow(string Name, bool Delivers)
 
     public string ServerName { get; init; } = "";
 
+    /// <summary>The server's only cipher, with TLS 1.2; "" for the usual ones.</summary>
+    public string Cipher { get; init; } = "";
+
+    /// <summary>The last release accepts this certificate, and this one refuses it on purpose.</summary>
+    public bool IsSecurityFix { get; init; }
+
     public bool SkipsVerification { get; init; }
 
     /// <summary>Further settings of the client, as YAML.</summary>
@@ -30,6 +36,8 @@ internal sealed record ConnectionRow(string Name, bool Delivers)
     public bool IsAcceptedByHttp { get; init; } = Delivers;
 
     public bool IsAcceptedBySyslog { get; init; } = Delivers;
+
+    public bool PassesProbe { get; init; } = Delivers;
 
     public bool DeliversWithGo => Difference is null ? Delivers : !Delivers;
 }

@@ -31,7 +31,17 @@ internal static class ConnectionRows
             Difference = "Go never downloads an issuer, but servers that work with earlier releases must keep working",
             IsAcceptedByHttp = false,
             IsAcceptedBySyslog = false,
+            PassesProbe = false,
         },
+        Present("an intermediate with an issuer URL", true, "published-leaf+published", "root"),
+        Present("a renewed CA beside its expired copy", true, "leaf+issuing", "root+former"),
+        Present("an expired root that a valid one has signed", true, "orphan-leaf+orphan+crossed", "old-root+root"),
+        Present("only the expired copy of a renewed CA", false, "leaf+issuing+root", "former"),
+        Present("an expired CA whose renewal is not sent", false, "leaf", "root+former"),
+        Present("an expired CA that a stranger has renewed", false, "leaf+adopted+stranger", "root+former"),
+        Present("a forged renewal", false, "forged-leaf+forged+forged-root", "root+former"),
+        Present("MD5 on the root", true, "md5-root-leaf", "md5-root"),
+        Present("MD5 on the anchor", true, "md5-ca-leaf", "md5-ca+md5-root"),
         Present("an omitted intermediate", false, "leaf", "root"),
         Present("another root", false, "leaf+issuing+root", "stranger"),
         Present("an unknown self-signed leaf", false, "self", "root"),
@@ -67,12 +77,29 @@ internal static class ConnectionRows
         Present("a wrong name of a pinned leaf", false, "named", "named"),
         new("server_name", true) { Chain = "named+issuing", ServerName = "logs.test" },
         new("a wrong server_name", false) { ServerName = "logs.test" },
+        Present("MD5 on a pinned leaf", true, "md5", "md5"),
+        Present("MD5 on the leaf", false, "md5", "md5-root") with { IsSecurityFix = true },
+        Present("MD5 on the intermediate", false, "md5-ca-leaf+md5-ca", "md5-root") with { IsSecurityFix = true },
+        NameOnlyInSubject("a common name", true, "short+issuing", "loki"),
+        NameOnlyInSubject("a common name within the CA's constraints", true, "inside+limited", "mimir"),
+        NameOnlyInSubject("a common name outside the CA's constraints", false, "outside+limited", "loki"),
+        NameOnlyInSubject("a wildcard outside the CA's constraints", false, "wildcard+limited", "eu.logs.test"),
+        NameOnlyInSubject("an address outside the CA's constraints", false, "address+subnet", ""),
         new("no verification", true) { Chain = "walled-leaf+walled", Trusted = "", SkipsVerification = true },
         new("a client certificate", true) { Server = Verifying, ClientChain = "walled-leaf+walled" },
     ];
 
     public static readonly ConnectionRow[] Http =
     [
+        new("AES-CBC with SHA-1", true) { Chain = "rsa+issuing", Cipher = "ECDHE-RSA-AES128-SHA" },
+        new("AES-CBC and server_name", true) { Cipher = "ECDHE-ECDSA-AES256-SHA", ServerName = "localhost" },
+        new("ChaCha20", true) { Cipher = "ECDHE-ECDSA-CHACHA20-POLY1305" },
+        new("a cipher that Go lacks too", false) { Cipher = "ECDHE-ECDSA-CAMELLIA128-SHA256" },
+        new("the stronger of two ciphers", true)
+        {
+            Cipher = "ECDHE-ECDSA-AES128-SHA:ECDHE-ECDSA-AES128-GCM-SHA256",
+            Server = Require("$ssl_cipher", "ECDHE-ECDSA-AES128-GCM-SHA256"),
+        },
         new("no client certificate", false) { Server = Verifying },
         new("an expired client certificate", false) { Server = Verifying, ClientChain = "expired+issuing" },
         Proxy("a tunnel", true, "'http://OPEN_PROXY'"),
@@ -197,6 +224,15 @@ internal static class ConnectionRows
 
     private static ConnectionRow Present(string name, bool delivers, string chain, string trusted) =>
         new(name, delivers) { Chain = chain, Trusted = trusted };
+
+    private static ConnectionRow NameOnlyInSubject(string name, bool delivers, string chain, string host) =>
+        new(name, delivers)
+        {
+            Chain = chain,
+            ServerName = host,
+            Difference = delivers ? "Go ignores the common name, but earlier releases accept it" : null,
+            IsSecurityFix = !delivers,
+        };
 
     /// <summary>The request must come from the proxy's address, without what was meant for the proxy.</summary>
     private static ConnectionRow Proxy(string name, bool delivers, string url) => new(name, delivers)

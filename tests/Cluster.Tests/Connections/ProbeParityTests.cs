@@ -56,10 +56,47 @@ public sealed class ProbeParityTests
         Assert.False(network.HasFirewallBeenAsked);
     }
 
+    [Fact]
+    public async Task A_probe_uses_no_issuer_that_a_push_has_downloaded()
+    {
+        var omitted = new ConnectionRow("omitted", true) { Chain = "published-leaf" };
+        var sent = new ConnectionRow("sent", true) { Chain = "published-leaf+published" };
+        await using var network = new CompanyNetwork();
+        await network.StartAsync([omitted, sent]);
+        var command = network.CreateWeirCommand(WeirProcess.Binary, "weir.alloy", $$"""
+            prometheus.exporter.blackbox "all" {
+              config  = "modules: {web: {prober: http} }"
+              targets = [{name = "shop", module = "web", address = "{{network.GetUrl(sent)}}"}]
+            }
+            loki.source.file "word" {
+              targets    = [{__path__ = "FOLDER/word"}]
+              forward_to = [loki.write.default.receiver]
+            }
+            loki.write "default" {
+              endpoint { url = "{{network.GetUrl(omitted)}}/push" }
+            }
+            """);
+        string[] environment = [$"HOME={network.Folder}", $"SSL_CERT_FILE={network.Certificates.Join("root")}"];
+        var first = network.Run([.. environment, .. command]);
+        await Eventually.SeeAsync("the push", () => Task.FromResult(network.Requests),
+            seen => seen.Contains($"{network.GetPort(omitted.Name)} 204"));
+        await first.StopAsync();
+        Assert.NotEmpty(Directory.GetFiles($"{network.Folder}/.dotnet", "*.pfx", SearchOption.AllDirectories));
+
+        var weir = network.Run([.. environment, .. command]);
+
+        using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
+        client.DefaultRequestHeaders.Add("X-Prometheus-Scrape-Timeout-Seconds", "60");
+        await Eventually.SeeAsync("readiness", () => client.GetAsync("-/ready"), ready => ready.IsSuccessStatusCode);
+        const string Probe = "api/v0/component/prometheus.exporter.blackbox.all/metrics?module=web&target=";
+        Assert.Equal(0, (await ReadAsync(client, Probe + network.GetUrl(omitted)))["probe_success"]);
+        Assert.Equal(1, (await ReadAsync(client, Probe + network.GetUrl(sent)))["probe_success"]);
+    }
+
     private static IEnumerable<string> Compare(
         ConnectionRow row, Dictionary<string, double> ours, Dictionary<string, double> theirs)
     {
-        if (ours["probe_success"] != (row.Delivers ? 1 : 0)) yield return "Weir's result";
+        if (ours["probe_success"] != (row.PassesProbe ? 1 : 0)) yield return "Weir's result";
         if (theirs["probe_success"] != (row.DeliversWithGo ? 1 : 0)) yield return "blackbox_exporter's result";
         if (!row.Delivers || !row.DeliversWithGo) yield break;
         foreach (var name in Compared)
