@@ -18,6 +18,7 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
     public const int AnswerBytesMax = 64 * 1024;
 
     private readonly LokiServer _server = new(options, http, time);
+    private readonly ProxyOptions _proxy = http.Proxy;
 
     /// <summary>HTTP/2 from the first byte, without TLS too, as gRPC asks.</summary>
     public bool IsHttp2Only { get; init; }
@@ -58,13 +59,18 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             };
             if (request.Options.TryGetValue(Transport.ClientCertificate, out var certificate))
                 answer = answer with { ClientCertificate = certificate };
+            if (answer.Status == 403 && request.Options.TryGetValue(Transport.ForwardingProxy, out var forwarder))
+                answer = answer with { Failure = EndpointFaults.ForbiddenViaProxy, Proxy = forwarder };
             return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
                 ? answer with { Address = address } : answer;
         }
         catch (HttpRequestException fault)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(content, FailureText.Of(fault)) with
+            var text = FailureText.Of(fault);
+            if (fault.HttpRequestError is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError)
+                text = AddIgnoredProxy(text);
+            return Failed(content, text) with
             {
                 Failure = RequestFailures.Classify(fault),
                 Proxy = FailureText.Find<ProxyException>(fault)?.Proxy,
@@ -76,7 +82,7 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             // The request may have got another connection than the one that was being opened for it.
             if (content.HasBegun) return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
             var proxy = FailureText.Find<UnconnectedException>(late)?.Proxy;
-            return Failed(content, FailureText.AddStep(_server.TimedOut, late)) with
+            return Failed(content, AddIgnoredProxy(FailureText.AddStep(_server.TimedOut, late))) with
             {
                 Failure = proxy is null ? EndpointFaults.Timeout : EndpointFaults.ProxyFailed,
                 Proxy = proxy,
@@ -120,6 +126,12 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
 
     public static string TextOf(ReadOnlySpan<byte> answer) =>
         Encoding.UTF8.GetString(answer.Length > PushAnswer.DetailMax ? answer[..PushAnswer.DetailMax] : answer);
+
+    private string AddIgnoredProxy(string failure)
+    {
+        var ignored = ConfiguredProxy.DescribeIgnored(_proxy, _server.Url);
+        return ignored is null ? failure : $"{failure} ({ignored})";
+    }
 
     private static PushAnswer Failed(PushContent content, string detail) =>
         new(content.HasBegun ? PushOutcome.Unknown : PushOutcome.NotSent, 0, default, LokiServer.Cut(detail));

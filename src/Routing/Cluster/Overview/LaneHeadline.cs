@@ -28,6 +28,7 @@ internal static class LaneHeadline
         "endpoint.timeout" => $"{endpoint} does not respond",
         "endpoint.tls" => $"the TLS connection to {endpoint} fails",
         "endpoint.unauthorized" => $"{endpoint} rejects Weir's credentials",
+        "endpoint.forbidden_via_proxy" => $"a proxy or {endpoint} denies access",
         "endpoint.wrong_url" => $"the URL of {endpoint} is wrong",
         "endpoint.server_error" => $"{endpoint} responds with errors",
         "endpoint.stream_set_aside" => $"{endpoint} fails for some streams",

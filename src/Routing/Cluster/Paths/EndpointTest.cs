@@ -19,6 +19,7 @@ internal static class EndpointTest
         EndpointFaults.Unresolved, EndpointFaults.ConnectionRefused, EndpointFaults.NoRoute, EndpointFaults.ProxyFailed,
         EndpointFaults.Timeout, EndpointFaults.Tls, EndpointFaults.NoCredentials, EndpointFaults.Failed,
         EndpointFaults.Unauthorized, EndpointFaults.LookupFailed, EndpointFaults.ClientCertificate,
+        EndpointFaults.ForbiddenViaProxy,
     ];
 
     public static readonly TimeSpan Within = TimeSpan.FromSeconds(5);

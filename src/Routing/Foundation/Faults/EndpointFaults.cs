@@ -131,6 +131,15 @@ internal static class EndpointFaults
         Runbook = RefusesNode,
     };
 
+    public static readonly FaultKind ForbiddenViaProxy = new("endpoint.forbidden_via_proxy", FaultLevel.Error)
+    {
+        Meaning = "A request to an `http://` endpoint gets a 403 through a proxy. Either of them may have sent it.",
+        Cause = "the proxy[[ {proxy}]], or the endpoint behind it, returns {answer}",
+        Remedy = "check in the proxy's log that it allows the endpoint's host and port; if it does, check the "
+            + "endpoint's user, password or token",
+        Runbook = RefusesNode,
+    };
+
     public static readonly FaultKind WrongUrl = new("endpoint.wrong_url", FaultLevel.Error)
     {
         Meaning = "The endpoint's url leads to a missing path, a redirect or a web page.",

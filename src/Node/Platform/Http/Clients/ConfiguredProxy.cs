@@ -63,6 +63,21 @@ internal sealed class ConfiguredProxy : IWebProxy
             variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";
     }
 
+    /// <summary>Explains why a failed connection did not use the proxy of the environment, as curl would have.
+    /// </summary>
+    /// <returns>Null if the environment names no proxy for this server, or if a proxy was used.</returns>
+    public static string? DescribeIgnored(ProxyOptions options, Uri server, Func<string, string?>? variable = null)
+    {
+        if (options.Url.Length > 0) return null;
+        var environment = From(new ProxyOptions { FromEnvironment = true }, variable)!;
+        if (server.IsLoopback || environment._without.Contains(server)) return null;
+        var needsHttps = options.IsForGrpc || server.Scheme == Uri.UriSchemeHttps;
+        if (needsHttps && environment._forHttps is null)
+            return environment._forHttp is null ? null : "HTTP_PROXY is ignored: this endpoint needs HTTPS_PROXY";
+        if (options.FromEnvironment || environment.GetProxy(server) is null) return null;
+        return $"{(needsHttps ? "HTTPS_PROXY" : "HTTP_PROXY")} is ignored unless proxy_from_environment is true";
+    }
+
     public Uri? GetProxy(Uri destination) => destination.Scheme == Uri.UriSchemeHttps ? _forHttps : _forHttp;
 
     public bool IsBypassed(Uri host) =>

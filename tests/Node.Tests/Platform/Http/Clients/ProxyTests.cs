@@ -8,6 +8,7 @@ using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Platform.Http.Clients;
 
@@ -30,6 +31,48 @@ public sealed class ProxyTests
         var head = Assert.Single(proxy.Heads); // no 407 came first
         Assert.StartsWith($"POST http://localhost:{server.Port}/loki/api/v1/push", head);
         Assert.Contains("Proxy-Authorization: Basic " + Convert.ToBase64String("me:pa:ss"u8), head);
+    }
+
+    [Theory]
+    [InlineData(403, true, "endpoint.forbidden_via_proxy")]
+    [InlineData(401, true, null)]
+    [InlineData(403, false, null)]
+    [Provokes("endpoint.forbidden_via_proxy")]
+    public async Task Only_a_403_without_a_tunnel_may_be_the_proxys(int status, bool hasProxy, string? code)
+    {
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = status;
+            return Task.CompletedTask;
+        });
+        await using var proxy = new LoopbackProxy();
+        using var client = LokiPushClientTests.Client(
+            server.Url, new() { Proxy = new() { Url = hasProxy ? proxy.Url("me:word@") : "" } });
+
+        var answer = await client.PushAsync(Body, "", default);
+
+        Assert.Equal(status, answer.Status);
+        Assert.Equal(code, answer.Failure?.Code);
+        Assert.Equal(code is null ? null : new Uri(proxy.Url("")).Authority, answer.Proxy);
+    }
+
+    [Theory]
+    [InlineData("http://logs.test", "http_proxy", false, "HTTP_PROXY.*proxy_from_environment")]
+    [InlineData("https://logs.test", "HTTPS_PROXY", false, "HTTPS_PROXY.*proxy_from_environment")]
+    [InlineData("https://logs.test", "HTTP_PROXY", true, "HTTP_PROXY.*HTTPS_PROXY")]
+    [InlineData("http://logs.test", "HTTP_PROXY", true, "^$")]
+    [InlineData("http://logs.test", "HTTPS_PROXY", false, "^$")]
+    [InlineData("http://direct.test", "HTTP_PROXY", false, "^$")]
+    [InlineData("http://127.0.0.1", "HTTP_PROXY", false, "^$")]
+    [Trait("Kind", "Wording")]
+    public void A_proxy_variable_is_named_if_it_is_ignored(string url, string name, bool isEnabled, string expected)
+    {
+        var environment = new Dictionary<string, string> { [name] = "proxy.test:3128", ["NO_PROXY"] = "direct.test" };
+
+        var text = ConfiguredProxy.DescribeIgnored(
+            new() { FromEnvironment = isEnabled }, new Uri(url), environment.GetValueOrDefault);
+
+        Assert.Matches(expected, text ?? "");
     }
 
     [Theory]
