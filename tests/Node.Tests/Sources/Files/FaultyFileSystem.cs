@@ -24,6 +24,9 @@ internal sealed class FaultyFileSystem : LogFileSystem
     /// <summary>Called around each listing and open, and before each read.</summary>
     public Action Delay { get; set; } = () => { };
 
+    /// <summary>Gets the path before each open.</summary>
+    public Action<string> Opening { get; set; } = _ => { };
+
     /// <summary>Until it completes, the source cannot look at a path, as on a starved machine.</summary>
     public Task Freeze { get; set; } = Task.CompletedTask;
 
@@ -65,6 +68,7 @@ internal sealed class FaultyFileSystem : LogFileSystem
     public override SafeFileHandle? TryOpen(string path, bool isRotation, out int error)
     {
         if (Errors.TryGetValue(path, out error) || TryFail(out error)) return null;
+        Opening(path);
         Delay();
         Interlocked.Increment(ref _namesExamined);
         var handle = base.TryOpen(path, isRotation, out error);

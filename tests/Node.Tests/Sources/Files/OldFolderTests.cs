@@ -66,6 +66,28 @@ public sealed class OldFolderTests
     }
 
     [Fact]
+    public async Task A_copy_that_is_compressed_while_its_folder_is_searched_is_read()
+    {
+        await using var files = new FileSourceFixture();
+        Directory.CreateDirectory(files.PathOf("old"));
+        await files.ReadAndKillAsync(Line(1) + "\n");
+        files.AwaitTick();
+        files.Write("a.log", Line(2) + "\n");
+        Rotate(files, "copytruncate", "old/a.log.1");
+        files.Write("a.log", Line(3) + "\n");
+        files.FileSystem.Opening = path =>
+        {
+            if (path == files.PathOf("old/a.log.1") && File.Exists(path))
+                files.Compress("old/a.log.1", keepsTime: true);
+        };
+
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilLineAsync(Line(3));
+
+        Assert.Equal([Line(2), Line(3)], files.Receiver.Texts);
+    }
+
+    [Fact]
     public async Task A_folder_with_a_log_of_the_same_name_is_not_searched()
     {
         await using var files = new FileSourceFixture();

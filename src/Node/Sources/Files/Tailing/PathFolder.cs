@@ -67,7 +67,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         {
             var log = SymbolicLink.FindTarget(path.Name) ?? path.Name;
             var found = OldFolders.ListBelow(_setting.Folders, Path.GetDirectoryName(log) ?? "/", NoteError)
-                .FirstOrDefault(one => HasTraceOf(OldFolders.ListRotated(_setting.Folders, one, log, NoteError), read));
+                .FirstOrDefault(folder => HasTraceIn(folder, log, read));
             if (found is null || found == OldFolder) return false;
             OldFolder = found;
             return true;
@@ -325,6 +325,21 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
 
             if (before is not null && Siblings.AreSame(before, siblings)) return false;
             before = siblings;
+        }
+
+        return false;
+    }
+
+    /// <summary>logrotate can compress and delete a copy between its listing and its comparison.</summary>
+    private bool HasTraceIn(string folder, string log, ReadPart read)
+    {
+        List<Sibling> before = [];
+        for (var attempts = 0; attempts < AttemptsMax; attempts++)
+        {
+            var rotated = OldFolders.ListRotated(_setting.Folders, folder, log, NoteError);
+            if (attempts > 0 && Siblings.AreSame(before, rotated)) return false;
+            if (HasTraceOf(rotated, read)) return true;
+            before = rotated;
         }
 
         return false;
