@@ -26,7 +26,7 @@ public sealed class ProxyTests
 
         var answer = await client.PushAsync(Body, "", default);
 
-        Assert.Equal(new PushAnswer(PushOutcome.Answered, 204, default, ""), answer);
+        Assert.Equal(new(PushOutcome.Answered, 204, default, "") { Shape = new(204, SuccessBody.Empty) }, answer);
         Assert.Equal(50_000, Assert.Single(server.Seen).Body.Length);
         var head = Assert.Single(proxy.Heads); // no 407 came first
         Assert.StartsWith($"POST http://localhost:{server.Port}/loki/api/v1/push", head);
@@ -123,7 +123,7 @@ public sealed class ProxyTests
 
         var answer = await client.PushAsync(Body, "", default);
 
-        Assert.Equal(new PushAnswer(PushOutcome.Answered, 204, default, ""), answer);
+        Assert.Equal(new(PushOutcome.Answered, 204, default, "") { Shape = new(204, SuccessBody.Empty) }, answer);
         Assert.Equal("HTTP/2", Assert.Single(server.Seen).Protocol);
         var head = Assert.Single(proxy.Heads);
         Assert.StartsWith($"CONNECT localhost:{server.Port} HTTP/1.1\r\n", head);
