@@ -12,8 +12,8 @@ import { describePlatforms, idOfService, notBack } from './services-table.js';
  * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
  * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the worst first
  * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
- *   absent: string[], checked: string, isLoading: boolean }} Symptoms `doubts` says what did not answer, and `absent`
- *   names the services that have not come back and raise no alert
+ *   absent: string[], checked: string, isLoading: boolean, prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
+ *   `doubts` says what did not answer, and `absent` names the services that have not come back and raise no alert
  */
 
 export const errorRange = '1h';
@@ -173,7 +173,8 @@ export function useSymptoms(problems, listing) {
   const kinds = listKinds(sample.data ?? errors.data).filter(kind => !kind.silence && !kind.written_ms);
   const unusual = new Set(kinds.filter(kind => isSampled(kind) || isUnusual(kind, errors.data)));
   const listed = listing.data?.services ?? [];
-  const services = groupByService(kinds, unusual, createPrefixes(kinds, listed));
+  const prefixOf = createPrefixes(kinds, listed);
+  const services = groupByService(kinds, unusual, prefixOf);
   const failing = services.filter(service => unusual.has(service.kinds[0]));
   const urgencyOf = (/** @type {Alert} */ finding) => Object.keys(phrases).indexOf(finding.check);
   return {
@@ -182,6 +183,7 @@ export function useSymptoms(problems, listing) {
       .sort((one, other) => urgencyOf(one) - urgencyOf(other)),
     absent: listAbsent(listed),
     failing,
+    prefixOf,
     others: services.filter(service => !failing.includes(service)),
     doubts: listDoubts(alerts, errors, listing),
     checked: [describeChecked(alerts.data, errors.data), describeTroubled(listed), describePlatforms(listing.data)]
@@ -190,12 +192,16 @@ export function useSymptoms(problems, listing) {
   };
 }
 
-/** @type {(findings: Alert[], absent: string[]) => string[]} */
-function describeFindings(findings, absent) {
+/** @type {(finding: Alert, prefixOf: Symptoms['prefixOf']) => string | undefined} */
+const nameService = ({ labels: { service, project } }, prefixOf) =>
+  service && prefixOf({ service, scope: project }) + service;
+
+/** @param {Symptoms} symptoms */
+function describeFindings({ findings, absent, prefixOf }) {
   const all = findings.map(finding => {
-    const { service, mount, target, node } = finding.labels;
+    const { mount, target, node } = finding.labels;
     const check = finding.check === 'down' && !isCritical(finding) ? 'absent' : finding.check;
-    return { check, subject: service ?? (mount ? `the disk ${mount}` : target ?? node) };
+    return { check, subject: nameService(finding, prefixOf) ?? (mount ? `the disk ${mount}` : target ?? node) };
   });
   const afterDown = findings.filter(finding => finding.check === 'down').length;
   all.splice(afterDown, 0, ...absent.map(subject => ({ check: 'absent', subject })));
@@ -208,14 +214,16 @@ function describeFindings(findings, absent) {
 }
 
 /** @param {Symptoms} symptoms */
-function describeSymptoms({ alerts, findings, absent, failing }) {
+function describeSymptoms(symptoms) {
+  const { alerts, findings, failing, prefixOf } = symptoms;
+  const isNamed = failing.length === 1 && findings.length > 0 && nameService(findings[0], prefixOf) === failing[0].name;
   const isNew = failing.every(({ kinds }) => kinds.some(kind => kind.change === 'new'));
   const services = failing.length === 1 ? `${showControls(failing[0].name)} has` : `${failing.length} services have`;
   const others = [
     alerts.length > 0 && `${many(alerts.length, 'alert is', 'alerts are')} firing`,
-    failing.length > 0 && `${services} ${isNew ? 'new ' : ''}errors`,
+    failing.length > 0 && !isNamed && `${services} ${isNew ? 'new ' : ''}errors`,
   ].filter(Boolean);
-  const parts = [...describeFindings(findings, absent).slice(0, partsMax - others.length), ...others];
+  const parts = [...describeFindings(symptoms).slice(0, partsMax - others.length), ...others];
   return parts.length === 0 ? ''
     : `${joinWords(parts, 'and').replace(/^the /, 'The ').replace(/(\d) /g, '$1\u00a0')}.`;
 }

@@ -85,7 +85,7 @@ export const findName = (service, text) =>
 
 /** @param {{ state: string, trouble: string, running_count?: number, container_count?: number }} props */
 export function ServiceState({ state, trouble, running_count: running, container_count: all }) {
-  const calm = ['running', 'logging'].includes(state) ? 'well' : 'plain';
+  const calm = ['running', 'active', 'logging'].includes(state) ? 'well' : 'plain';
   const part = running > 0 && running < all ? ` ${running}/${all}` : '';
   return html`<${State} mood=${trouble ? 'wrong' : calm}>
     ${state}${part}${trouble && trouble !== state && `, ${trouble.replaceAll('_', ' ')}`}<//>`;

@@ -94,8 +94,8 @@ function ServicePage({ name, query }) {
   const view = ['errors', 'details'].find(id => id === query.get('view')) ?? '';
   const note = [
     service ? summarize(service) : data && 'It has no instance, and no line in the last 24 hours.',
-    data?.missing.length > 0 && 'The state is partial: see Details.',
-  ].filter(Boolean).join(' · ');
+    data?.missing.length > 0 && '(Some nodes did not answer in full: see Details.)',
+  ].filter(Boolean).join(' ');
   const isAnswered = Boolean(data || failure);
   return html`
     <div class="services service-page">
@@ -123,7 +123,7 @@ function AllServices() {
       ${rows.length > 0 && html`<${ProjectTable} services=${rows} limit=${rowsShown} />`}
       ${hidden > 0 && html`<p class="why">and ${count(hidden)} more</p>`}
       ${data && rows.length === 0 && html`<${Empty} title="No services found">
-        A service is listed while it has a container, and for 24 hours after its last line.<//>`}
+        A service is listed while it has a container or a failed unit, and for 24 hours after its last line.<//>`}
       ${data ? html`<${Coverage} list=${data} />` : html`<${Waiting} failure=${failure} />`}
     </div>`;
 }
