@@ -2,6 +2,7 @@ using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks.Containers;
 
@@ -101,7 +102,7 @@ internal sealed class ContainerLives(EngineRecord record)
                 break;
             case "start":
                 Stops.Forget(id);
-                TakeStart(GetOrAdd(id, owner, at), message.Actor?.Attributes, details, at);
+                TakeStart(GetOrAdd(id, owner, at), message, details, at);
                 break;
             case "die":
                 TakeExit(GetOrAdd(id, owner, at), classified, at);
@@ -210,8 +211,7 @@ internal sealed class ContainerLives(EngineRecord record)
         _services.NoteFirstStart(container, version, Math.Min(startedAt.ToUnixTimeMilliseconds(), look.At));
     }
 
-    private void TakeStart(
-        ContainerRecord container, IDictionary<string, string>? labels, ContainerDetails? details, long at)
+    private void TakeStart(ContainerRecord container, Message start, ContainerDetails? details, long at)
     {
         const long EventDelayMsMax = 10_000;
         SetPhase(container, ContainerPhase.Running, at);
@@ -221,11 +221,11 @@ internal sealed class ContainerLives(EngineRecord record)
         var delayMs = at - details?.GetStartedAt().ToUnixTimeMilliseconds();
         var startedAt = delayMs is > 0 and < EventDelayMsMax ? at - delayMs.Value : at;
         _services.NoteRunning(container, startedAt);
-        if (container.ExitAt > 0) _events.NoteRestart(container, Math.Max(startedAt, container.ExitAt + 1));
+        if (container.ExitAt > 0) _events.NoteRestart(container, start, at);
         if (details is null || container.HasRun) return;
         container.HasRun = true;
         container.LacksRestartPolicy = !details.HasRestartPolicy();
-        var version = Deploys.CreateVersion(details.Config?.Image, details.Image, labels);
+        var version = Deploys.CreateVersion(details.Config?.Image, details.Image, start.Actor?.Attributes);
         _services.NoteFirstStart(container, version, startedAt);
     }
 

@@ -1,6 +1,8 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks.Containers;
 
@@ -14,10 +16,10 @@ internal sealed class ServiceEvents(EngineRecord record)
     /// <summary>About 60 KB of the record.</summary>
     private const int EventsMax = 1000;
 
-    public void NoteRestart(ContainerRecord container, long at) => Add(new ServiceEvent
+    public void NoteRestart(ContainerRecord container, Message start, long at) => Add(new ServiceEvent
     {
         Kind = ServiceEventKind.Restart, Project = container.Project, Service = container.Service,
-        Instance = container.Name, At = at,
+        Instance = container.Name, At = GetEngineTime(start) ?? at,
     });
 
     public void NoteExit(ContainerRecord container, ClassifiedEvent exit, long at)
@@ -32,9 +34,15 @@ internal sealed class ServiceEvents(EngineRecord record)
         Add(new ServiceEvent
         {
             Kind = isRun ? ServiceEventKind.FailedRun : kind, Project = key.Scope, Service = key.Name,
-            Instance = container.Name, At = at, ExitCode = container.ExitCode, IsLastRun = isRun,
+            Instance = container.Name, At = GetEngineTime(exit.Message) ?? at, ExitCode = container.ExitCode,
+            IsLastRun = isRun,
         });
     }
+
+    /// <summary>Events are shown between lines, which have the engine's time too. Weir may classify an exit only after
+    /// the next run has begun to log.</summary>
+    private static long? GetEngineTime(Message message) =>
+        message.TimeNano > 0 ? message.TimeNano / UnixNanoseconds.PerMillisecond : null;
 
     private static ServiceKey GetKey(ServiceEvent known) => new(known.Project, known.Service);
 
