@@ -100,7 +100,7 @@ public sealed class AlertingTests : FaultTrial
         Assert.Matches("^```\n[^`]{500,1990}```$", $"{discord["content"]}");
         Assert.Empty(discord["allowed_mentions"]!["parse"]!.AsArray());
         Assert.InRange(Encoding.UTF8.GetByteCount(ntfy.Body), 4000, 4095);
-        Assert.Equal("?title=[FIRING] A", Uri.UnescapeDataString(ntfy.Url.Query));
+        Assert.Equal("?title=[FIRING] A: shop", Uri.UnescapeDataString(ntfy.Url.Query));
         Assert.Equal("A", $"{calls["/alertmanager/api/v2/alerts"].Json[0]!["labels"]!["alertname"]}");
         Assert.All(_sink.Calls, call => Assert.DoesNotMatch("Evil", call.Headers));
         Time.Skip(TimeSpan.FromMinutes(1));
