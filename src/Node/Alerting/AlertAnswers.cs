@@ -30,6 +30,9 @@ internal sealed record AlertsAnswer(
     /// <summary>The findings of host checks are sent, and not only shown.</summary>
     public bool SendsHostFindings { get; init; }
 
+    /// <summary>At least one node follows a container engine. Null from a node before 0.9.0.</summary>
+    public bool? ChecksContainers { get; init; }
+
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 

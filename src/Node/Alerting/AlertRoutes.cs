@@ -55,6 +55,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
         var shown = settings.IsConfigured || node.IsWriter ? state
             : node.IsHost ? AlertListing.Empty : state.SelectFindings();
         var gaps = tenants is null ? service.Hosts.ListUnchecked() : [];
+        var platforms = tenants is null ? service.Hosts.ListCheckedPlatforms() : [];
         var answer = new AlertsAnswer(
             settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
             evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
@@ -73,7 +74,8 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             UnroutedRules = tenants is not null ? 0
                 : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
-            WithholdsUnitFindings = tenants is null && !state.SendsUnitFindings && service.Hosts.JudgesUnits(),
+            WithholdsUnitFindings = !state.SendsUnitFindings && platforms.Contains(PlatformKind.Systemd),
+            ChecksContainers = platforms.Contains(PlatformKind.Containers),
             SendsHostFindings = settings is { HostChecks: not null, Receivers.Count: > 0 } && !node.IsHost,
             Unchecked = [.. gaps.Take(UncheckedMax)],
             UncheckedCount = gaps.Count,

@@ -46,7 +46,13 @@ internal sealed class AlertService : IAsyncDisposable
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
         State = new AlertState(_stateFile.Load(AlertSnapshot.Parser), node.Cluster.Self.Id, node.Time);
-        if (machine?.HasNewStorage == true && !node.IsHost) State.NoteNewStorage();
+        if (machine?.HasNewStorage == true && !node.IsHost)
+        {
+            // Saved at once: the storage is no longer new if this start fails or is cut short.
+            State.NoteNewStorage();
+            _stateFile.Write(State.Serialize());
+        }
+
         _kindsFile = new StateFile(Path.Combine(node.Folder, "alert-kinds"), node.Time);
         State.MergeKinds(_kindsFile.Load(StoredKinds.Parser), isSaved: true);
         if (node.ClusterFolder is not null)

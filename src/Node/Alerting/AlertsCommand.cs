@@ -146,7 +146,9 @@ internal static class AlertsCommand
         else if (answer is { IsConfigured: true, Role: not "host" })
             screen.WriteWrapped("No alert is firing or pending.");
         else if (answer.Unchecked is not null && (answer.Role == "standalone" || answer.Evaluator.Length > 0))
-            screen.WriteWrapped("The host checks have found no full disk, lack of memory or failing container.");
+            screen.WriteWrapped(answer.ChecksContainers == false
+                ? "The host checks have found no full disk or lack of memory."
+                : "The host checks have found no full disk, lack of memory or failing container.");
         if (isUnconfigured && !IsPiped(screen) && answer.Alerts.Count == 0)
             screen.WriteWrapped($"No notifications are sent. {SetupHint}");
         NewErrorText.Print(answer, screen);

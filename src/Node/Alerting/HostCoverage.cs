@@ -62,8 +62,9 @@ internal sealed class HostCoverage
         _state.JudgeHosts(nodes.ToDictionary(one => one.Id), id => inventory?.IsRetired(id) == false);
     }
 
-    public bool JudgesUnits() =>
-        !_node.IsHost && ListNodes().Exists(node => node.Report.CheckedPlatforms.Contains(PlatformKind.Systemd));
+    /// <returns>The platforms that at least one of the judged nodes checks.</returns>
+    public HashSet<PlatformKind> ListCheckedPlatforms() =>
+        _node.IsHost ? [] : [.. ListNodes().SelectMany(node => node.Report.CheckedPlatforms)];
 
     /// <returns>What the checks cannot see, by node.</returns>
     public List<UncheckedPart> ListUnchecked()

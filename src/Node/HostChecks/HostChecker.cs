@@ -144,7 +144,10 @@ internal sealed class HostChecker
 
         foreach (var (address, source) in wanted.Where(platform => !_running.ContainsKey(platform.Key)))
         {
-            var watch = source.Create(new PlatformContext(_changed, _time, _recordFolder, () => Publish()));
+            var watch = source.Create(new PlatformContext(_changed, _time, _recordFolder, () => Publish())
+            {
+                StartedAt = _time.GetUtcNow() - Uptime,
+            });
             var stop = new CancellationTokenSource();
             var loop = supervisor.CreateChild(new DisplayUrl(address).Bare, "stream", "host checks/engine")
                 .RunAsync(watch.RunAsync, RestartPolicy.Forever, stop.Token);

@@ -25,7 +25,7 @@ public sealed class UnitAlertTests
     {
         var first = new AlertState(new AlertSnapshot(), "w", _time);
         if (isNew) first.NoteNewStorage();
-        var state = new AlertState(AlertSnapshot.Parser.ParseFrom(first.TakeChanges() ?? []), "w", _time);
+        var state = new AlertState(AlertSnapshot.Parser.ParseFrom(first.Serialize()), "w", _time);
         Start(state, topics, block);
 
         Judge(state, hasFailed: true);

@@ -78,11 +78,7 @@ internal sealed class AlertState
     /// replaces this with the fleet's state.</summary>
     public void NoteNewStorage()
     {
-        lock (_gate)
-        {
-            _memory.Snapshot.SendsUnitFindings = true;
-            _memory.NoteChange(Urgency.Now);
-        }
+        lock (_gate) _memory.Snapshot.SendsUnitFindings = true;
     }
 
     public void StartTerm()

@@ -40,7 +40,11 @@ internal interface IServicePlatform
 /// <param name="Changed">The platform sets it when its report has changed.</param>
 /// <param name="Folder">Keeps records across restarts; null keeps them only in memory.</param>
 /// <param name="Deployed">The platform calls it at once when there may be a new deploy.</param>
-internal sealed record PlatformContext(Signal Changed, TimeProvider Time, string? Folder, Action Deployed);
+internal sealed record PlatformContext(Signal Changed, TimeProvider Time, string? Folder, Action Deployed)
+{
+    /// <summary>When the node started. A watch begins later.</summary>
+    public DateTimeOffset StartedAt { get; init; }
+}
 
 /// <summary>A platform that a component implies. One watch runs for each address, until its options change.</summary>
 internal sealed record PlatformSource(string Address, object? Options, Func<PlatformContext, IServicePlatform> Create);

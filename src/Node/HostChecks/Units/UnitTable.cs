@@ -8,7 +8,13 @@ internal sealed class UnitTable(SystemdRecord record)
 {
     public const int UnitsMax = 4096;
 
+    /// <summary>On a busy host, the first list can come this long after the node's start.</summary>
+    private const long FirstListMsMax = 2 * TimeSpan.MillisecondsPerMinute;
+
     private readonly Dictionary<string, UnitStatus> _statuses = [];
+
+    /// <summary>A failure between this time and the first list is announced.</summary>
+    public long NodeStartedAt { get; init; }
 
     public SystemdRecord Record => record;
 
@@ -43,7 +49,8 @@ internal sealed class UnitTable(SystemdRecord record)
         foreach (var listed in units)
         {
             Observe(listed.Name, listed.Status, listed.Setup, now)?.ApplyListed(listed.IsBlocked);
-            if (isFirst) record.Units.GetValueOrDefault(listed.Name)?.Failure?.IsInherited = true;
+            var isOld = listed.Status.ChangedAt < Math.Max(NodeStartedAt, now - FirstListMsMax);
+            if (isFirst && isOld) record.Units.GetValueOrDefault(listed.Name)?.Failure?.IsInherited = true;
         }
     }
 

@@ -43,7 +43,10 @@ internal sealed class UnitWatch : IServicePlatform
         _context = context;
         _file = new ChecksumFile(context.Folder, "units");
         var stored = _file.Load(SystemdRecord.Parser, record => record.Format == Format);
-        _table = new UnitTable(stored ?? new SystemdRecord { Format = Format });
+        _table = new UnitTable(stored ?? new SystemdRecord { Format = Format })
+        {
+            NodeStartedAt = context.StartedAt.ToUnixTimeMilliseconds(),
+        };
     }
 
     public PlatformKind Kind => PlatformKind.Systemd;

@@ -240,6 +240,21 @@ public sealed class UnitTableTests
         AssertState(ServiceCondition.Stopped, null);
     }
 
+    [Theory]
+    [InlineData(20, 10, true)]
+    [InlineData(20, 21, false)]
+    [InlineData(3600, 600, false)]
+    public void A_failure_during_the_first_start_is_announced(int uptime, int age, bool isAnnounced)
+    {
+        _table = new UnitTable(new SystemdRecord()) { NodeStartedAt = _now - uptime * 1000 };
+        var failed = new UnitStatus(UnitState.Failed, "run", "exit-code") { ChangedAt = _now - age * 1000 };
+
+        _table.ApplyList([new UnitSnapshot(Name, failed, _setup)], "boot", _now, _now);
+        Pass(seconds: 60);
+
+        Assert.Equal(isAnnounced, Finding == HostCheck.UnitFailed);
+    }
+
     [Fact]
     public void A_transient_unit_is_not_watched()
     {
