@@ -53,6 +53,7 @@ nav:
       - project/CHANGELOG.md
   - Logs and alerts:
       - services.md
+      - systemd-units.md
       - search.md
       - levels.md
       - errors.md

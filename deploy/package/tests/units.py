@@ -1,0 +1,191 @@
+"""Failed units are reported, and routine operations are not, also across a reboot. See ../test.sh."""
+import json
+import os
+import subprocess
+import urllib.request
+
+from trial import BOOT, check, end, lines, reboot, run, wait, write
+
+NODE = "http://127.0.0.1:12345"
+UNITS = "/etc/systemd/system"
+MESSAGES = "/root/messages"
+
+SERVER = "ExecStart=/bin/sleep infinity"
+JVM = "ExecStart=/bin/sh -c 'trap \"exit 143\" TERM; sleep infinity & wait'"
+BROKEN = "ExecStart=/bin/sh -c 'test -e /root/fixed && exit; echo ERROR no database; echo bye; sleep 2; exit 3'"
+
+RECEIVER = f"""
+from http.server import BaseHTTPRequestHandler, HTTPServer
+class Receiver(BaseHTTPRequestHandler):
+    def do_POST(self):
+        with open("{MESSAGES}", "ab") as file:
+            file.write(self.rfile.read(int(self.headers["Content-Length"])) + b"\\n")
+        self.send_response(204)
+        self.end_headers()
+HTTPServer(("127.0.0.1", 4510), Receiver).serve_forever()
+"""
+
+
+def define(name, *settings):
+    write(f"{UNITS}/{name}.service", "\n".join(["[Install]", "WantedBy=multi-user.target", "[Service]", *settings, ""]))
+
+
+def shell(command):
+    return subprocess.run(command, shell=True, capture_output=True).returncode
+
+
+def systemctl(*commands):
+    for command in commands:
+        run("systemctl", *command.split())
+
+
+def get(path):
+    with urllib.request.urlopen(f"{NODE}/api/v1/{path}", timeout=30) as answer:
+        return json.load(answer)
+
+
+def get_unit(alert):
+    return alert["labels"]["service"].removesuffix(".service")
+
+
+def list_troubles():
+    rows = get("services/status?brief=true")["services"]
+    return {row["name"].removesuffix(".service"): row["trouble"] for row in rows if row["trouble"]}
+
+
+def list_findings():
+    return sorted((get_unit(alert), alert["name"]) for alert in get("alerts")["alerts"] if alert["name"].startswith("Unit"))
+
+
+def list_sent(status="firing"):
+    alerts = [alert for line in open(MESSAGES) for alert in json.loads(line)["alerts"] if alert["status"] == status]
+    return {get_unit(alert) for alert in alerts if alert["labels"]["alertname"].startswith("Unit")}
+
+
+def expect(name, read, expected):
+    is_good = wait(lambda: read() == expected, every=1) is not None
+    check(name, is_good, "" if is_good else str(read()))
+
+
+def await_watch():
+    check("the units are watched", wait(lambda: shell("weir services receiver --check") == 0, every=1) is not None)
+
+
+def install(package):
+    write(MESSAGES, "")
+    run("dpkg", "-i", package)
+    run("sed", "-i", '/^[a-z.]* "containers" {/,/^}/d', "/etc/weir/config.alloy")
+    with open("/etc/weir/config.alloy", "a") as file:
+        file.write('alerting {\nhost_checks { }\nreceiver {\nname = "trial"\ntype = "webhook"\n'
+                   'url = "http://127.0.0.1:4510/"\ngroup_interval = "1s"\n}\n}\n')
+    systemctl("restart weir")
+
+
+def define_units():
+    write("/root/receiver.py", RECEIVER)
+    define("receiver", "ExecStart=/usr/bin/python3 /root/receiver.py")
+    define("web", SERVER, "ExecReload=/bin/true")
+    for name in ["manual", "stopped"]:
+        define(name, SERVER)
+    for name in ["jvm", "jvm-unseen", "jvm-enabled"]:
+        define(name, JVM)
+    define("stubborn", "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep infinity'", "TimeoutStopSec=1")
+    define("worker", "ExecStart=/bin/sleep 3", "Restart=always")
+    define("skipped", SERVER, "ExecCondition=/bin/false")
+    define("echo@", "ExecStart=/bin/false")
+    write(f"{UNITS}/echo.socket", "[Socket]\nListenStream=127.0.0.1:4511\nAccept=yes\n")
+    for name in ["earlier", "backup", "database@", "removed"]:
+        define(name, "Type=oneshot", BROKEN)
+    write(f"{UNITS}/backup.timer", "[Timer]\nOnActiveSec=1d\n[Install]\nWantedBy=timers.target\n")
+    define("loop", BROKEN, "Restart=always", "RestartSec=2")
+    define("limited", "ExecStart=/bin/false", "Restart=always", "[Unit]", "StartLimitIntervalSec=60")
+    for name in ["shop", "at-boot"]:
+        define(name, SERVER, "[Unit]", "Requires=database@main.service", "After=database@main.service",
+               "Before=weir.service")
+    systemctl("enable --now receiver web jvm-enabled backup.timer", "enable shop")
+    shell("systemctl start earlier")
+
+
+def operate():
+    systemctl("start manual stopped jvm jvm-unseen stubborn worker skipped echo.socket")
+    shell("systemd-run --unit=once --wait /bin/false")
+    shell("bash -c ': < /dev/tcp/127.0.0.1/4511'")
+    shell("su - root -c true; systemctl start user@0; systemctl stop user@0")
+    systemctl("restart web jvm-enabled", "reload web", "stop stopped jvm stubborn", "daemon-reload")
+    systemctl("stop weir.service", "stop jvm-unseen", "start weir")
+    run("dpkg", "-i", "/root/weir-next.deb")
+    await_watch()
+    systemctl("daemon-reexec")
+    await_watch()
+    check("systemd shows the stopped units as failed", shell("systemctl is-failed jvm") == 0)
+    expect("routine operations are no trouble", list_troubles, {"earlier": "failed"})
+
+
+def break_units():
+    shell("systemctl start backup shop loop limited removed")
+    failed = ["backup", "database@main", "removed", "shop"]
+    findings = sorted([(name, "UnitFailed") for name in failed] + [("limited", "UnitCrashing"), ("loop", "UnitCrashing")])
+    expect("each broken unit has one finding", list_findings, findings)
+    expect("they are sent, and no others", list_sent, {name for name, _ in findings})
+    examples = {get_unit(alert): alert["example"] for alert in get("alerts")["alerts"] if "service" in alert["labels"]}
+    check("a finding quotes the last error", examples.get("backup") == "ERROR no database", str(examples))
+    own = lines(NODE, "journal", ',unit="backup.service"')
+    check("its lines and systemd's arrive once",
+          [sum(text in line for line in own) for text in ["no database", "Failed with result"]] == [1, 1])
+    check("a connection adds no stream", not lines(NODE, "journal", ',unit=~"echo@.*"'))
+    codes = [shell(f"weir services {name} --check") for name in ["web", "backup", "loop", "stopped", ""]]
+    check("only named units are checked", codes == [0, 1, 1, 1, 2], str(codes))
+
+    shell("systemctl start backup")
+    os.remove(f"{UNITS}/removed.service")
+    systemctl("stop loop", "reset-failed limited earlier database@main", "disable shop")
+    expect("a stop, a reset and a removal resolve", list_findings, [("backup", "UnitFailed")])
+    expect("and that is sent", lambda: list_sent("resolved"), {name for name, _ in findings} - {"backup"})
+    write(MESSAGES, "")
+    systemctl("enable at-boot")
+
+
+def recover():
+    await_watch()
+    failed = ["at-boot", "backup", "database@main"]
+    expect("a job stays failed, and failures of the boot are found", list_findings, [(name, "UnitFailed") for name in failed])
+    check("the reboot has sent nothing else", list_sent() <= set(failed) and not list_sent("resolved"))
+    rows = get("services/status?name=manual")["services"]
+    check("a disabled unit is missed", rows[0]["containers"][0]["condition"] == "has_not_come_back")
+    write("/root/fixed", "")
+    systemctl("start backup at-boot")
+    expect("a success resolves", list_findings, [])
+    check("a finished job passes its check", shell("weir services backup --check") == 0)
+    os.remove("/root/fixed")
+    own = lines(NODE, "journal", ',unit="backup.service"')
+    check("the lines of both failed runs are stored once", own.count("ERROR no database") == 2)
+
+
+def upgrade():
+    run("dpkg", "--purge", "weir")
+    shell("systemctl start earlier")
+    install("/root/weir-former.deb")
+    was_sending = "withholds_unit_findings" in get("alerts")
+    run("dpkg", "-i", "/root/weir.deb")
+    await_watch()
+    shell("systemctl start backup")
+    expect("after an upgrade, an earlier failure is no finding", list_findings, [("backup", "UnitFailed")])
+    expect("but it is listed", list_troubles, {"earlier": "failed", "backup": "failed"})
+    if not was_sending:
+        check("nothing is sent without a request", get("alerts")["withholds_unit_findings"] and not list_sent())
+        run("sed", "-i", "s/host_checks { }/host_checks { units = true }/", "/etc/weir/config.alloy")
+        systemctl("reload weir")
+    expect("a new failure is sent", list_sent, {"backup"})
+
+
+if BOOT == 1:
+    define_units()
+    install("/root/weir.deb")
+    await_watch()
+    operate()
+    break_units()
+    reboot()
+recover()
+if os.path.exists("/root/weir-former.deb"):
+    upgrade()
+end()
