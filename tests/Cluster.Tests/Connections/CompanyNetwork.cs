@@ -34,6 +34,7 @@ internal sealed class CompanyNetwork : IAsyncDisposable
         _firewall.Start();
         IssueCertificates();
         Write("word", "shop\n");
+        Write("damaged.crt", "-----BEGIN CERTIFICATE-----\nMIIBAAAA\n-----END CERTIFICATE-----\n");
         var nginx = Run("/usr/sbin/nginx", "-e", "nginx.log", "-p", Folder, "-c", Write("nginx.conf", Describe(rows)));
         await AwaitListenersAsync(nginx, [.. rows.Select(row => row.Name), "SERVICES"]);
         if (rows.Any(row => row.Client.Contains("proxy_url"))) await StartProxiesAsync();

@@ -229,7 +229,7 @@ public sealed class ExporterArgumentTests : IDisposable
         var options = TelemetryText.Load<OtlpHttpOptions>($"client {{ endpoint = 'https://a'; {_own.FillIn(tls)} }}");
         var check = new TlsMaterial(options.EndpointOf(OtlpSignal.Logs)!.Http.Tls!).ToClientOptions()
             .RemoteCertificateValidationCallback!;
-        using var connection = new SslStream(Stream.Null);
+        using var connection = new SslStream(new MemoryStream());
         using var chain = new X509Chain();
         chain.Build(other.Certificate);
 

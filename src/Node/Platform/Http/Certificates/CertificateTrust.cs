@@ -87,9 +87,24 @@ internal sealed class CertificateTrust(X509Certificate2Collection? anchors, stri
         var policy = CreatePolicy();
         policy.DisableCertificateDownloads = !mayDownload;
         var verdict = Build(peer, policy);
-        if (!verdict.HasOutdatedIssuer) return verdict;
-        var renewed = VerifyWithCurrentIssuers(peer);
-        return renewed.IsTrusted ? renewed : verdict;
+        if (verdict.IsTrusted) return verdict;
+        return VerifyOtherChains(peer, verdict).FirstOrDefault(other => other.IsTrusted, verdict);
+    }
+
+    /// <summary>The runtime builds one chain, while Go accepts any that is valid.</summary>
+    private IEnumerable<Verdict> VerifyOtherChains(PeerCertificate peer, Verdict first)
+    {
+        if (first.HasOutdatedIssuer) yield return VerifyWithCurrentIssuers(peer);
+        if (anchors is null) yield break;
+
+        // Without key identifiers, OpenSSL tries only the first of several CAs with the same name.
+        var namesakes = anchors.GroupBy(anchor => anchor.Subject).Where(group => group.Count() > 1);
+        foreach (var anchor in namesakes.SelectMany(group => group))
+        {
+            if (!peer.Sent.Append(peer.Leaf).Any(sent => sent.Issuer == anchor.Subject)) continue;
+            var alone = new CertificateTrust([anchor], purpose);
+            yield return alone.Build(peer, alone.CreatePolicy());
+        }
     }
 
     /// <summary>The runtime looks at the peer's certificates only if those that it knows give no chain. So an expired

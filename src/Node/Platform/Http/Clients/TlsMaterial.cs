@@ -152,10 +152,10 @@ internal sealed class TlsMaterial
 
     private X509Certificate2Collection ReadAuthorities()
     {
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(_options.CaFile.Length > 0 ? PemFile.Read(_options.CaFile) : _options.CaPem);
-        return authorities.Count > 0
-            ? authorities : throw new CryptographicException("the CA PEM contains no certificate");
+        var pem = _options.CaFile.Length > 0 ? PemFile.Read(_options.CaFile) : _options.CaPem;
+        var authorities = PemFile.ParseBundle(pem);
+        return authorities.Count > 0 ? authorities : throw new CryptographicException(
+            "the CA PEM contains no certificate: expected an intact block that begins with BEGIN CERTIFICATE");
     }
 
     private static SslProtocols NewerThan(TlsVersion most) =>
