@@ -63,6 +63,27 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_moved_link_is_noticed_without_the_periodic_check()
+    {
+        await using var files = new FileSourceFixture();
+        foreach (var release in new[] { "good", "bad" }) Directory.CreateDirectory(files.PathOf($"{release}/log"));
+        files.Write("good/log/a.log", "before\n");
+        Directory.CreateSymbolicLink(files.PathOf("current"), "good");
+        await files.StartAsync("current/log/a.log");
+        await files.Receiver.UntilLineAsync("before");
+
+        foreach (var release in new[] { "bad", "good" })
+        {
+            File.Delete(files.PathOf("current"));
+            Directory.CreateSymbolicLink(files.PathOf("current"), release);
+            files.Write("current/log/a.log", $"{release}\n");
+            await files.Receiver.UntilLineAsync(release);
+        }
+
+        Assert.Equal(["before", "bad", "good"], files.Receiver.Texts);
+    }
+
+    [Fact]
     public async Task The_positions_of_earlier_releases_are_limited()
     {
         Files.Timings = Files.Timings with { RenamedQuiet = TimeSpan.Zero };

@@ -11,6 +11,8 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     private readonly ReadGap _gap = new(setting.Time);
     private IDisposable? _folderWatch;
     private IDisposable? _targetWatch;
+    private IDisposable[] _linkWatches = [];
+    private bool _hasLinkMoved;
     private readonly Backoff _polls = new(setting.Polling.MinPollFrequency, setting.Polling.MaxPollFrequency);
     private int _quietPolls = 1; // in a row, and the next one
     private long _checkedAt;
@@ -72,8 +74,9 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     /// <returns>True when it may have changed; false when only the time has come.</returns>
     public bool BeginCheck()
     {
-        if (_folderWatch is null || IsOver(setting.Timings.Recheck)) RenewFolderWatch();
         var mayHaveChanged = Interlocked.Exchange(ref _mayHaveChanged, false);
+        var hasLinkMoved = Interlocked.Exchange(ref _hasLinkMoved, false);
+        if (_folderWatch is null || hasLinkMoved || IsOver(setting.Timings.Recheck)) RenewFolderWatch();
         _checkedAt = setting.Time.GetTimestamp();
         return mayHaveChanged;
     }
@@ -95,6 +98,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     {
         _folderWatch?.Dispose();
         _targetWatch?.Dispose();
+        foreach (var watch in _linkWatches) watch.Dispose();
         _wake.Dispose();
     }
 
@@ -105,6 +109,30 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
         // The folder may be another one by now.
         var before = _folderWatch;
         _folderWatch = setting.Watches.TryWatch(_folder, Path.GetFileName(path), change => OnChange(change), before);
-        if (_folderWatch != before) before?.Dispose();
+        if (_folderWatch == before) return;
+        before?.Dispose();
+        if (_folderWatch is not null) WatchLinks();
+    }
+
+    /// <summary>Watches the links that lead to the folder, such as <c>current</c>. Otherwise, the log of a release that
+    /// is rolled back between two checks would never be opened.</summary>
+    private void WatchLinks()
+    {
+        var watches = new List<IDisposable>();
+        for (var folder = new FileInfo(path).Directory; folder?.Parent is { } parent; folder = parent)
+        {
+            if (folder.LinkTarget is null) continue;
+            var watch = setting.Watches.TryWatch(parent.FullName, folder.Name, OnLinkChange);
+            if (watch is not null) watches.Add(watch);
+        }
+
+        foreach (var watch in _linkWatches) watch.Dispose();
+        _linkWatches = [.. watches];
+    }
+
+    private void OnLinkChange(FileChange change)
+    {
+        Volatile.Write(ref _hasLinkMoved, true);
+        OnChange(change);
     }
 }
