@@ -31,9 +31,10 @@ public sealed class TraceBacklogTests : ReceiverTrial
             }
             """;
         await ListenAsync(configuration);
-        await SendTracesAsync(2500);
+        await SendTracesAsync(first: 1, count: 2500);
         await UntilAsync("the outage", () => _hasFailed);
         Time.Skip(TimeSpan.FromMinutes(20));
+        await SendTracesAsync(first: 2501, count: 1); // the pace spans the first trace to the last
         _status = 200;
 
         await UntilAsync("the note", () => PrintsAsync(Code, "status"));
@@ -58,9 +59,9 @@ public sealed class TraceBacklogTests : ReceiverTrial
         return status;
     }
 
-    private Task SendTracesAsync(int count)
+    private Task SendTracesAsync(int first, int count)
     {
-        var spans = Enumerable.Range(1, count).Select(i => $$"""{"traceId":"{{i:x32}}","spanId":"{{i:x16}}"}""");
+        var spans = Enumerable.Range(first, count).Select(i => $$"""{"traceId":"{{i:x32}}","spanId":"{{i:x16}}"}""");
         var json = $$"""{"resourceSpans":[{"scopeSpans":[{"spans":[{{string.Join(',', spans)}}]}]}]}""";
         var content = new StringContent(json, Encoding.UTF8, "application/json");
         return SendAsync("/v1/traces", content, "", HttpVersion.Version11);
