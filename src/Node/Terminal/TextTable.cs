@@ -58,7 +58,7 @@ internal sealed class TextTable(params Column[] columns)
     public static string Shorten(string text, int width)
     {
         if (text.Length <= width) return text;
-        if (width < 3) return text[..Math.Max(width, 0)];
+        if (width < 3) return width > 0 ? "…" : "";
         var (head, tail) = (width / 2, width - width / 2 - 1);
         if (char.IsHighSurrogate(text[head - 1])) head--;
         if (char.IsLowSurrogate(text[^tail])) tail--;

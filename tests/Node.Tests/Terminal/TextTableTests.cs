@@ -72,7 +72,7 @@ public sealed class TextTableTests
     [Theory]
     [InlineData("abcdefgh", 8, "abcdefgh")]
     [InlineData("abcdefghi", 8, "abcd…ghi")]
-    [InlineData("abc", 2, "ab")]
+    [InlineData("123", 2, "…")]
     [InlineData("ab😀cdefgh", 6, "ab…gh")]
     [InlineData("abc", 0, "")]
     public void A_long_text_loses_its_middle(string text, int width, string expected) =>
