@@ -34,7 +34,7 @@ internal static class CommandLine
         if (parsed.Action is HelpAction or GuidedHelp || AsksForVersion(parsed)
             || FindMistake(parsed) is not { } mistake)
             return parsed.InvokeAsync(streams, cancel);
-        streams.Error.WriteLine($"weir: {mistake}");
+        streams.Error.WriteLine($"weir: {EmbeddedUrls.Redact(mistake)}");
         streams.Error.WriteLine(UsageOf(parsed.CommandResult));
         return Task.FromResult(ExitCodes.Misused);
     }

@@ -319,6 +319,8 @@ public sealed class OperatorCommandTests : OperatorTrial
     [Theory]
     [InlineData("status", "127.0.0.1:1", 1, "weir: cannot reach a node at 127.0.0.1:1: ")]
     [InlineData("status", "http://", 2, "weir: --addr http://: expected an address such as 127.0.0.1:12345")]
+    [InlineData("status", "htp://ann:secret@node:1", 2, "weir: --addr htp://node:1: expected an address")]
+    [InlineData("status", "127.0.0.1:1/a&token=secret", 1, "weir: cannot reach a node at 127.0.0.1:1/a&token=***: ")]
     [InlineData("health", "127.0.0.1:1", 1, "weir: cannot reach a node at 127.0.0.1:1: ")]
     [InlineData("health", "http://", 2, "weir: --addr http://: expected an address such as 127.0.0.1:12345")]
     public async Task A_node_that_is_not_there_is_named(

@@ -40,6 +40,7 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("weir status has no option --service", "status", "--service", "api")]
     [InlineData("unexpected argument b for weir lanes pause", "lanes", "pause", "a", "b")]
     [InlineData("unexpected argument b for weir nodes", "nodes", "a", "b")]
+    [InlineData("unexpected argument http://***@node:1 for weir nodes", "nodes", "a", "http://ann:secret@node:1")]
     public async Task A_mistake_comes_first_and_a_line_of_usage_below_it(string expected, params string[] arguments)
     {
         var code = await RunAsync(arguments);

@@ -18,7 +18,7 @@ internal static class HealthCommand
         var command = new Command("health", "Check whether a running node is ready.") { address };
         command.SetAction(async (parsed, cancel) =>
         {
-            var given = new DisplayUrl(parsed.GetValue(address)!).Bare;
+            var given = new DisplayUrl(parsed.GetValue(address)!).Brief;
             try
             {
                 using var client = await AdminConnection.CreateAsync(parsed, address, null, Patience, cancel);

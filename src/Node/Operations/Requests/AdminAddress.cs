@@ -20,7 +20,7 @@ internal static partial class AdminAddress
 
     /// <summary>The text for a missing address.</summary>
     public static string ProblemOf(string address) =>
-        $"weir: --addr {new DisplayUrl(address).Bare}: expected an address such as 127.0.0.1:12345";
+        $"weir: --addr {new DisplayUrl(address).Brief}: expected an address such as 127.0.0.1:12345";
 
     /// <param name="path">Appended to the path of the address.</param>
     /// <exception cref="UriFormatException">It is no address.</exception>
@@ -39,8 +39,11 @@ internal static partial class AdminAddress
         return credentials.Length > 0 ? new("Basic", Convert.ToBase64String(credentials)) : null;
     }
 
-    private static Uri Parse(string address) =>
-        new(address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}");
+    private static Uri Parse(string address)
+    {
+        var url = new Uri(address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}");
+        return url.Scheme is "http" or "https" ? url : throw new UriFormatException("expected http or https");
+    }
 
     /// <summary>The URL of a probe or of the store names the node too. Any other path is a proxy's prefix.</summary>
     [GeneratedRegex("(/-/(ready|healthy|reload)|/ready|/loki/api/v1/push)$")]

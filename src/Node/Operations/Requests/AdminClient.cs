@@ -257,7 +257,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             int failure = ExitCodes.Failed)
         {
             var streams = parsed.InvocationConfiguration;
-            var asked = new DisplayUrl(parsed.GetValue(address)!).Bare;
+            var asked = new DisplayUrl(parsed.GetValue(address)!).Brief;
             try
             {
                 using var http = await CreateClientAsync(parsed, ServiceWait.TimeMax, cancel);
