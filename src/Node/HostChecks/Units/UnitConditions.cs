@@ -8,7 +8,7 @@ namespace Weir.Node.HostChecks.Units;
 /// <summary>Describes one unit in the terms of the service model. It is pure.</summary>
 /// <param name="status">Null if systemd has not reported it since the start.</param>
 /// <param name="now">Milliseconds since the epoch.</param>
-internal readonly struct UnitConditions(string name, UnitRecord unit, UnitStatus? status, long now)
+internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts? status, long now)
 {
     /// <summary>A script or an operator may start a unit this long after the boot.</summary>
     private const long ReturnMsMax = 5 * TimeSpan.MillisecondsPerMinute;
@@ -32,8 +32,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitStatus
     {
         UnitRules.Dependency => "a dependency has failed",
         "exit-code" when unit.ExitCode > 0 => $"result exit-code, status {unit.ExitCode}",
-        "signal" or "core-dump" when unit.ExitCode > UnitStatus.SignalBase =>
-            $"result {unit.Result}, signal {unit.ExitCode - UnitStatus.SignalBase}",
+        "signal" or "core-dump" when unit.ExitCode > UnitFacts.SignalBase =>
+            $"result {unit.Result}, signal {unit.ExitCode - UnitFacts.SignalBase}",
         _ => $"result {unit.Result}",
     };
 

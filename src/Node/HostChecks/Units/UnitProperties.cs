@@ -31,14 +31,14 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
     /// <summary>The units whose start also starts it.</summary>
     public IEnumerable<string> Dependents => ListUnits("WantedBy", "RequiredBy", "BoundBy", "UpheldBy");
 
-    public UnitStatus ReadStatus()
+    public UnitFacts ReadStatus()
     {
         var run = TryGet("InvocationID", VariantValueType.Array, out var id) ? id.GetArray<byte>() : [];
         var wasKilled = GetNumber("ExecMainCode") is Killed or Dumped;
         var stoppingAt = GetNumber("ActiveExitTimestampMonotonic");
-        return new UnitStatus(State, Convert.ToHexStringLower(run), GetText("Result"))
+        return new UnitFacts(State, Convert.ToHexStringLower(run), GetText("Result"))
         {
-            ExitCode = (int)GetNumber("ExecMainStatus") + (wasKilled ? UnitStatus.SignalBase : 0),
+            ExitCode = (int)GetNumber("ExecMainStatus") + (wasKilled ? UnitFacts.SignalBase : 0),
             WasKilled = wasKilled,
             HasJob = HasJob,
             HasExitedWhileStopping = GetNumber("ExecMainStartTimestampMonotonic") < stoppingAt

@@ -6,7 +6,7 @@ namespace Weir.Node.HostChecks.Units;
 /// <summary>Updates the record of one unit from one observation, without I/O or a clock. Observing the same status
 /// again changes nothing.</summary>
 /// <param name="now">Milliseconds since the epoch.</param>
-internal readonly struct UnitRules(UnitRecord unit, UnitStatus status, UnitSetup setup, long now)
+internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup setup, long now)
 {
     /// <summary>The result of a start that a required unit has prevented.</summary>
     public const string Dependency = "dependency";
@@ -16,7 +16,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitStatus status, UnitSetup
     private const int CrashesMax = 100;
 
     /// <summary>The JVM and many scripts answer SIGTERM with this exit code.</summary>
-    private const int Terminated = UnitStatus.SignalBase + 15;
+    private const int Terminated = UnitFacts.SignalBase + 15;
 
     public static long CrashWindowMs => (long)HostCheckLimits.CrashWindow.TotalMilliseconds;
 
@@ -24,7 +24,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitStatus status, UnitSetup
 
     /// <summary>systemd also reports a success for a run that it has stopped with SIGTERM, and for one that a
     /// job is only about to start.</summary>
-    private bool HasSucceeded => status.Result == UnitStatus.Success && status.Run.Length > 0 && !status.WasKilled
+    private bool HasSucceeded => status.Result == UnitFacts.Success && status.Run.Length > 0 && !status.WasKilled
         && !status.HasJob && status.Run != unit.Failure?.LastRun;
 
     /// <summary>Applies a status whose history is unknown, as after a restart of Weir.</summary>
@@ -93,7 +93,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitStatus status, UnitSetup
     private void NoteInactive()
     {
         // `systemctl reset-failed` is the only direct way from failed to inactive.
-        var wasReset = unit.Phase == UnitPhase.Failed && status.Result == UnitStatus.Success;
+        var wasReset = unit.Phase == UnitPhase.Failed && status.Result == UnitFacts.Success;
         var hasFinished = HasSucceeded && status.Run != unit.EndedRun && (setup.IsOneShot || setup.HasTimer);
         if (wasReset || HasSucceeded || !IsFailureKept()) Recover();
         if (status.HasJob) unit.Phase = UnitPhase.Starting;
@@ -111,7 +111,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitStatus status, UnitSetup
     private void NoteRestart()
     {
         // Workers and gettys end with 0, and are restarted by design.
-        if (status.Result == UnitStatus.Success || status.WasSkipped)
+        if (status.Result == UnitFacts.Success || status.WasSkipped)
         {
             unit.Phase = UnitPhase.Active;
             return;

@@ -11,7 +11,7 @@ internal sealed class UnitTable(SystemdRecord record)
     /// <summary>On a busy host, the first list can come this long after the node's start.</summary>
     private const long FirstListMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
-    private readonly Dictionary<string, UnitStatus> _statuses = [];
+    private readonly Dictionary<string, UnitFacts> _statuses = [];
 
     /// <summary>A failure between this time and the first list is announced.</summary>
     public long NodeStartedAt { get; init; }
@@ -82,9 +82,9 @@ internal sealed class UnitTable(SystemdRecord record)
     private static bool IsIdle(UnitRecord unit) =>
         unit.Phase is UnitPhase.Stopped or UnitPhase.Finished && !IsTroubled(unit);
 
-    private UnitStatus? FindStatus(string name) => _statuses.GetValueOrDefault(name);
+    private UnitFacts? FindStatus(string name) => _statuses.GetValueOrDefault(name);
 
-    private UnitStatus GetStatus(string name) => FindStatus(name) ?? new UnitStatus(UnitState.Inactive);
+    private UnitFacts GetStatus(string name) => FindStatus(name) ?? new UnitFacts(UnitState.Inactive);
 
     private List<string> ListTroubled() =>
         [.. record.Units.Where(unit => IsTroubled(unit.Value)).Select(unit => unit.Key)];
@@ -103,7 +103,7 @@ internal sealed class UnitTable(SystemdRecord record)
     }
 
     /// <returns>Null if the unit is not watched.</returns>
-    private UnitRules? Observe(string name, UnitStatus status, UnitSetup setup, long now)
+    private UnitRules? Observe(string name, UnitFacts status, UnitSetup setup, long now)
     {
         var isDown = status.State is UnitState.Inactive or UnitState.Failed;
         if (setup.IsTransient || (setup.IsRemoved && isDown))

@@ -11,7 +11,7 @@ public sealed class UnitTableTests
     private const string Name = "orders.service";
 
     private UnitTable _table = new(new SystemdRecord());
-    private UnitStatus _status = new(UnitState.Inactive);
+    private UnitFacts _status = new(UnitState.Inactive);
     private UnitSetup _setup = new() { IsEnabled = true };
     private long _now = 1_800_000_000_000;
     private int _runs, _boots;
@@ -169,10 +169,10 @@ public sealed class UnitTableTests
         switch (action)
         {
             case "reset":
-                Change(_status with { State = UnitState.Inactive, Result = UnitStatus.Success });
+                Change(_status with { State = UnitState.Inactive, Result = UnitFacts.Success });
                 break;
             case "unseen reset":
-                _status = new UnitStatus(UnitState.Inactive);
+                _status = new UnitFacts(UnitState.Inactive);
                 RestartWeir();
                 break;
             default:
@@ -213,7 +213,7 @@ public sealed class UnitTableTests
         Pass(seconds: 60);
         AssertState(ServiceCondition.Failed, null);
 
-        Change(new UnitStatus(UnitState.Activating, "another run"));
+        Change(new UnitFacts(UnitState.Activating, "another run"));
         Fail();
         Pass(seconds: 60);
         AssertState(ServiceCondition.Failed, HostCheck.UnitFailed);
@@ -247,7 +247,7 @@ public sealed class UnitTableTests
     public void A_failure_during_the_first_start_is_announced(int uptime, int age, bool isAnnounced)
     {
         _table = new UnitTable(new SystemdRecord()) { NodeStartedAt = _now - uptime * 1000 };
-        var failed = new UnitStatus(UnitState.Failed, "run", "exit-code") { ChangedAt = _now - age * 1000 };
+        var failed = new UnitFacts(UnitState.Failed, "run", "exit-code") { ChangedAt = _now - age * 1000 };
 
         _table.ApplyList([new UnitSnapshot(Name, failed, _setup)], "boot", _now, _now);
         Pass(seconds: 60);
@@ -273,7 +273,7 @@ public sealed class UnitTableTests
 
     private void Start()
     {
-        Change(new UnitStatus(_status.State, $"run {++_runs}") { HasJob = true });
+        Change(new UnitFacts(_status.State, $"run {++_runs}") { HasJob = true });
         Change(_status with { State = UnitState.Running });
         EndJob("done");
     }
@@ -287,7 +287,7 @@ public sealed class UnitTableTests
         Change(_status with { State = UnitState.AutoRestart });
     }
 
-    private void Change(UnitStatus status)
+    private void Change(UnitFacts status)
     {
         _status = status;
         Send(new UnitSignal.Changed(Name, status));
@@ -305,7 +305,7 @@ public sealed class UnitTableTests
     private void Reboot()
     {
         _boots++;
-        _status = new UnitStatus(UnitState.Inactive);
+        _status = new UnitFacts(UnitState.Inactive);
         RestartWeir();
     }
 

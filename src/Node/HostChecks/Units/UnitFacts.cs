@@ -6,7 +6,7 @@ internal enum UnitState { Inactive, Activating, Running, Exited, Deactivating, A
 /// <summary>The properties of a service unit that systemd sends with each change.</summary>
 /// <param name="Run">The id of its latest invocation; "" if it has not run since it was loaded.</param>
 /// <param name="Result">systemd's word, such as <c>exit-code</c>.</param>
-internal sealed record UnitStatus(UnitState State, string Run = "", string Result = UnitStatus.Success)
+internal sealed record UnitFacts(UnitState State, string Run = "", string Result = UnitFacts.Success)
 {
     public const string Success = "success";
 
@@ -53,7 +53,7 @@ internal sealed record UnitSetup
     public bool IsOneShot { get; init; }
 }
 
-internal sealed record UnitSnapshot(string Name, UnitStatus Status, UnitSetup Setup)
+internal sealed record UnitSnapshot(string Name, UnitFacts Status, UnitSetup Setup)
 {
     /// <summary>It should have started in this boot, and a unit that it requires has failed.</summary>
     public bool IsBlocked { get; init; }
@@ -62,7 +62,7 @@ internal sealed record UnitSnapshot(string Name, UnitStatus Status, UnitSetup Se
 /// <summary>A signal of systemd.</summary>
 internal abstract record UnitSignal
 {
-    public sealed record Changed(string Unit, UnitStatus Status) : UnitSignal;
+    public sealed record Changed(string Unit, UnitFacts Status) : UnitSignal;
 
     /// <param name="Result">systemd's word, such as <c>done</c>.</param>
     public sealed record JobEnded(string Unit, string Result) : UnitSignal;
