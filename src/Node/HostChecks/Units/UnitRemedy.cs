@@ -23,7 +23,7 @@ internal static class UnitRemedy
             UnitRules.Dependency => $"Find the dependency with `systemctl list-dependencies {quoted}`, fix it, and run "
                 + $"`sudo systemctl start {quoted}`.",
             EarlierBoot => $"It failed before the last reboot. Fix the cause, and run `sudo systemctl start {quoted}`; "
-                + "if it is no longer needed, remove the unit.",
+                + "if it is no longer needed, stop and disable its timer, or remove the unit.",
             _ => $"{ForCrashes(unit)} To dismiss the failure, run `sudo systemctl reset-failed {quoted}`.",
         };
     }

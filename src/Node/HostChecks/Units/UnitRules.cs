@@ -118,6 +118,14 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         }
 
         if (unit.Phase == UnitPhase.Restarting && unit.EndedRun == status.Run) return;
+        // A job's retry can be hours away, so its failed run counts at once.
+        if (setup is { HasTimer: true, IsOneShot: true })
+        {
+            NoteFailedRun();
+            unit.Phase = UnitPhase.Restarting;
+            return;
+        }
+
         // systemd passes through "failed" on its way to a restart.
         if (unit.Failure?.FirstRun == status.Run) unit.Failure = null;
         EndRun(UnitPhase.Restarting);

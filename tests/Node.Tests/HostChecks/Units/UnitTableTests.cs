@@ -155,6 +155,25 @@ public sealed class UnitTableTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_timers_job_has_failed_until_a_retry_succeeds_but_a_server_has_only_crashed(bool isOneShot)
+    {
+        _setup = new UnitSetup { HasTimer = true, IsOneShot = isOneShot };
+        Crash();
+        RestartWeir();
+        Pass(seconds: 60);
+        Assert.Equal(isOneShot, Finding == HostCheck.UnitFailed);
+
+        Change(_status with { State = UnitState.Inactive, HasJob = true });
+        Start();
+        Assert.Equal(isOneShot, Finding == HostCheck.UnitFailed);
+
+        Change(_status with { State = UnitState.Inactive });
+        AssertState(ServiceCondition.Finished, null);
+    }
+
+    [Theory]
     [InlineData("reset")]
     [InlineData("unseen reset")]
     [InlineData("removal")]
