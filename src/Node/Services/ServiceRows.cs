@@ -39,6 +39,9 @@ internal static class ServiceRows
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
+        // Log files with the label job=nginx must not hide that nginx.service has failed.
+        var hasOnlyLines = !shares.Exists(share =>
+            share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) == best);
         var rows = new List<ServiceRow>();
         foreach (var namesakes in shares.GroupBy(share => share.Part.Name))
         {
@@ -56,6 +59,7 @@ internal static class ServiceRows
         return Sort(rows);
 
         bool IsSelected(Share share) => (isCheck && ServiceSelection.IsServiceOrProject(wanted, share.Part))
+            || (hasOnlyLines && ServiceSelection.Match(wanted, share.Part) == NameMatch.Alias)
             || (best != NameMatch.None && ServiceSelection.Match(wanted, share.Part) == best);
     }
 

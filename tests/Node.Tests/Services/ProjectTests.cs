@@ -19,6 +19,23 @@ public sealed class ProjectTests
         Assert.Equal(ids, string.Join(' ', List(wanted).Select(row => row.Id)));
 
     [Theory]
+    [InlineData(false, "nginx nginx.service")]
+    [InlineData(true, "nginx")]
+    public void A_short_name_also_selects_a_unit_unless_a_container_has_it(bool isContainer, string names)
+    {
+        var lines = isContainer ? Create("shop", "nginx") : new ServicePart { Name = "nginx", IsRead = true };
+        var unit = new InstancePart { Name = "nginx.service", Platform = PlatformKind.Systemd, Aliases = { "nginx" } };
+        var report = new ServiceReport
+        {
+            HasProjects = true, Services = { lines, new ServicePart { Name = unit.Name, Containers = { unit } } },
+        };
+
+        var rows = ServiceRows.Merge([new("web-1", report)], [], showsDetails: true, "nginx");
+
+        Assert.Equal(names, string.Join(' ', rows.Select(row => row.Name).Order(StringComparer.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("api", "service=api")]
     [InlineData("shop/db", "service=db project=shop")]
     [InlineData("blog/db", "service=db container=blog-db-1")]
