@@ -33,6 +33,9 @@ internal sealed record AlertsAnswer(
     /// <summary>At least one node follows a container engine. Null from a node before 0.9.0.</summary>
     public bool? ChecksContainers { get; init; }
 
+    /// <summary>At least one node watches systemd. Null from a node before 0.9.0.</summary>
+    public bool? ChecksUnits { get; init; }
+
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 

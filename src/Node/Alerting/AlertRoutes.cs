@@ -76,6 +76,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
             WithholdsUnitFindings = !state.SendsUnitFindings && platforms.Contains(PlatformKind.Systemd),
             ChecksContainers = platforms.Contains(PlatformKind.Containers),
+            ChecksUnits = platforms.Contains(PlatformKind.Systemd),
             SendsHostFindings = settings is { HostChecks: not null, Receivers.Count: > 0 } && !node.IsHost,
             Unchecked = [.. gaps.Take(UncheckedMax)],
             UncheckedCount = gaps.Count,

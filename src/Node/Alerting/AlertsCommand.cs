@@ -224,6 +224,13 @@ internal static class AlertsCommand
                 + $"units to {NotifyOn.Variable} and restart Weir, or add units = true to the host_checks block.");
         }
 
+        if (answer is { SendsHostFindings: true, ChecksContainers: false, ChecksUnits: false, Evaluator.Length: > 0 })
+        {
+            screen.WriteWrapped(
+                "No containers or systemd units are being checked. A node checks units only if it reads its host's "
+                + "journal: add a journal source, which can be limited with matches, such as _PID=1.");
+        }
+
         var parts = answer.Unchecked?.Take(UncheckedShownMax).ToList() ?? [];
         foreach (var part in parts)
         {
