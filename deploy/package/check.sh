@@ -24,15 +24,7 @@ commit=$(cat tests/Cluster.Tests/Releases/last/commit)
 if [ -n "${WEIR_OLD:-}" ] && git cat-file -e "$commit" 2> /dev/null; then
   mkdir "$work/former"
   git archive "$commit" deploy docs/reference CHANGELOG.md Directory.Build.props | tar -C "$work/former" -x
-  cat > "$work/former/deploy/package/publish.sh" << 'END'
-#!/bin/sh
-mkdir -p "$1" && cp -r "$(dirname "$WEIR_OLD")/." "$1"
-END
-  # Without compression and stripping. An ordinary build is packed like a portable one.
-  # shellcheck disable=SC2016 # $output is text of that script
-  sed -i -e 's/-Zxz/-Znone/; s/| gzip -9n > "$output/> "$output/; s/then strip /then : /; s/libclrjit\.so/weir.dll/' \
-    "$work/former/deploy/package/build.sh"
-  "$work/former/deploy/package/build.sh" --output "$work/former" > /dev/null
+  WEIR_BUILD=$(dirname "$WEIR_OLD") "$work/former/deploy/package/build.sh" --output "$work/former" > /dev/null
   FORMER=$(echo "$work"/former/weir_*.deb)
   export FORMER
   trials+=" upgrade"
