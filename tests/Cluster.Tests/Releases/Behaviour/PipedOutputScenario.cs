@@ -32,7 +32,8 @@ internal static class PipedOutputScenario
         await SeeAsync(first, "ledger", "\"delivered\":{\"lines\":1");
         await SeeLanesAsync(first, "idle");
         await SeeCellsAsync(first, "services", "state", "logging");
-        await SeeCellsAsync(first, "nodes", "health", "ok", "ok");
+        // The writer warns that its batch_wait does not apply to the host's lines.
+        await SeeCellsAsync(first, "nodes", "health", "N degraded", "ok");
         await ObserveAsync(first, "healthy", Commands);
 
         sink.MoodOf = _ => SinkMood.Refuse;
@@ -41,7 +42,7 @@ internal static class PipedOutputScenario
         sink.MoodOf = _ => SinkMood.Throttle;
         await file.WriteAsync(["INFO waiting"]);
         await SeeLanesAsync(first, "throttled");
-        await SeeCellsAsync(first, "nodes", "health", "N unhealthy", "N unhealthy");
+        await SeeCellsAsync(first, "nodes", "health", "N degraded", "N unhealthy");
         await ObserveAsync(first, "failing", Commands);
 
         var token = await first.RunClusterAsync("token", "--writer");
