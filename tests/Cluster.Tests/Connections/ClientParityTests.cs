@@ -55,7 +55,8 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
         var promtail = _network.Run(Environment.GetEnvironmentVariable("WEIR_PROMTAIL")!,
             "-config.file", _network.Write("promtail.yaml", ToPromtail(All)));
 
-        await ExpectAsync(promtail, All, row => row.DeliversWithGo);
+        // With Promtail 3.6, nginx itself ends that handshake. The Prometheus test covers the row.
+        await ExpectAsync(promtail, Array.FindAll(All, row => row.Name != PinnedMd5), row => row.DeliversWithGo);
     }
 
     [Fact, Needs(Need.FormerRelease)]

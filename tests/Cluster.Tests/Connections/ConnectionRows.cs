@@ -3,6 +3,8 @@ namespace Weir.Cluster.Tests.Connections;
 /// <summary>The table of the differential tests.</summary>
 internal static class ConnectionRows
 {
+    public const string PinnedMd5 = "MD5 on a pinned leaf";
+
     private const string Verifying =
         "ssl_verify_client on; ssl_verify_depth 3; ssl_client_certificate FOLDER/root.crt;";
 
@@ -80,7 +82,7 @@ internal static class ConnectionRows
         Present("a wrong name of a pinned leaf", false, "named", "named"),
         new("server_name", true) { Chain = "named+issuing", ServerName = "logs.test" },
         new("a wrong server_name", false) { ServerName = "logs.test" },
-        Present("MD5 on a pinned leaf", true, "md5", "md5"),
+        Present(PinnedMd5, true, "md5", "md5"),
         Present("MD5 on the leaf", false, "md5", "md5-root") with { IsSecurityFix = true },
         Present("MD5 on the intermediate", false, "md5-ca-leaf+md5-ca", "md5-root") with { IsSecurityFix = true },
         NameOnlyInSubject("a common name", true, "short+issuing", "loki"),
