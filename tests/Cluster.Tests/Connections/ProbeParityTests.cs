@@ -66,7 +66,10 @@ public sealed class ProbeParityTests
         var command = network.CreateWeirCommand(WeirProcess.Binary, "weir.alloy", $$"""
             prometheus.exporter.blackbox "all" {
               config  = "modules: {web: {prober: http} }"
-              targets = [{name = "shop", module = "web", address = "{{network.GetUrl(sent)}}"}]
+              targets = [
+                {name = "omitted", module = "web", address = "{{network.GetUrl(omitted)}}"},
+                {name = "sent", module = "web", address = "{{network.GetUrl(sent)}}"},
+              ]
             }
             loki.source.file "word" {
               targets    = [{__path__ = "FOLDER/word"}]
