@@ -30,6 +30,9 @@ internal static class PipedOutputScenario
             "host", ["join", await first.RunClusterAsync("token")], file.Describe("") + "loki.write \"out\" { }");
         await file.WriteAsync(["INFO served"]);
         await SeeAsync(first, "ledger", "\"delivered\":{\"lines\":1");
+        // A line that was there when the file was opened counts for no rate.
+        await file.WriteAsync(["INFO served again"]);
+        await SeeAsync(first, "ledger", "\"delivered\":{\"lines\":2");
         await SeeLanesAsync(first, "idle");
         await SeeCellsAsync(first, "services", "state", "logging");
         // The writer warns that its batch_wait does not apply to the host's lines.
