@@ -41,12 +41,14 @@ internal static class Deploys
         .MaxBy(deploy => deploy.At);
 
     /// <summary>The last words of a replaced container say nothing about the new version.</summary>
-    /// <param name="container">The one that has logged the error; "" if that is unknown.</param>
+    /// <param name="container">The container or pod that has logged the error; "" if that is unknown.</param>
     /// <returns>Null if there was none shortly before that time, or if the former version may have logged it.</returns>
     public static Deploy? FindBeforeError(IEnumerable<Deploy> deploys, long seenAt, string container)
     {
         var deploy = FindBefore(deploys, seenAt);
         if (deploy is null || seenAt <= deploy.PreviousExitAt) return null;
+        if (deploy.IsRollout)
+            return deploy.FirstPods.TryGetValue(container, out var createdAt) && createdAt <= seenAt ? deploy : null;
         var running = deploy.Replaced.Where(former => former.EndedAt == 0 || seenAt <= former.EndedAt);
         return running.Any(former => container.Length == 0 || former.Name == container) ? null : deploy;
     }

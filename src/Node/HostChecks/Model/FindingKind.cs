@@ -20,6 +20,18 @@ internal sealed record FindingKind(HostCheck Check, string Id, string Name, Serv
     public static FindingKind UnitCrashing { get; } =
         new(HostCheck.UnitCrashes, "unit_crashes", "UnitCrashing", ServiceTrouble.Crashing, IsCritical: true);
 
+    public static FindingKind WorkloadCrashing { get; } = new(
+        HostCheck.WorkloadCrashes, "workload_crashes", "WorkloadCrashing", ServiceTrouble.Crashing, IsCritical: false);
+
+    public static FindingKind WorkloadStuck { get; } =
+        new(HostCheck.WorkloadStuck, "workload_stuck", "WorkloadStuck", ServiceTrouble.Stuck, IsCritical: false);
+
+    public static FindingKind WorkloadDown { get; } =
+        new(HostCheck.WorkloadDown, "workload_down", "WorkloadDown", ServiceTrouble.Down, IsCritical: true);
+
+    public static FindingKind JobFailed { get; } =
+        new(HostCheck.JobFailed, "job_failed", "JobFailed", ServiceTrouble.Failed, IsCritical: false);
+
     public static IReadOnlyList<FindingKind> All { get; } =
     [
         new(HostCheck.Memory, "memory", "OutOfMemoryKill", ServiceTrouble.OutOfMemory, IsCritical: false),
@@ -29,9 +41,16 @@ internal sealed record FindingKind(HostCheck Check, string Id, string Name, Serv
         new(HostCheck.Health, "health", "ContainerUnhealthy", ServiceTrouble.Unhealthy, IsCritical: false),
         UnitFailed,
         UnitCrashing,
+        WorkloadCrashing,
+        WorkloadStuck,
+        WorkloadDown,
+        JobFailed,
     ];
 
     public static bool IsOfUnit(HostCheck? check) => check is HostCheck.UnitFailed or HostCheck.UnitCrashes;
+
+    public static bool IsOfWorkload(HostCheck? check) =>
+        check is HostCheck.WorkloadCrashes or HostCheck.WorkloadStuck or HostCheck.WorkloadDown or HostCheck.JobFailed;
 
     /// <returns>Null if the check is not about services.</returns>
     public static FindingKind? Find(HostCheck check) => All.FirstOrDefault(kind => kind.Check == check);

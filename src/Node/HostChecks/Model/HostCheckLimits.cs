@@ -31,6 +31,12 @@ internal static class HostCheckLimits
     /// <summary>A container in a crash loop starts again within this time.</summary>
     public static readonly TimeSpan RestartDelayMax = TimeSpan.FromSeconds(70);
 
+    /// <summary>How long a pod may be unable to start, and how long pods that were ready may be unready.</summary>
+    public static readonly TimeSpan BrokenPodAfter = TimeSpan.FromMinutes(2);
+
+    /// <summary>How long a pod may wait for a node, which an autoscaler may add, or take to become ready.</summary>
+    public static readonly TimeSpan SlowPodAfter = TimeSpan.FromMinutes(15);
+
     /// <summary>How long a kill for lack of memory counts.</summary>
     public static readonly TimeSpan KillWindow = TimeSpan.FromMinutes(30);
 }

@@ -25,6 +25,12 @@ internal interface IServicePlatform
     /// </returns>
     Task<List<InstancePart>?> ListAsync(Func<InstancePart, bool> needsDetails);
 
+    /// <summary>Waits until it knows the changes that were made before the call, so that a check does not judge the
+    /// state before a deploy.</summary>
+    /// <param name="name">As in <c>weir services NAME</c>.</param>
+    /// <returns>False if it has not caught up within <see cref="HostCheckLimits.ListTimeMax"/>.</returns>
+    Task<bool> CatchUpAsync(string name) => Task.FromResult(true);
+
     /// <returns>The caller must not change them.</returns>
     List<Deploy> ListDeploys() => [];
 

@@ -54,6 +54,11 @@ internal static class ServiceJudge
         new(ServiceCondition.Failed, "failed", ServiceTrouble.Failed, CheckResult.Failed),
         new(ServiceCondition.Ended, "ended", ServiceTrouble.Ended, CheckResult.Failed),
         new(ServiceCondition.Removed, "removed", ServiceTrouble.None, CheckResult.Unknown),
+        new(ServiceCondition.CannotStart, "stuck", ServiceTrouble.Stuck, CheckResult.Failing),
+        new(ServiceCondition.Unschedulable, "stuck", ServiceTrouble.Stuck, CheckResult.Failing),
+        new(ServiceCondition.RolloutOverdue, "stuck", ServiceTrouble.Stuck, CheckResult.Failing),
+        new(ServiceCondition.NoneReady, "down", ServiceTrouble.Down, CheckResult.Failing),
+        new(ServiceCondition.OldPodsCrashing, "old_pods_crashing", ServiceTrouble.Crashing, CheckResult.Failing),
     ];
 
     /// <summary>A condition of a later release counts as unspecified.</summary>
@@ -111,6 +116,17 @@ internal static class ServiceJudge
         (PlatformKind.Containers, ServiceCondition.Unknown) => new(FindingKind.Down, Delay: null),
         (PlatformKind.Systemd, ServiceCondition.Failed) => new(FindingKind.UnitFailed, HostCheckLimits.DownAfter),
         (PlatformKind.Systemd, ServiceCondition.Crashing) => new(FindingKind.UnitCrashing, TimeSpan.Zero),
+        (PlatformKind.Kubernetes, ServiceCondition.Crashing) => new(FindingKind.WorkloadCrashing, TimeSpan.Zero),
+        (PlatformKind.Kubernetes, ServiceCondition.CannotStart) =>
+            new(FindingKind.WorkloadStuck, HostCheckLimits.BrokenPodAfter),
+        (PlatformKind.Kubernetes, ServiceCondition.Unschedulable) =>
+            new(FindingKind.WorkloadStuck, HostCheckLimits.SlowPodAfter),
+        (PlatformKind.Kubernetes, ServiceCondition.RolloutOverdue) => new(FindingKind.WorkloadStuck, TimeSpan.Zero),
+        (PlatformKind.Kubernetes, ServiceCondition.NoneReady) =>
+            new(FindingKind.WorkloadDown, HostCheckLimits.BrokenPodAfter),
+        (PlatformKind.Kubernetes, ServiceCondition.Starting) =>
+            new(FindingKind.WorkloadDown, HostCheckLimits.SlowPodAfter),
+        (PlatformKind.Kubernetes, ServiceCondition.Failed) => new(FindingKind.JobFailed, TimeSpan.Zero),
         _ => null,
     };
 

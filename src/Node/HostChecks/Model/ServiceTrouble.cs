@@ -3,7 +3,7 @@ namespace Weir.Node.HostChecks.Model;
 /// <summary>What the list of services shows as wrong, the worst first.</summary>
 internal enum ServiceTrouble : byte
 {
-    Down, Failed, FailedToStart, NotBack, Crashing, Crashed, Ended, OutOfMemory, Unhealthy, None,
+    Down, Failed, FailedToStart, NotBack, Crashing, Crashed, Stuck, Ended, OutOfMemory, Unhealthy, None,
 }
 
 /// <summary>The words of the API for <see cref="ServiceTrouble"/>.</summary>
@@ -20,6 +20,7 @@ internal static class TroubleWords
         ServiceTrouble.NotBack => "has_not_come_back",
         ServiceTrouble.Crashing => "crashing",
         ServiceTrouble.Crashed => "crashed",
+        ServiceTrouble.Stuck => "stuck",
         ServiceTrouble.Ended => "ended",
         ServiceTrouble.OutOfMemory => "out_of_memory",
         ServiceTrouble.Unhealthy => "unhealthy",
