@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests the chart and the Kustomize files on a real kubelet, in namespaces of its own. Takes about 15 minutes.
+# test.sh [TRIAL...]: tests the chart and the Kustomize files on two real nodes, in namespaces of their own.
+# A trial is a file tests/TRIAL.py that calls run_steps. Each gets a new cluster. The default is all.
 # Needs root, Debian 12, cgroups v1 and micromamba; exits with 77 otherwise. Other tools go into ~/.cache/weir.
 #   WEIR_BUILD         a folder from publish.sh or `dotnet build`, instead of compiling in the Dockerfile
 #   WEIR_WRITER_BUILD  a folder from `publish.sh --portable`; required if WEIR_BUILD is the native build
@@ -10,6 +11,12 @@ tests=$(cd "$(dirname "$0")/tests" && pwd)
 # shellcheck source=deploy/helm/tests/tools.sh
 . "$tests/tools.sh"
 
+trials=("$@")
+[ $# != 0 ] || mapfile -t trials < <(grep -l '^run_steps(' "$tests"/*.py | xargs -d '\n' basename -s .py)
+for trial in "${trials[@]}"; do
+  grep -qs '^run_steps(' "$tests/$trial.py" || { echo "$tests/$trial.py is not a trial" >&2; exit 2; }
+done
+
 skip() { echo "skipped: the kubelet test needs $1"; exit 77; }
 [ "$(id -u)" = 0 ] || skip root
 grep -q :memory: /proc/self/cgroup || skip "cgroups v1"
@@ -19,15 +26,18 @@ install_tools
 # The things that a kubelet outside its namespaces would change.
 describe_machine() {
   grep . /proc/sys/vm/{overcommit_memory,panic_on_oom} /proc/sys/kernel/{hostname,panic,panic_on_oops,keys/root_max*}
+  grep -s . /proc/sys/net/{ipv4/ip_forward,netfilter/nf_conntrack_max} || true
   ls -d /etc/cni /var/lib/{kubelet,cni,containers,etcd,weir-helm} /var/log/{pods,containers} \
-    /sys/class/net/cni0 /sys/fs/cgroup/*/{kubepods,weir-node.*} 2>&1 || true
+    /sys/class/net/node1 /sys/fs/cgroup/*/{kubepods,*"${work##*/}"*} 2>&1 || true
 }
+
+cluster() { "$tests/cluster.sh" "$work/cluster" "$@"; }
 
 finish() {
   local status=$?
-  "$tests/node.sh" "$work/node" stop
+  cluster stop
   diff "$work/machine" <(describe_machine) || { echo "the test has changed this machine"; status=1; }
-  if [ "$status" = 0 ]; then rm -rf "$work"; else echo "the logs are in $work/node/logs and $work/node/var/log/pods"; fi
+  if [ "$status" = 0 ]; then rm -rf "$work"; else echo "the logs are in $work/cluster/*/logs and $work/cluster/*/var/log/pods"; fi
   exit "$status"
 }
 
@@ -39,5 +49,10 @@ trap 'exit 1' INT TERM
 WEIR_IMAGES=$(realpath "${WEIR_IMAGES:-$work/images}")
 WEIR_ALLOY_CHART=${WEIR_ALLOY_CHART:+$(realpath "$WEIR_ALLOY_CHART")}
 export WEIR_IMAGES WEIR_ALLOY_CHART
-"$tests/node.sh" "$work/node" start
-"$tests/node.sh" "$work/node" run "$tests/lifecycle.py"
+for trial in "${trials[@]}"; do
+  echo "== $trial"
+  cluster start
+  cluster run "$tests/$trial.py"
+  cluster stop
+  rm -rf "$work/cluster"
+done

@@ -1,15 +1,23 @@
-"""Commands and checks for lifecycle.py."""
+"""Commands and checks for the trials, which run under `cluster.sh FOLDER run`."""
 import collections
+import contextlib
 import json
+import os
 import re
 import subprocess
+import sys
 import time
-import urllib.parse
-import urllib.request
 from pathlib import Path
 
-PATIENCE_SECONDS = 150
-COUNTS = Path('/var/lib/written/counts')
+TESTS = Path(__file__).resolve().parent
+CHART = TESTS.parent / 'weir'
+CLUSTER = f'{TESTS}/cluster.sh .'
+LOKI = 'http://loki-gateway.loki.svc/loki/api/v1/push'
+WEBHOOK = 'http://webhook.loki.svc/notify'
+AGENT = 'kubectl exec daemonset/weir-agent --'
+WRITER = 'kubectl exec weir-writer-0 --'
+TIMEOUT_SECONDS = 300
+COUNTS = Path('shared/written/counts')
 
 
 def run(command, stdin=None, fails=False):
@@ -18,15 +26,24 @@ def run(command, stdin=None, fails=False):
     return result.stdout + result.stderr if fails else result.stdout
 
 
-def eventually(check, *arguments):
-    deadline = time.monotonic() + PATIENCE_SECONDS
+def run_steps(*steps):
+    """Runs the steps that the command line names, or all."""
+    by_name = {step.__name__: step for step in steps}
+    for name in sys.argv[1:] or by_name:
+        print(time.strftime('%T'), name)
+        by_name[name]()
+    print(time.strftime('%T'), 'passed')
+
+
+def eventually(check, *arguments, seconds=TIMEOUT_SECONDS):
+    deadline = time.monotonic() + seconds
     while True:
         try:
             return check(*arguments)
         except AssertionError:
             if time.monotonic() > deadline:
                 raise
-            time.sleep(1)
+            time.sleep(3)
 
 
 def expect_output(command, text):
@@ -38,39 +55,103 @@ def apply(kind, name, **fields):
     run('kubectl apply -f -', json.dumps({'apiVersion': 'v1', 'kind': kind, 'metadata': {'name': name}, **fields}))
 
 
+def prepare_cluster():
+    """Imports the images under the chart's default names, and creates volumes and the namespaces weir and shop."""
+    for archive in Path(os.environ['WEIR_IMAGES']).glob('*.tar'):
+        run(f'{CLUSTER} images import {archive}')
+    version = re.search(r'appVersion: (\S+)', (CHART / 'Chart.yaml').read_text())[1]
+    tag_image('built-weir:test', f'weir:{version}', 'weir:next')
+    tag_image('built-writer:test', f'weir-writer:{version}', 'weir-writer:next')
+    tag_image('busybox:test', 'busybox:1', 'busybox:2')
+    # Unlike hostPath volumes, local volumes are subject to fsGroup. All nodes see these, as they would a network disk.
+    node = {'matchExpressions': [{'key': 'kubernetes.io/hostname', 'operator': 'Exists'}]}
+    for number in range(8):
+        os.makedirs(f'shared/volumes/{number}', exist_ok=True)
+        apply('PersistentVolume', f'local-{number}', spec={
+            'capacity': {'storage': '100Gi'}, 'accessModes': ['ReadWriteOnce'],
+            'local': {'path': f'/var/lib/shared/volumes/{number}'}, 'nodeAffinity': {'required': {'nodeSelectorTerms': [node]}}})
+    apply('Namespace', 'weir')
+    apply('Namespace', 'shop')
+    eventually(run, 'kubectl -n shop get serviceaccount default')
+
+
+def tag_image(*names):
+    run(f'{CLUSTER} images tag --force ' + ' '.join(f'docker.io/library/{name}' for name in names))
+
+
+def start_workload():
+    run(f'kubectl apply -f {TESTS}/workload.yaml')
+    wait_for_rollout('shop')
+    for node in 'node1', 'node2':
+        eventually(run, f'grep ticker_{node} {COUNTS}')
+
+
+def install(values, settings='', chart=CHART):
+    run(f"helm install weir {chart} -f - --set 'loki.url={LOKI},{settings}'", json.dumps(values))
+    wait_for_rollout()
+
+
+def upgrade(settings):
+    run(f"helm upgrade weir {CHART} --reuse-values --set '{settings}'")
+    wait_for_rollout()
+
+
+def uninstall():
+    run('helm uninstall weir')
+    run(f'kubectl wait --for delete pods --all --timeout {TIMEOUT_SECONDS}s')
+
+
 def list_pods():
-    return json.loads(run('kubectl get pods -l app.kubernetes.io/name=weir -o json'))['items']
+    selector = 'app.kubernetes.io/name=weir,app.kubernetes.io/component in (agent, events, writer)'
+    return json.loads(run(f"kubectl get pods -l '{selector}' -o json"))['items']
 
 
-def wait_for_rollout():
-    run(f'kubectl rollout status daemonset,deployment,statefulset --timeout {PATIENCE_SECONDS}s')
+def wait_for_rollout(namespace='weir'):
+    run(f'kubectl -n {namespace} rollout status daemonset,deployment,statefulset --timeout {TIMEOUT_SECONDS}s')
 
 
-def wait_for_no_pods():
-    run(f'kubectl wait --for delete pods --all --timeout {PATIENCE_SECONDS}s')
+@contextlib.contextmanager
+def loki_outage():
+    """Starts the block when the agents have a backlog and no push is in flight."""
+    Path('loki-is-down').touch()
+    try:
+        time.sleep(5)
+        yield
+    finally:
+        Path('loki-is-down').unlink()
 
 
-def expect_stream(tenant, selector):
-    query = urllib.parse.urlencode({'query': selector, 'limit': 1})
-    request = urllib.request.Request(f'http://127.0.0.1:3100/loki/api/v1/query_range?{query}', headers={'X-Scope-OrgID': tenant})
-    with urllib.request.urlopen(request) as response:
-        assert json.load(response)['data']['result'], f'no stream matches {selector}'
+def read_records(name):
+    # The last line can be incomplete.
+    return [json.loads(line) for line in Path(name).read_text().split('\n')[:-1]] if Path(name).exists() else []
 
 
-def read_pushes(tenant):
-    """Returns the time and the numbered lines of each push."""
-    path = Path(f'received-{tenant}')
-    records = path.read_text().split('\n')[:-1] if path.exists() else []
-    return [(float(words[0]), words[1:]) for words in map(str.split, records)]
+def read_notifications():
+    """Returns the time (at), path and body of each request to WEBHOOK."""
+    return read_records('notifications.jsonl')
+
+
+def read_streams(tenant=None):
+    """Returns the time (at), tenant, sender, labels and lines of each stream in each push that Loki has accepted."""
+    return [{**stream, 'labels': dict(re.findall(r'(\w+)="((?:\\.|[^"])*)"', stream['labels']))}
+            for stream in read_records('received.jsonl') if tenant in (None, stream['tenant'])]
+
+
+def find_numbered_lines(stream):
+    return re.findall(r'<(\w+:\d+)>', ''.join(stream['lines']))
+
+
+def expect_stream(labels, tenant=None):
+    assert any(labels.items() <= stream['labels'].items() for stream in read_streams(tenant)), f'no stream has {labels}'
 
 
 def read_counts():
     return {series: int(last) for series, last in map(str.split, COUNTS.read_text().splitlines())}
 
 
-def expect_each_once(lines, *tenants):
+def expect_each_once(lines, tenant=None):
     def count_complete():
-        received = collections.Counter(line for tenant in tenants for _, push in read_pushes(tenant) for line in push)
+        received = collections.Counter(line for stream in read_streams(tenant) for line in find_numbered_lines(stream))
         missing = [line for line in lines if line not in received]
         assert not missing, f'{len(missing)} lines are missing, from {missing[0]} to {missing[-1]}'
         return received
@@ -88,17 +169,25 @@ def expect_delivery():
     with COUNTS.open('a') as file:
         file.write(f'event {number}\n')
     lines = [f'{series}:{n}' for series, last in counts.items() for n in range(1, last + 1)]
-    expect_each_once(lines, 'shop', 'weir')
+    expect_each_once(lines)
     print(f'  {len(lines)} lines, each once; peak memory: {", ".join(map(check_limits, list_pods()))}')
+
+
+def expect_healthy(node):
+    expect_delivery()
+    eventually(run, f'{node} weir status --check')
 
 
 def check_limits(pod):
     """Returns the peak resident memory. A cgroup's own figure omits program pages that another one read first."""
     name, container = pod['metadata']['name'], pod['status']['containerStatuses'][0]
-    assert container['restartCount'] == 0, f'{name} has restarted: {container["lastState"]}'
+    # After a reboot, containerd does not know why a container ended.
+    was_rebooted = container['lastState'].get('terminated', {}).get('reason') == 'Unknown'
+    assert container['restartCount'] == 0 or was_rebooted, f'{name} has restarted: {container["lastState"]}'
     if 'deletionTimestamp' in pod['metadata']:
         return f'{name} is stopping'
-    group = next(Path('/sys/fs/cgroup/memory/kubepods').rglob(container['containerID'].split('/')[-1]))
+    node_group = re.search('/sys/fs/cgroup/memory/.*', Path(pod['spec']['nodeName'], 'cgroups').read_text())[0]
+    group = next(Path(node_group).rglob(container['containerID'].split('/')[-1]))
     process = (group / 'cgroup.procs').read_text().split()[0]
     peak = int(re.search(r'VmHWM:\s*(\d+)', Path(f'/proc/{process}/status').read_text())[1]) >> 10
     limit = int((group / 'memory.limit_in_bytes').read_text()) >> 20

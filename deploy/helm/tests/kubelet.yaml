@@ -2,9 +2,10 @@ apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
-clusterDNS: [10.96.0.10]
+clusterDNS: [10.97.0.1]
 clusterDomain: cluster.local
 resolvConf: ""
+staticPodPath: /var/lib/kubelet/manifests
 
 # Leave the machine alone.
 protectKernelDefaults: true

@@ -1,50 +1,24 @@
 #!/usr/bin/python3 -u
-"""lifecycle.py [STEP...]: the life of a release, while pods write numbered lines. Runs inside node.sh."""
+"""lifecycle.py [STEP...]: the life of a release, while pods write numbered lines."""
 import itertools
 import json
 import os
 import re
 import shutil
-import sys
 import time
 from pathlib import Path
 
-from cluster import (apply, eventually, expect_delivery, expect_each_once, expect_output, expect_stream, list_pods,
-                     read_counts, read_pushes, run, wait_for_no_pods, wait_for_rollout)
+from cluster import (AGENT, CHART, COUNTS, LOKI, TESTS, WRITER, apply, eventually, expect_each_once, expect_healthy,
+                     expect_output, expect_stream, install, list_pods, prepare_cluster, read_counts, read_streams, run,
+                     run_steps, start_workload, uninstall, upgrade, wait_for_rollout)
 
-DEPLOY = Path(__file__).resolve().parents[2]
-CHART = DEPLOY / 'helm/weir'
-WORKLOAD = DEPLOY / 'helm/tests/workload.yaml'
-LOKI = 'http://loki-gateway.loki.svc/loki/api/v1/push'
-AGENT = 'kubectl exec daemonset/weir-agent --'
-WRITER = 'kubectl exec weir-writer-0 --'
 READ_KEY = 'kubectl get secret weir-writer-tokens -o jsonpath={.data}'
 VALUES = {
-    'loki': {'url': LOKI, 'tenantLabel': 'namespace', 'otherTenants': 'send', 'tenantId': 'cluster',
+    'loki': {'tenantLabel': 'namespace', 'otherTenants': 'send', 'tenantId': 'cluster',
              'tenants': {'shop': {'username': 'shop', 'secretName': 'shop', 'secretKey': 'password'}}},
     'events': {'persistence': {'enabled': True}},
     'networkPolicy': {'enabled': True},
 }
-
-
-def install(values=''):
-    run(f"helm install weir {CHART} -f - --set '{values}'", json.dumps(VALUES))
-    wait_for_rollout()
-
-
-def upgrade(values):
-    run(f'helm upgrade weir {CHART} --reuse-values --set {values}')
-    wait_for_rollout()
-
-
-def uninstall():
-    run('helm uninstall weir')
-    wait_for_no_pods()
-
-
-def expect_healthy(node):
-    expect_delivery()
-    eventually(run, f'{node} weir status --check')
 
 
 def set_password(password):
@@ -53,67 +27,51 @@ def set_password(password):
 
 
 def prepare_tokens(folder, writers):
-    weir = 'kubectl -n shop exec loki --'
+    run(f'kubectl -n shop run {writers} --image built-weir:test --command sleep inf')
+    eventually(run, f'kubectl -n shop wait --for condition=Ready pod/{writers}')
+    weir = f'kubectl -n shop exec {writers} --'
     run(f'{weir} weir cluster prepare /tmp/{writers} ' + ' '.join(f'--address {writers}-{n}.{writers}.weir.svc' for n in (0, 1)))
     for name in 'writers/token', 'writers/operator-token', 'hosts/token':
         Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
         Path(folder, name).write_text(run(f'{weir} cat /tmp/{writers}/{name}'))
 
 
-def prepare_cluster():
-    for archive in Path(os.environ['WEIR_IMAGES']).glob('*.tar'):
-        run(f'ctr images import {archive}')
-    version = re.search(r'appVersion: (\S+)', (CHART / 'Chart.yaml').read_text())[1]
-    for target, name in ('weir', 'weir'), ('writer', 'weir-writer'):
-        run('ctr images tag ' + ' '.join(f'docker.io/library/{image}' for image in (f'built-{target}:test', f'{name}:{version}', f'{name}:next')))
-    # Unlike hostPath volumes, local volumes are subject to fsGroup.
-    node = {'matchExpressions': [{'key': 'kubernetes.io/hostname', 'operator': 'Exists'}]}
-    for number in range(8):
-        os.makedirs(f'/var/lib/volumes/{number}')
-        apply('PersistentVolume', f'local-{number}', spec={
-            'capacity': {'storage': '10Gi'}, 'accessModes': ['ReadWriteOnce'], 'local': {'path': f'/var/lib/volumes/{number}'},
-            'nodeAffinity': {'required': {'nodeSelectorTerms': [node]}}})
-    apply('Namespace', 'weir')
-    apply('Namespace', 'shop')
+def install_standalone():
     Path('dns-cache').write_text('30')
     set_password('first')
-    eventually(run, f'kubectl apply -f {WORKLOAD} -l app!=shop')
-    eventually(run, 'kubectl -n shop wait --for condition=Ready pod/loki')
-
-
-def install_standalone():
-    install()
-    run(f'kubectl apply -f {WORKLOAD}')
-    eventually(run, 'grep steady /var/lib/written/counts')
+    install(VALUES)
+    start_workload()
+    run(f'kubectl apply -f {TESTS}/busy-pod.yaml')
+    eventually(run, f'grep steady {COUNTS}')
     expect_healthy(AGENT)
-    expect_stream('shop', '{namespace="shop", pod="app", container="steady", node="node1", stream="stdout"}')
+    expect_stream({'namespace': 'shop', 'pod': 'app', 'container': 'steady', 'node': 'node1', 'stream': 'stdout'}, 'shop')
 
 
 def change_values_and_password_without_a_restart():
     before = [pod['metadata']['uid'] for pod in list_pods()]
     set_password('second')
     upgrade('loki.externalLabels.cluster=changed')
-    eventually(expect_stream, 'shop', '{cluster="changed"}')
+    eventually(expect_stream, {'cluster': 'changed'}, 'shop')
     expect_healthy(AGENT)
     assert before == [pod['metadata']['uid'] for pod in list_pods()]
 
 
 def add_writers():
     upgrade('writers.replicas=2')
-    Path('/var/lib/written/burst').touch()
-    eventually(run, 'grep burst /var/lib/written/counts')
+    Path('shared/written/burst').touch()
+    eventually(run, f'grep burst {COUNTS}')
     expect_healthy(WRITER)
     expect_output(f'{WRITER} weir cluster hosts', 'node1')
     assert 'No such file' in run(f'{AGENT} ls /etc/weir-credentials', fails=True)
 
 
 def roll_writers_with_cached_dns():
-    key, began = run(READ_KEY), time.monotonic()
+    key, began = run(READ_KEY), time.time()
     upgrade('writers.podAnnotations.rolled=once')
     expect_healthy(WRITER)
     assert run(READ_KEY) == key
     assert 'accessible to other users' not in run('kubectl logs --tail -1 -l app.kubernetes.io/component=writer')
-    times = [began] + [at for at, lines in read_pushes('shop') if lines and at > began]
+    times = [began] + [stream['at'] for stream in read_streams('shop') if stream['at'] > began]
     print(f'  longest pause in delivery: {max(b - a for a, b in itertools.pairwise(times)):.1f} s')
 
 
@@ -121,7 +79,7 @@ def reinstall():
     key = run(READ_KEY)
     uninstall()
     Path('dns-cache').write_text('0')  # shortens the remaining steps
-    install('writers.replicas=2,writers.dnsCacheSeconds=0')
+    install(VALUES, 'writers.replicas=2,writers.dnsCacheSeconds=0')
     expect_healthy(WRITER)
     assert run(READ_KEY) == key
 
@@ -151,8 +109,8 @@ def reinstall_with_another_key_in_existing_secrets():
         run(f'kubectl create secret generic {role} --from-file tokens/{role}')
     uninstall()
     run('kubectl delete pvc -l app.kubernetes.io/component=writer')
-    install('writers.replicas=2,writers.dnsCacheSeconds=0,fleet.existingSecrets.writers=writers,fleet.existingSecrets.hosts=hosts')
-    for host in 'node1', 'weir-events':
+    install(VALUES, 'writers.replicas=2,writers.dnsCacheSeconds=0,fleet.existingSecrets.writers=writers,fleet.existingSecrets.hosts=hosts')
+    for host in 'node1', 'node2', 'weir-events':
         eventually(expect_output, f'{WRITER} weir nodes', host)
     eventually(expect_output, f'{WRITER} weir status', 'weir lanes move')
     eventually(move_backlog, WRITER)
@@ -170,13 +128,14 @@ def remove_writers():
     upgrade('fleet.bypass=true')
     upgrade('writers.replicas=0')
     expect_healthy(AGENT)
-    assert list(Path('/var/log/pods').glob('shop_app_*/steady/*.gz')), 'the log was not rotated'
+    assert all(stream['tenant'] == stream['labels'].get('namespace', 'cluster') for stream in read_streams())
+    assert list(Path('node1/var/log/pods').glob('shop_app_*/steady/*.gz')), 'the log was not rotated'
     assert sum(series.startswith('crash') for series in read_counts()) > 3, 'there was no crash loop'
     uninstall()
 
 
 def apply_kustomize_fleet_then_agents():
-    shutil.copytree(DEPLOY / 'kubernetes', 'kustomize', ignore=shutil.ignore_patterns('tokens'))
+    shutil.copytree(TESTS / '../../kubernetes', 'kustomize', ignore=shutil.ignore_patterns('tokens'))
     prepare_tokens('kustomize/fleet/tokens', 'weir-cluster')
     first = None
     for variant in 'fleet', 'agents':
@@ -216,22 +175,16 @@ def reload_in_alloys_chart():
         return run('kubectl get pods -l app.kubernetes.io/name=alloy -o name')
 
     pod = deploy('before')
-    eventually(expect_stream, 'alloy', '{job="before"}')
+    eventually(expect_stream, {'job': 'before'}, 'alloy')
     assert deploy('after') == pod
     eventually(expect_output, 'kubectl logs daemonset/alloy', 'configuration reloaded')
     run('kubectl run event --image busybox:test')
-    eventually(expect_stream, 'alloy', '{job="after"}')
+    eventually(expect_stream, {'job': 'after'}, 'alloy')
     eventually(expect_output, 'kubectl exec daemonset/alloy -- weir status', 'sends duplicates')
 
 
-STEPS = [
+run_steps(
     prepare_cluster, install_standalone, change_values_and_password_without_a_restart, add_writers,
     roll_writers_with_cached_dns, reinstall, upgrade_images, scale_writers, refuse_to_replace_a_lost_key,
     reinstall_with_another_key_in_existing_secrets, remove_writers, apply_kustomize_fleet_then_agents,
-    reload_in_alloys_chart,
-]
-
-for step in [globals()[name] for name in sys.argv[1:]] or STEPS:
-    print(time.strftime('%T'), step.__name__)
-    step()
-print(time.strftime('%T'), 'passed')
+    reload_in_alloys_chart)

@@ -1,10 +1,16 @@
 #!/usr/bin/python3
-"""The test cluster's DNS server, and a gateway in front of its Loki. Runs in the node's state folder."""
+"""The test cluster's DNS server, and stand-ins for Loki and a webhook receiver. Runs in the cluster's folder.
+
+Files in that folder change their behavior:
+  dns-cache     the seconds for which DNS answers are cached
+  password      the password of the tenant shop
+  loki-is-down  Loki answers 503 while this file exists
+  loki-port     requests also go to a real Loki on this port of the control plane, which decides the answer
+"""
 import base64
 import http.client
 import http.server
 import json
-import re
 import ssl
 import time
 import urllib.request
@@ -13,11 +19,20 @@ from pathlib import Path
 import dnslib.server
 import snappy
 
-GATEWAY = '10.96.0.80'
+CONTROL_PLANE = '10.97.0.1'
+
+
+def read_setting(name):
+    return Path(name).read_text().strip() if Path(name).exists() else ''
+
+
+def record(name, **fields):
+    with open(name, 'ab', buffering=0) as file:
+        file.write(json.dumps({'at': time.time(), **fields}).encode() + b'\n')
 
 
 class Resolver:
-    """Resolves the pods of headless services. Caches answers for the seconds in the file dns-cache."""
+    """Resolves Services, and the pods of headless ones. Every name in the namespace loki leads to Gateway."""
 
     def __init__(self):
         self.cache = {}
@@ -25,52 +40,102 @@ class Resolver:
 
     def resolve(self, request, _):
         name = str(request.q.qname).lower()
-        if name not in self.cache or time.monotonic() - self.cache[name][0] > int(Path('dns-cache').read_text()):
-            self.cache[name] = time.monotonic(), self.find(name)
-        address = self.cache[name][1]
+        cached_at, addresses = self.cache.get(name, (0, []))
+        if time.time() - cached_at > int(read_setting('dns-cache') or 0):
+            try:
+                addresses = self.find(name)
+                self.cache[name] = time.time(), addresses
+            except OSError:
+                pass  # CoreDNS also keeps its last answer while the API server is down.
         reply = request.reply()
-        if address is None:
+        if not addresses:
             reply.header.rcode = dnslib.RCODE.NXDOMAIN
         elif request.q.qtype == dnslib.QTYPE.A:
-            reply.add_answer(dnslib.RR(request.q.qname, rdata=dnslib.A(address)))
+            reply.add_answer(*(dnslib.RR(request.q.qname, rdata=dnslib.A(address)) for address in addresses))
         return reply
 
     def find(self, name):
         match name.split('.'):
             case [_, 'loki', 'svc', 'cluster', 'local', '']:
-                return GATEWAY
+                return [CONTROL_PLANE]
+            case [service, namespace, 'svc', 'cluster', 'local', '']:
+                services = self.list(f'api/v1/namespaces/{namespace}/services?fieldSelector=metadata.name={service}')
+                addresses = [item['spec']['clusterIP'] for item in services]
+                return self.find_pods(namespace, service) if addresses == ['None'] else addresses
             case [pod, service, namespace, 'svc', 'cluster', 'local', '']:
-                request = urllib.request.Request(
-                    f'https://10.96.0.1/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices'
-                    f'?labelSelector=kubernetes.io/service-name={service}', headers={'Authorization': 'Bearer test'})
-                with urllib.request.urlopen(request, context=self.tls) as response:
-                    endpoints = [one for item in json.load(response)['items'] for one in item['endpoints'] or []]
-                return next((one['addresses'][0] for one in endpoints
-                             if one.get('hostname') == pod and one['conditions']['ready']), None)
-        return None
+                return self.find_pods(namespace, service, pod)
+        return []
+
+    def find_pods(self, namespace, service, pod=None):
+        slices = self.list(f'apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices'
+                           f'?labelSelector=kubernetes.io/service-name={service}')
+        return [endpoint['addresses'][0] for item in slices for endpoint in item['endpoints'] or []
+                if endpoint['conditions']['ready'] and pod in (None, endpoint.get('hostname'))]
+
+    def list(self, path):
+        request = urllib.request.Request(f'https://{CONTROL_PLANE}/{path}', headers={'Authorization': 'Bearer test'})
+        with urllib.request.urlopen(request, context=self.tls, timeout=4) as response:
+            return json.load(response)['items']
+
+
+def read_varint(data, offset):
+    value = shift = 0
+    while data[offset] & 0x80:
+        value |= (data[offset] & 0x7f) << shift
+        shift += 7
+        offset += 1
+    return value | data[offset] << shift, offset + 1
+
+
+def read_field(message, number):
+    """Yields the values of one length-delimited protobuf field. A push has no fields of fixed width."""
+    offset = 0
+    while offset < len(message):
+        tag, offset = read_varint(message, offset)
+        length, offset = read_varint(message, offset)
+        if tag & 7 == 2:
+            if tag >> 3 == number:
+                yield message[offset:offset + length]
+            offset += length
+
+
+def read_text(message, number):
+    return next(read_field(message, number), b'').decode(errors='replace')
 
 
 class Gateway(http.server.BaseHTTPRequestHandler):
-    """Checks the password of the tenant shop, and records numbered lines, because a query would hide duplicates."""
+    """Records every accepted push, because a query to Loki would hide duplicates."""
 
     protocol_version = 'HTTP/1.1'
 
-    def forward(self):
+    def serve(self):
         body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+        if self.path.startswith('/notify'):
+            record('notifications.jsonl', path=self.path, body=body.decode())
+            return self.respond(200, b'ok')
+        if Path('loki-is-down').exists():
+            return self.respond(503, b'Loki is down')
         tenant = self.headers.get('X-Scope-OrgID', 'none')
-        expected = 'Basic ' + base64.b64encode(b'shop:' + Path('password').read_bytes()).decode()
+        expected = 'Basic ' + base64.b64encode(f'shop:{read_setting("password")}'.encode()).decode()
         if self.headers.get('Authorization') != (expected if tenant == 'shop' else None):
             return self.respond(401, b'wrong credentials')
-        loki = http.client.HTTPConnection('127.0.0.1', 3100)
+        status, answer = self.ask_loki(body)
+        if status == 204 and body and 'protobuf' in self.headers.get('Content-Type', ''):
+            for stream in read_field(snappy.uncompress(body), 1):
+                record('received.jsonl', tenant=tenant, sender=self.headers['User-Agent'], labels=read_text(stream, 1),
+                       lines=[read_text(entry, 2) for entry in read_field(stream, 2)])
+        return self.respond(status, answer)
+
+    do_GET = do_POST = serve
+
+    def ask_loki(self, body):
+        port = read_setting('loki-port')
+        if not port:
+            return (204, b'') if self.path == '/loki/api/v1/push' else (404, b'only pushes are accepted')
+        loki = http.client.HTTPConnection('127.0.0.1', int(port))
         loki.request(self.command, self.path, body, {**self.headers, 'Host': 'localhost'})
         response = loki.getresponse()
-        if self.path.endswith('/push') and response.status == 204:
-            lines = re.findall(rb'<(\w+:\d+)>', snappy.uncompress(body))
-            with open(f'received-{tenant}', 'ab', buffering=0) as received:
-                received.write(b' '.join([b'%f' % time.monotonic(), *lines]) + b'\n')
-        return self.respond(response.status, response.read())
-
-    do_GET = do_POST = forward
+        return response.status, response.read()
 
     def respond(self, status, body):
         self.send_response(status)
@@ -79,5 +144,5 @@ class Gateway(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
 
-dnslib.server.DNSServer(Resolver(), '10.96.0.10').start_thread()
-http.server.ThreadingHTTPServer((GATEWAY, 80), Gateway).serve_forever()
+dnslib.server.DNSServer(Resolver(), CONTROL_PLANE).start_thread()
+http.server.ThreadingHTTPServer((CONTROL_PLANE, 80), Gateway).serve_forever()

@@ -1,44 +1,44 @@
-# Weir's embedded store stands in for Loki, behind the gateway of services.py.
+# Pods that write one numbered line per second: ticker runs on every node, and web moves when its node is drained.
 apiVersion: v1
-kind: Pod
-metadata: {name: loki, namespace: shop}
-spec:
-  hostNetwork: true
-  containers:
-    - name: loki
-      image: built-weir:test
-      args: [run, /etc/weir/config.alloy, --store.enabled, --storage.path=/tmp/loki, --server.http.listen-addr=127.0.0.1:3100]
-      readinessProbe: {httpGet: {host: 127.0.0.1, port: 3100, path: /-/ready}, periodSeconds: 2}
-      volumeMounts: [{name: files, mountPath: /etc/weir}]
-  volumes: [{name: files, configMap: {name: files}}]
----
-apiVersion: v1
-kind: ConfigMap
-metadata: {name: files, namespace: shop}
-data:
-  config.alloy: logging { }
-  # emit SERIES FIRST LAST: prints numbered lines, then records the last number for the test.
-  emit: |
-    awk "BEGIN { for (n = $2; n <= $3; n++) printf \"<$1:%d> %0100d\n\", n, 0 }"
-    echo "$1 $3" >> /written/counts
----
-apiVersion: v1
-kind: Pod
-metadata: {name: app, namespace: shop, labels: {app: shop}}
-spec:
-  containers:
-    - name: steady
-      image: busybox:test
-      command: [sh, -c, 'n=0; while sleep 0.5; do sh /files/emit steady $((n + 1)) $((n += 25)); done']
-      volumeMounts: &mounts [{name: written, mountPath: /written}, {name: files, mountPath: /files}]
-    - name: crashing
-      image: busybox:test
-      command: [sh, -c, 'sh /files/emit "crash`date +%s`_$RANDOM" 1 200; exit 1']
-      volumeMounts: *mounts
-    - name: burst
-      image: busybox:test
-      command: [sh, -c, 'until [ -e /written/burst ]; do sleep 1; done; sh /files/emit burst 1 100000; sleep inf']
-      volumeMounts: *mounts
-  volumes:
-    - {name: written, hostPath: {path: /var/lib/written, type: DirectoryOrCreate}}
-    - {name: files, configMap: {name: files}}
+kind: List
+items:
+  - apiVersion: v1
+    kind: ConfigMap
+    metadata: {name: count, namespace: shop}
+    data:
+      # A number is recorded a second after its line, so that a power cut cannot find a recorded line still in the pipe.
+      count: |
+        series=${HOSTNAME%%-*}_${NODE}_$RANDOM$RANDOM
+        trap 'stopping=1' TERM
+        until [ "$stopping" ]; do
+          echo "served <$series:$((n += 1))>"
+          sleep 1
+          echo "$series $n" >> /written/counts
+        done
+  - apiVersion: apps/v1
+    kind: DaemonSet
+    metadata: {name: ticker, namespace: shop}
+    spec:
+      selector: {matchLabels: {app: ticker}}
+      template:
+        metadata: {labels: {app: ticker}}
+        spec: &pod
+          containers:
+            - name: main
+              image: busybox:test
+              command: [sh, /files/count]
+              env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
+              volumeMounts: [{name: written, mountPath: /written}, {name: files, mountPath: /files}]
+          volumes:
+            - {name: written, hostPath: {path: /var/lib/shared/written, type: DirectoryOrCreate}}
+            - {name: files, configMap: {name: count}}
+  - apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web, namespace: shop}
+    spec:
+      replicas: 2
+      selector: {matchLabels: {app.kubernetes.io/name: web}}
+      template:
+        metadata:
+          labels: {app.kubernetes.io/name: web, app.kubernetes.io/instance: prod, app.kubernetes.io/component: backend}
+        spec: *pod
