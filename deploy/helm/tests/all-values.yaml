@@ -11,7 +11,19 @@ loki:
   otherTenants: send
   externalLabels: {cluster: test}
   extraEndpointConfig: remote_timeout = "20s"
+store: {copy: 3d, maxBytes: 2Gi}
+extraObjects:
+  - {apiVersion: v1, kind: Secret, metadata: {name: "{{ .Release.Name }}-object"}}
+  - "apiVersion: v1\nkind: Secret\nmetadata:\n  name: {{ .Release.Name }}-text"
 agents:
+  preset: promtail
+  podLogs:
+    extraRelabelConfigs: [{action: hashmod, source_labels: [pod], modulus: 4, target_label: shard}, {action: labeldrop, regex: 'a\.b"'}]
+  extraPorts: [{name: syslog, port: 1514, protocol: UDP, hostPort: 514}]
+  service: {type: NodePort, internalTrafficPolicy: Local, annotations: {team: logs}}
+  updateStrategy: {type: OnDelete}
+  serviceAccount: {name: collector, annotations: {team: logs}}
+  envFrom: [{secretRef: {name: variables}}]
   dockerRoot: /var/lib/docker
   detect: true
   extraStages: stage.decolorize { }

@@ -1,5 +1,8 @@
 """Tests of the rendered chart. Run them with ../check.sh."""
+import functools
 import os
+import re
+import shutil
 import tempfile
 import unittest
 from pathlib import Path
@@ -15,14 +18,30 @@ URL = '--set loki.url=http://loki/loki/api/v1/push'
 ALL = f"-f '{TESTS}/all-values.yaml'"
 FLEET = '--set writers.replicas=2'
 
+run_once = functools.cache(run)
 
-def render(options, release='weir'):
-    documents = yaml.safe_load_all(run(f"helm template {release} '{CHART}' {URL} {options}"))
+
+def render(options, release='weir', values=None, chart=CHART):
+    documents = yaml.load_all(run_once(f"helm template {release} '{chart}' {URL} {options}", values), yaml.CSafeLoader)
     return {(one['kind'], one['metadata']['name']): one for one in documents if one}
 
 
 def pod_of(objects, kind):
     return next(one for (its, _), one in objects.items() if its == kind)['spec']['template']['spec']
+
+
+def list_names(objects, kind):
+    return {name for its, name in objects if its == kind}
+
+
+def list_examples():
+    """Yields the place and the text of each block of values in the chart's pages."""
+    for page in 'kubernetes.md', 'coming-from/promtail-chart.md', 'reference/helm.md':
+        text = (TESTS.parents[2] / 'docs' / page).read_text()
+        blocks = list(re.finditer(r'```yaml\n(.*?)```', text, re.DOTALL))
+        assert blocks, f'{page} has no example'
+        for block in blocks:
+            yield f'{page}:{len(text[:block.start(1)].splitlines())}', block[1]
 
 
 class ChartTests(unittest.TestCase):
@@ -43,14 +62,19 @@ class ChartTests(unittest.TestCase):
             ('writers.alerting.type=slack', 'writers.replicas'),
             ('fleet.existingSecrets.writers=key', 'hosts'), ('agents.dockerRoot=docker', 'dockerRoot'),
             ('loki.tenants.shop.secretName=a,loki.tenants.shop.secretKey=b', 'loki.tenantLabel'),
+            ('agents.preset=alloy', 'preset'), ('store.copy=3days', 'copy'), ('ingress.enabled=true', 'writers.replicas'),
+            ('ingress.enabled=true,writers.replicas=1', 'ingress.host'), ('agents.serviceAccount.create=false', 'name'),
+            ('events.alerting.type=slack,writers.replicas=1', 'writers.alerting'),
+            ('agents.podLogs.enabled=false,agents.podLogs.labels.a=b', 'agents.extraConfig'),
+            ('agents.updateStrategy.rollingUpdate.maxSurge=1', 'maxUnavailable'),
         ]:
             self.assertIn(name, run(f"helm template '{CHART}' {URL} --set {value}", fails=True))
 
     def test_only_writers_get_the_key_and_the_credentials_of_a_fleet(self):
         objects = render(f'{ALL} {FLEET}')
         for text in 'weir-writer-tokens', 'weir-credentials', 'http://loki':
-            names = {name for (_, name), one in objects.items() if text in str(one)}
-            self.assertEqual({'weir-writer'}, names - {'weir-tokens'})
+            owners = {one['metadata']['labels']['app.kubernetes.io/component'] for one in objects.values() if text in str(one)}
+            self.assertEqual({'writer'}, owners - {'tokens'})
 
     def test_only_writers_get_the_alerting_settings_and_weir_loads_their_rules(self):
         objects = render(f"""{FLEET} --set-json 'writers.alerting={{"urlSecret": {{"name": "chat", "key": "url"}},
@@ -107,6 +131,77 @@ class ChartTests(unittest.TestCase):
             for one in after['containers'] + after.get('initContainers', []):
                 self.assertEqual(container | {'readOnlyRootFilesystem': False}, one['securityContext'])
 
+    def test_the_output_is_the_same_each_time(self):
+        command = f"helm template '{CHART}' {URL} {ALL} {FLEET},validation.enabled=true"
+        self.assertEqual(1, len({run(command) for _ in range(3)}))
+
+    def test_reused_values_work_like_the_defaults_without_the_watcher(self):
+        with tempfile.TemporaryDirectory() as folder:
+            reused = shutil.copytree(CHART, f'{folder}/weir')
+            shutil.copy(TESTS / 'released-values.yaml', f'{reused}/values.yaml')
+            self.assertEqual({'weir-agent-standalone', 'weir-events-standalone'}, list_names(render('', chart=reused), 'ConfigMap'))
+            for options in '', ALL, f'{FLEET},agents.preset=promtail,store.copy=1d,validation.enabled=true,ingress.enabled=true,ingress.host=a':
+                self.assertEqual(render(f'{options} --set events.workloads.enabled=false'), render(options, chart=reused))
+
+    def test_the_watcher_and_its_permissions_come_and_go_together(self):
+        for value, is_on in ('image.tag=0.10.0', True), ('events.workloads.enabled=false', False), ('image.tag=0.8.0', False):
+            objects = render(f'--set events.workloads.enabled=true,{value}')
+            self.assertEqual(is_on, 'agents = "default/weir-agent"' in str(objects))
+            self.assertEqual(is_on, len(objects['ClusterRole', 'weir-events.default']['rules']) > 1)
+            self.assertEqual(is_on, ('ConfigMap', 'weir-events-standalone') not in objects)
+
+    def test_a_configuration_is_renamed_only_if_running_pods_could_not_use_it(self):
+        for value, is_renamed in [
+            ('agents.preset=promtail', True), ('agents.podLogs.labels.a=b', True), ('agents.dockerRoot=/docker', True),
+            ('agents.extraEnv[0].name=A', True), ('loki.auth.secretName=a,loki.auth.secretKey=b', True),
+            ('agents.detect=true,agents.podLogs.excludeNamespaces[0]=a,loki.externalLabels.a=b', False),
+        ]:
+            objects = render(f"--set '{value}'")
+            name = pod_of(objects, 'DaemonSet')['volumes'][0]['configMap']['name']
+            self.assertIn(name, list_names(objects, 'ConfigMap'))
+            self.assertEqual(is_renamed, name != 'weir-agent-standalone', value)
+
+    def test_agents_use_the_api_only_on_request_and_only_for_their_node(self):
+        self.assertFalse(pod_of(render("--set 'agents.podLogs.excludeNamespaces={a}'"), 'DaemonSet')['automountServiceAccountToken'])
+        self.assertIn('"spec.nodeName=" + sys.env("NODE_NAME")', str(render('--set agents.preset=promtail')))
+
+    def test_the_hook_has_no_secret_and_no_file_of_a_node(self):
+        job = render(f'{ALL} {FLEET},validation.enabled=true')['Job', 'weir-validate']
+        self.assertNotRegex(str(job), 'secret|hostPath|serviceAccountName')
+
+    def test_a_registry_is_added_only_to_a_repository_without_one(self):
+        digest = 'sha256:' + '0' * 64
+        for repository, prefix in ('weir', 'm.example/'), ('team/we.ir', 'm.example/'), ('a.example/weir', ''), ('a:5000/weir', ''), ('localhost/weir', ''):
+            objects = render(f'{FLEET},global.imageRegistry=m.example,image.repository={repository},image.tag=t,image.digest={digest}')
+            self.assertEqual(f'{prefix}{repository}:t@{digest}', pod_of(objects, 'DaemonSet')['containers'][0]['image'])
+            self.assertEqual('m.example/weir-writer:t', pod_of(objects, 'StatefulSet')['containers'][0]['image'])
+
+    def test_numeric_names_keep_their_digits(self):
+        values = 'loki: {tenantId: 7654321, auth: {username: 1234567, secretName: a, secretKey: b}}'
+        for options in '', '--set loki.tenantId=7654321,loki.auth.username=1234567':
+            self.assertRegex(str(render(f'-f - {options}', values=values)), 'tenant_id = "7654321".*username += "1234567"')
+
+    def test_the_usual_values_reach_their_objects(self):
+        objects = render(f'{ALL} --set fullnameOverride=logs,events.serviceAccount.create=false,events.serviceAccount.name=own')
+        agent = pod_of(objects, 'DaemonSet')['containers'][0]
+        self.assertEqual({'collector'}, list_names(objects, 'ServiceAccount'))
+        self.assertEqual('own', objects['ClusterRoleBinding', 'logs-events.default']['subjects'][0]['name'])
+        self.assertEqual({'weir-object', 'weir-text'}, list_names(objects, 'Secret'))
+        self.assertEqual({'type': 'OnDelete'}, objects['DaemonSet', 'logs-agent']['spec']['updateStrategy'])
+        self.assertEqual([{'secretRef': {'name': 'variables'}}], agent['envFrom'])
+        self.assertEqual(['--store.max-bytes=2GiB', '--store.copy=1d'], [flag for flag in agent['args'] if '--store.' in flag])
+        self.assertIn({'name': 'syslog', 'containerPort': 1514, 'protocol': 'UDP', 'hostPort': 514}, agent['ports'])
+        self.assertEqual([{'name': 'syslog', 'port': 1514, 'protocol': 'UDP'}], objects['Service', 'logs-agent']['spec']['ports'])
+        self.assertIn({'ports': [{'port': 1514, 'protocol': 'UDP'}]}, objects['NetworkPolicy', 'logs']['spec']['ingress'])
+        self.assertIn(('DaemonSet', 'weir-logs-agent'), render('--set nameOverride=logs'))
+
+    def test_behind_an_ingress_the_metrics_need_the_token_too(self):
+        for is_on in True, False:
+            objects = render(f'{FLEET},serviceMonitor.enabled=true,ingress.host=a,ingress.enabled={is_on}')
+            self.assertIn('WEIR_TOKEN', str(pod_of(objects, 'StatefulSet')))
+            self.assertEqual(is_on, 'metrics-public' not in str(pod_of(objects, 'StatefulSet')))
+            self.assertEqual(is_on, 'operator-token' in str(objects['ServiceMonitor', 'weir']))
+
     def test_the_longest_release_name_fits_the_labels_of_a_stateful_set(self):
         self.assertEqual([52], [len(name) for kind, name in render(FLEET, 'x' * 53) if kind == 'StatefulSet'])
 
@@ -116,4 +211,5 @@ class ChartTests(unittest.TestCase):
         self.assertIn(chart['version'], run(f"'{WEIR}' --version"))
 
 
-unittest.main()
+if __name__ == '__main__':
+    unittest.main()

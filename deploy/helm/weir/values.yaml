@@ -1,8 +1,19 @@
+# docs/reference/helm.md explains these values, with examples.
+
+# Replace "weir" in the names of the objects, or their whole prefix. Set them only at the first install.
+nameOverride: ""
+fullnameOverride: ""
+
+global:
+  # The prefix of each image repository that does not name a registry.
+  imageRegistry: ""
 image:
   # Build it with `docker build .`, and push it to your registry.
   repository: weir
   # For both images. The default is the chart's appVersion.
   tag: ""
+  # Pins the image, as sha256:…
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -25,8 +36,34 @@ loki:
   # More arguments and blocks for the endpoint, in Alloy syntax.
   extraEndpointConfig: ""
 
+# A searchable copy of delivered lines, which each pod keeps for the lines that it collects.
+store:
+  # How long to keep it, for example 3d. Empty: no copy.
+  copy: ""
+  # The limit on each node, and for the events pod.
+  maxBytes: 1GiB
+
+validation:
+  # A hook checks the configurations, and fails an install or upgrade before it changes anything.
+  enabled: false
+
 # The DaemonSet that collects pod logs.
 agents:
+  # promtail: use the labels of Promtail's chart, and continue at its positions.
+  preset: ""
+  # Promtail's positions file on each node, for the preset. Empty: do not import it.
+  promtailPositions: /run/promtail/positions.yaml
+  podLogs:
+    # false removes the chart's source and its stages, so that extraConfig can have your own.
+    enabled: true
+    excludeNamespaces: []
+    # With any of the next three, or with the preset, each agent watches the pods of its node in the API.
+    # Pods with any of these annotations are not read. Example: {example.com/logs: "false"}
+    excludeAnnotations: {}
+    # Pod labels to copy, as LOKI_LABEL: POD_LABEL. Example: {app: app.kubernetes.io/name}
+    labels: {}
+    # Relabeling rules in the YAML format of Promtail and Prometheus. They run last.
+    extraRelabelConfigs: []
   # Set this where Docker is the kubelet's runtime (cri-dockerd): Docker's data root, usually /var/lib/docker.
   # The agents then mount its folder "containers", and parse logs with stage.docker instead of stage.cri.
   dockerRoot: ""
@@ -36,7 +73,18 @@ agents:
   extraStages: ""
   # The folder on each node for read positions and the backlog. The default is /var/lib/weir-helm/NAMESPACE/RELEASE.
   hostPath: ""
+  # Ports of the listeners in extraConfig. They get a Service. Example: [{name: syslog, port: 1514, protocol: UDP}]
+  extraPorts: []
+  # Options of that Service: type, annotations, internalTrafficPolicy, externalTrafficPolicy, loadBalancerSourceRanges.
+  service: {}
+  # The default replaces a tenth of the agents at a time.
+  updateStrategy: {}
   # The settings from here on also exist for events and writers.
+  serviceAccount:
+    # With false, the chart binds its ClusterRole to the existing account of that name.
+    create: true
+    name: ""
+    annotations: {}
   resources:
     requests: {cpu: 50m, memory: 128Mi}
     limits: {memory: 512Mi}
@@ -44,6 +92,7 @@ agents:
   extraConfig: ""
   extraArgs: []
   extraEnv: []
+  envFrom: []
   extraVolumes: []
   extraVolumeMounts: []
   # ClusterRole rules for the components of extraConfig.
@@ -61,6 +110,11 @@ agents:
 # One pod that collects Kubernetes events.
 events:
   enabled: true
+  workloads:
+    # Reports crash loops, stuck rollouts and failed Jobs. It may list and watch pods, nodes and workloads.
+    enabled: false
+  # Notifications from this pod when there are no writers. It has the keys of writers.alerting.
+  alerting: {}
   persistence:
     # Without a volume, a new pod resends the events that the API server still has.
     enabled: false
@@ -78,6 +132,7 @@ writers:
   image:
     # Build it with `docker build --target writer .`
     repository: weir-writer
+    digest: ""
   # How long your cluster caches DNS answers. A new writer pod waits this long before it starts.
   dnsCacheSeconds: 30
   # Notifications of problems and of matching lines: docs/alerts.md.
@@ -86,7 +141,7 @@ writers:
     urlSecret: {}
     # alertmanager, webhook, slack, discord or ntfy. The public addresses of the last three need none.
     type: ""
-    # What to send without further rules: any of problems, errors and host. Empty: problems.
+    # What to send without further rules: any of problems, workloads, errors and host. Empty: problems.
     notifyOn: []
     # Rule groups in the format of Loki's ruler.
     ruleGroups: []
@@ -95,6 +150,7 @@ writers:
   persistence:
     size: 2Gi
     storageClass: ""
+  updateStrategy: {}
   podDisruptionBudget:
     enabled: true
   resources:
@@ -112,6 +168,15 @@ fleet:
   # Pods push to Loki themselves although the writers still run. Set it before you remove the writers.
   bypass: false
 
+# Publishes the writers' web UI, which still asks for a token.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  annotations: {}
+  # The Secret with the certificate for host.
+  tlsSecretName: ""
+
 # The next two need the Prometheus Operator.
 serviceMonitor:
   enabled: false
@@ -128,5 +193,8 @@ networkPolicy:
   enabled: false
   # The peers that may reach port 12345, for metrics and the web UI.
   httpFrom: [{namespaceSelector: {}}]
-  # More rules, for example for the listeners of extraConfig.
+  # More rules. The ports of agents.extraPorts are open to all peers.
   extraIngress: []
+
+# More manifests, as objects or strings. They are rendered as templates.
+extraObjects: []

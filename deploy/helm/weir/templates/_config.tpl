@@ -4,13 +4,46 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "weir.metadata" (dict "root" .root "component" .component "name" (include "weir.configMapName" .)) | nindent 2 }}
+{{ include "weir.configData" . }}
+{{- end }}
+
+{{- define "weir.configData" -}}
 data:
   config.alloy: |
-    {{- list .sources (include "weir.destination" .) (include "weir.alerting" .values.alerting) .values.extraConfig | compact | join "\n\n" | nindent 4 }}
+    {{- list .sources (include "weir.destination" .) (include "weir.alerting" .values.alerting) (include "weir.extraConfig" .) | compact | join "\n\n" | nindent 4 }}
   {{- with (.values.alerting).ruleGroups }}
   rules.yaml: |
     {{- dict "groups" . | toYaml | nindent 4 }}
   {{- end }}
+{{- end }}
+
+{{/*
+A writer warns about labels and tenants in its loki.write, because they do not apply to the lines of hosts.
+The lines that it collects itself get them from relabeling rules instead, in the order in which loki.write applies them.
+*/}}
+{{- define "weir.extraConfig" -}}
+{{- $text := .values.extraConfig | default "" -}}
+{{- $loki := .root.Values.loki -}}
+{{- $tenant := include "weir.text" $loki.tenantId -}}
+{{- $receiver := "loki.write.default.receiver" -}}
+{{- if and (eq .component "writer") (contains $receiver $text) (or $loki.externalLabels $loki.tenantLabel $tenant) -}}
+{{ replace $receiver "loki.relabel.writer_defaults.receiver" $text }}
+
+loki.relabel "writer_defaults" {
+  forward_to = [{{ $receiver }}]
+  {{- range $name, $value := $loki.externalLabels }}
+  {{- include "weir.rule" (dict "source_labels" (list $name) "regex" "^$" "target_label" $name "replacement" (replace "$" "$$" $value)) }}
+  {{- end }}
+  {{- with $loki.tenantLabel }}
+  {{- include "weir.rule" (dict "source_labels" (list "__tenant_id__" .) "regex" ";(.+)" "target_label" "__tenant_id__") }}
+  {{- end }}
+  {{- with $tenant }}
+  {{- include "weir.rule" (dict "source_labels" (list "__tenant_id__") "regex" "^$" "target_label" "__tenant_id__" "replacement" .) }}
+  {{- end }}
+}
+{{- else -}}
+{{ $text }}
+{{- end -}}
 {{- end }}
 
 {{- define "weir.alerting" -}}
@@ -26,31 +59,22 @@ alerting {
 {{- end }}{{ end }}
 {{- end }}
 
-{{- define "weir.podLogSources" -}}
-{{ .Files.Get "files/pod-logs.alloy" }}
-loki.process "pods" {
-  forward_to = [loki.write.default.receiver]
-
-  stage.{{ if .Values.agents.dockerRoot }}docker{{ else }}cri{{ end }} { }
-
-  // The file name changes with each restart of a container, which would start a new stream.
-  stage.label_drop {
-    values = ["filename"]
-  }
-  {{- if .Values.agents.detect }}
-
-  stage.detect { }
-  {{- end }}
-  {{- with .Values.agents.extraStages }}
-  {{- . | nindent 2 }}
-  {{- end }}
-}
+{{/* Not empty if the events pod watches workloads. An image that is pinned to 0.8 or earlier would reject the block. */}}
+{{- define "weir.watchesWorkloads" -}}
+{{- $isOldImage := regexMatch `^v?0\.[0-8]\.` (.Values.image.tag | default "") -}}
+{{- if and .Values.events.enabled (.Values.events.workloads).enabled (not $isOldImage) }}true{{ end -}}
 {{- end }}
 
 {{- define "weir.eventSources" -}}
 loki.source.kubernetes_events "cluster" {
   job_name   = "kubernetes-events"
   forward_to = [loki.write.default.receiver]
+  {{- if include "weir.watchesWorkloads" . }}
+
+  workloads {
+    agents = "{{ .Release.Namespace }}/{{ include "weir.name" . }}-agent"
+  }
+  {{- end }}
 }
 {{- end }}
 
@@ -61,11 +85,12 @@ loki.source.kubernetes_events "cluster" {
 {{- fail "loki.tenants is set, but no line has a tenant: set loki.tenantLabel or loki.tenantId, or add stage.tenant to agents.extraStages" -}}
 {{- end -}}
 loki.write "default" {
-  {{- if or .sources .values.extraConfig }}
+  {{- /* Labels and tenants are applied where lines are collected. For a writer, see weir.extraConfig. */}}
+  {{- if ne .component "writer" }}
   {{- with $loki.tenantLabel }}
   tenant_label = {{ quote . }}
   {{- end }}
-  {{- with $loki.tenantId }}
+  {{- with include "weir.text" $loki.tenantId }}
   tenant_id = {{ quote . }}
   {{- end }}
   {{- with $loki.externalLabels }}
@@ -106,7 +131,7 @@ loki.write "default" {
 {{- $file := printf "/etc/weir-credentials/%s/%s" .secretName .secretKey | quote -}}
 {{- if .username -}}
 basic_auth {
-  username      = {{ quote .username }}
+  username      = {{ include "weir.text" .username | quote }}
   password_file = {{ $file }}
 }
 {{- else -}}

@@ -3,12 +3,8 @@
 {{- $name := printf "%s-%s" (include "weir.name" .root) .component -}}
 {{- $role := include "weir.role" . -}}
 {{- $isAgent := eq .component "agent" -}}
-{{- $credentials := dict -}}
-{{- if ne $role "host" -}}
-{{- range append (values .root.Values.loki.tenants) .root.Values.loki.auth | compact -}}
-{{- $_ := set $credentials (printf "%s/%s" .secretName .secretKey) . -}}
-{{- end -}}
-{{- end -}}
+{{- $credentials := include "weir.credentials" . | fromJson -}}
+{{- $hasIngress := and (eq $role "writer") (.root.Values.ingress).enabled -}}
 metadata:
   labels:
     {{- merge (include "weir.selector" . | fromYaml) (.values.podLabels | default dict) | toYaml | nindent 4 }}
@@ -18,8 +14,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  serviceAccountName: {{ $name }}
-  automountServiceAccountToken: {{ not (empty .rules) }}
+  serviceAccountName: {{ include "weir.accountName" . }}
+  automountServiceAccountToken: {{ not (empty (or .rules (.values.serviceAccount).name)) }}
   enableServiceLinks: false
   # Longer than drain_timeout, so that pushes in flight finish.
   terminationGracePeriodSeconds: 45
@@ -50,7 +46,17 @@ spec:
         {{- /* With fsGroup, the root of the volume is open to the group. */}}
         - --storage.path=/var/lib/weir{{ if not $isAgent }}/node{{ end }}
         - --server.http.listen-addr=0.0.0.0:12345
+        {{- /* Metrics name tenants and endpoints, so behind an Ingress they need the token too. */}}
+        {{- if $hasIngress }}
+        {{- include "weir.flag" (list . "--server.http.allowed-hosts" .root.Values.ingress.host) }}
+        {{- else }}
         - --server.http.metrics-public
+        {{- end }}
+        {{- /* A line is copied by the pod that collects it. */}}
+        {{- if and (.root.Values.store).copy (or (ne $role "writer") .values.extraConfig) }}
+        {{- include "weir.flag" (list . "--store.copy" .root.Values.store.copy) }}
+        {{- include "weir.flag" (list . "--store.max-bytes" (.root.Values.store.maxBytes | default "1GiB" | trimSuffix "B" | printf "%sB")) }}
+        {{- end }}
         {{- if eq $role "standalone" }}
         - --cluster.standalone-without-token
         {{- else }}
@@ -84,8 +90,14 @@ spec:
         {{- with .values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with .values.envFrom }}
+      envFrom: {{ toJson . }}
+      {{- end }}
       ports:
         - {name: http, containerPort: 12345}
+        {{- range .values.extraPorts }}
+        - {{ set (pick . "name" "protocol" "hostPort") "containerPort" .port | toJson }}
+        {{- end }}
         {{- if eq $role "writer" }}
         - {name: hosts, containerPort: 12346}
         - {name: actors, containerPort: 12348}
@@ -99,6 +111,9 @@ spec:
         - {name: tmp, mountPath: /tmp}
         {{- if $isAgent }}
         - {name: logs, mountPath: /var/log, readOnly: true}
+        {{- if include "weir.promtailPositions" .root }}
+        - {name: promtail-positions, mountPath: /run/promtail, readOnly: true}
+        {{- end }}
         {{- with .values.dockerRoot }}
         {{- /* The links in /var/log/pods name the node's path, so the mount has the same one. */}}
         - {name: docker-logs, mountPath: {{ printf "%s/containers" . | clean | quote }}, readOnly: true}
@@ -139,6 +154,14 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
     {{- /* Callers append their own volumes. */}}
+{{- end }}
+
+{{/* Takes a list of a workload, a flag and its value. Weir rejects a repeated flag, so one in extraArgs wins. */}}
+{{- define "weir.flag" -}}
+{{- $flag := index . 1 -}}
+{{- if not (contains $flag (toJson (first .).values.extraArgs)) }}
+        - {{ $flag }}={{ last . }}
+{{- end }}
 {{- end }}
 
 {{/* Takes a list of the defaults, as YAML, and the user's fields. A field replaces its default, and null removes it. */}}
@@ -193,12 +216,17 @@ resources: {{ toJson .values.resources }}
 
 {{/* The ServiceAccount of a workload, with a ClusterRole if it has rules. */}}
 {{- define "weir.account" -}}
-{{- $account := printf "%s-%s" (include "weir.name" .root) .component -}}
-{{- $role := dict "root" .root "component" .component "clusterScoped" true "name" (printf "%s.%s" $account .root.Release.Namespace) -}}
+{{- $account := include "weir.accountName" . -}}
+{{- $role := dict "root" .root "component" .component "clusterScoped" true "name" (printf "%s-%s.%s" (include "weir.name" .root) .component .root.Release.Namespace) -}}
+{{- if dig "create" true (.values.serviceAccount | default dict) -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "weir.metadata" . | nindent 2 }}
+  {{- include "weir.metadata" (dict "root" .root "component" .component "name" $account) | nindent 2 }}
+  {{- with (.values.serviceAccount).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+{{- end }}
 {{- if .rules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,7 +1,27 @@
+{{- if .Values.events.alerting | default dict | values | compact -}}
+{{- if eq (include "weir.role" (dict "root" . "component" "events")) "host" -}}
+{{- fail "with writers, the writers send all notifications: move events.alerting to writers.alerting" -}}
+{{- else if not .Values.events.enabled -}}
+{{- fail "events.alerting needs the events pod: set events.enabled=true" -}}
+{{- end -}}
+{{- end -}}
+{{- $watches := include "weir.watchesWorkloads" . -}}
+{{- range list .Values.events .Values.writers -}}
+{{- if and (has "workloads" ((.alerting).notifyOn | default list)) (not $.Values.events.workloads) -}}
+{{- fail "alerting.notifyOn has workloads, but the reused values do not turn on their watcher: set events.workloads.enabled=true" -}}
+{{- end -}}
+{{- end -}}
 {{- if .Values.events.enabled -}}
 {{- $values := .Values.events -}}
 {{- $rules := append ($values.extraRules | default list) (fromYaml "{apiGroups: [''], resources: [events], verbs: [list, watch]}") -}}
-{{- $events := dict "root" . "component" "events" "values" $values "rules" $rules "sources" (include "weir.eventSources" .) -}}
+{{- if $watches -}}
+{{- $rules = append $rules (fromYaml "{apiGroups: [''], resources: [pods, nodes], verbs: [list, watch]}") -}}
+{{- $rules = append $rules (fromYaml "{apiGroups: [apps], resources: [deployments, replicasets, statefulsets, daemonsets], verbs: [list, watch]}") -}}
+{{- $rules = append $rules (fromYaml "{apiGroups: [batch], resources: [jobs, cronjobs], verbs: [list, watch]}") -}}
+{{- /* The UID of kube-system identifies the cluster. */ -}}
+{{- $rules = append $rules (fromYaml "{apiGroups: [''], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}") -}}
+{{- end -}}
+{{- $events := dict "root" . "component" "events" "values" $values "rules" $rules "needs" (list $watches) "sources" (include "weir.eventSources" .) -}}
 {{ include "weir.account" $events }}
 ---
 {{ include "weir.configMap" $events }}

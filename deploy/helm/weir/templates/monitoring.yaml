@@ -28,6 +28,15 @@ spec:
       interval: {{ .Values.serviceMonitor.interval }}
       # Weir's metrics have their own label "endpoint".
       honorLabels: true
+      {{- if (.Values.ingress).enabled }}
+      relabelings: [{action: drop, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: writer}]
+    # Behind an Ingress, the writers' metrics need the token.
+    - port: http
+      interval: {{ .Values.serviceMonitor.interval }}
+      honorLabels: true
+      relabelings: [{action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: writer}]
+      authorization: {credentials: {name: {{ include "weir.writerSecret" . | quote }}, key: operator-token}}
+      {{- end }}
 {{- end }}
 {{- if .Values.alerts.enabled }}
 ---

@@ -24,6 +24,9 @@ spec:
     - ports: [{port: 12345}]
       from: {{ toJson . }}
     {{- end }}
+    {{- range .Values.agents.extraPorts }}
+    - ports: [{{ pick . "port" "protocol" | toJson }}]
+    {{- end }}
     {{- with .Values.networkPolicy.extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

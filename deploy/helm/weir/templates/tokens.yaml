@@ -1,11 +1,4 @@
 {{- /* A Job creates the fleet's Secrets. They are not part of the release, so no upgrade or uninstall changes the key. */ -}}
-{{- define "weir.hookMetadata" -}}
-{{ include "weir.metadata" . }}
-annotations:
-  helm.sh/hook: pre-install,pre-upgrade
-  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-{{- end }}
-
 {{- if and .Values.writers.replicas (not .Values.fleet.existingSecrets) -}}
 {{- $name := include "weir.name" . -}}
 {{- $writerSecret := include "weir.writerSecret" . -}}

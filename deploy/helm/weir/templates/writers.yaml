@@ -1,5 +1,5 @@
 {{- if and (not .Values.writers.replicas) (.Values.writers.alerting | default dict | values | compact) -}}
-{{- fail "writers.alerting needs writers: set writers.replicas" -}}
+{{- fail "writers.alerting needs writers: set writers.replicas, or use events.alerting" -}}
 {{- end -}}
 {{- if .Values.writers.replicas -}}
 {{- $values := .Values.writers -}}
@@ -16,6 +16,9 @@ spec:
   replicas: {{ $values.replicas }}
   serviceName: {{ include "weir.name" . }}-writer
   podManagementPolicy: Parallel
+  {{- with $values.updateStrategy }}
+  updateStrategy: {{ toJson . }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "weir.selector" $writer | nindent 6 }}

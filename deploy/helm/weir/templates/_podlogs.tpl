@@ -1,0 +1,129 @@
+{{/*
+The source of pod logs. These templates take the root.
+Read positions belong to the component's name and the file's path, not to labels. Every variant therefore reads
+/var/log/pods with loki.source.file "pods", and a change from one to another sends nothing twice.
+*/}}
+
+{{/* Not empty if the agents need their node's pods from the API. */}}
+{{- define "weir.discoversPods" -}}
+{{- $logs := .Values.agents.podLogs | default dict -}}
+{{- if or .Values.agents.preset $logs.labels $logs.excludeAnnotations $logs.extraRelabelConfigs }}true{{ end -}}
+{{- end }}
+
+{{/* The path of Promtail's positions on the node. Empty if they are not imported. */}}
+{{- define "weir.promtailPositions" -}}
+{{- if .Values.agents.preset }}{{ dig "promtailPositions" "/run/promtail/positions.yaml" .Values.agents }}{{ end -}}
+{{- end }}
+
+{{- define "weir.podLogSources" -}}
+{{- $agents := .Values.agents -}}
+{{- $logs := $agents.podLogs | default dict -}}
+{{- if dig "enabled" true $logs -}}
+{{ include (include "weir.discoversPods" . | empty | ternary "weir.podsFromPaths" "weir.podsFromApi") . | trim }}
+
+{{ include "weir.podStages" . }}
+{{- else if or (values $logs | compact) $agents.extraStages $agents.detect -}}
+{{- fail "agents.podLogs.enabled is false, so the rest of agents.podLogs, agents.extraStages and agents.detect would be ignored: move them to your source in agents.extraConfig" -}}
+{{- end -}}
+{{- end }}
+
+{{- define "weir.podsFromPaths" -}}
+{{- $source := .Files.Get "files/pod-logs.alloy" -}}
+{{- with (.Values.agents.podLogs).excludeNamespaces -}}
+{{ $source | replace "discovery.relabel.pods.output" "discovery.relabel.included_pods.output" }}
+discovery.relabel "included_pods" {
+  targets = discovery.relabel.pods.output
+  {{- include "weir.rule" (dict "action" "drop" "source_labels" (list "namespace") "regex" (join "|" .)) }}
+}
+{{- else -}}
+{{ $source }}
+{{- end -}}
+{{- end }}
+
+{{- define "weir.podsFromApi" -}}
+{{- $logs := .Values.agents.podLogs | default dict -}}
+{{- $rules := .Files.Get "files/pod-rules.yaml" | fromYaml -}}
+discovery.kubernetes "node_pods" {
+  role = "pod"
+
+  selectors {
+    role  = "pod"
+    field = "spec.nodeName=" + sys.env("NODE_NAME")
+  }
+}
+
+discovery.relabel "pods" {
+  targets = discovery.kubernetes.node_pods.targets
+  {{- with $logs.excludeNamespaces }}
+  {{- include "weir.rule" (dict "action" "drop" "source_labels" (list "__meta_kubernetes_namespace") "regex" (join "|" .)) }}
+  {{- end }}
+  {{- range $name, $value := $logs.excludeAnnotations }}
+  {{- $source := include "weir.podMetaLabel" (print "annotation_" $name) }}
+  {{- include "weir.rule" (dict "action" "drop" "source_labels" (list $source) "regex" (toString $value | regexQuoteMeta)) }}
+  {{- end }}
+  {{- range concat $rules.common (get $rules (.Values.agents.preset | default "default")) }}
+  {{- include "weir.rule" . }}
+  {{- end }}
+  {{- range $target, $name := $logs.labels }}
+  {{- $source := include "weir.podMetaLabel" (print "label_" $name) }}
+  {{- include "weir.rule" (dict "source_labels" (list $source) "regex" "(.+)" "target_label" $target) }}
+  {{- end }}
+  {{- range $logs.extraRelabelConfigs }}
+  {{- include "weir.rule" . }}
+  {{- end }}
+}
+
+local.file_match "pods" {
+  path_targets = discovery.relabel.pods.output
+}
+
+loki.source.file "pods" {
+  targets    = local.file_match.pods.targets
+  forward_to = [loki.process.pods.receiver]
+  {{- with include "weir.promtailPositions" . }}
+
+  // Used only for files that have no position in Weir.
+  legacy_positions_file = {{ base . | printf "/run/promtail/%s" | quote }}
+  {{- end }}
+}
+{{- end }}
+
+{{- define "weir.podStages" -}}
+loki.process "pods" {
+  forward_to = [loki.write.default.receiver]
+
+  stage.{{ if .Values.agents.dockerRoot }}docker{{ else }}cri{{ end }} { }
+  {{- if not .Values.agents.preset }}
+
+  // The file name changes with each restart of a container, which would start a new stream.
+  stage.label_drop {
+    values = ["filename"]
+  }
+  {{- end }}
+  {{- if .Values.agents.detect }}
+
+  stage.detect { }
+  {{- end }}
+  {{- with .Values.agents.extraStages }}
+  {{- . | nindent 2 }}
+  {{- end }}
+}
+{{- end }}
+
+{{/* Takes label_NAME or annotation_NAME, and returns the label under which discovery exports it. */}}
+{{- define "weir.podMetaLabel" -}}
+__meta_kubernetes_pod_{{ regexReplaceAll "[^a-zA-Z0-9_]" . "_" }}
+{{- end }}
+
+{{/* Takes a relabeling rule in Prometheus' format, and returns it as a block after an empty line. */}}
+{{- define "weir.rule" }}
+
+  rule {
+    {{- range $name := list "action" "source_labels" "separator" "regex" "modulus" "target_label" "replacement" }}
+    {{- if hasKey $ $name }}
+    {{- $value := get $ $name }}
+    {{ printf "%-13s" $name }} = {{ has $name (list "source_labels" "modulus") | ternary (toJson $value) (include "weir.text" $value | quote) }}
+    {{- end }}
+    {{- end }}
+  }
+{{- end }}
