@@ -18,7 +18,7 @@ internal static class HealthCommand
         var command = new Command("health", "Check whether a running node is ready.") { address };
         command.SetAction(async (parsed, cancel) =>
         {
-            var given = new DisplayUrl(parsed.GetValue(address)!).Brief;
+            var given = new DisplayUrl(parsed.GetValue(address)!);
             try
             {
                 using var client = await AdminConnection.CreateAsync(parsed, address, null, Patience, cancel);
@@ -41,13 +41,13 @@ internal static class HealthCommand
             catch (HttpRequestException unreachable)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    $"weir: cannot reach a node at {given}: {FailureText.Of(unreachable)}");
+                    $"weir: cannot reach a node at {given.Brief}: {FailureText.Of(unreachable)}");
                 return ExitCodes.Failed;
             }
             catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    $"weir: no response from {given} in {Patience.TotalSeconds} s");
+                    $"weir: no response from {given.Brief} in {Patience.TotalSeconds} s");
                 return ExitCodes.Failed;
             }
         });

@@ -18,9 +18,9 @@ internal static partial class AdminAddress
         DefaultValueFactory = _ => standard,
     };
 
-    /// <summary>The text for a missing address.</summary>
-    public static string ProblemOf(string address) =>
-        $"weir: --addr {new DisplayUrl(address).Brief}: expected an address such as 127.0.0.1:12345";
+    /// <summary>The text for an invalid address.</summary>
+    public static string ProblemOf(DisplayUrl address) =>
+        $"weir: --addr {address.Brief}: expected an address such as 127.0.0.1:12345";
 
     /// <param name="path">Appended to the path of the address.</param>
     /// <exception cref="UriFormatException">It is no address.</exception>

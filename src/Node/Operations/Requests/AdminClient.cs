@@ -257,7 +257,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             int failure = ExitCodes.Failed)
         {
             var streams = parsed.InvocationConfiguration;
-            var asked = new DisplayUrl(parsed.GetValue(address)!).Brief;
+            var given = new DisplayUrl(parsed.GetValue(address)!);
+            var asked = given.Brief;
             try
             {
                 using var http = await CreateClientAsync(parsed, ServiceWait.TimeMax, cancel);
@@ -273,7 +274,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
             catch (UriFormatException)
             {
-                await streams.Error.WriteLineAsync(AdminAddress.ProblemOf(asked));
+                await streams.Error.WriteLineAsync(AdminAddress.ProblemOf(given));
                 return ExitCodes.Misused;
             }
             catch (HttpRequestException failed) when (failed.InnerException is ServiceDownException down)
