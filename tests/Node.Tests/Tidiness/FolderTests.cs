@@ -2,6 +2,8 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Weir.Node.Hosting;
 using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Support;
 
@@ -15,6 +17,9 @@ public sealed partial class FolderTests
     private const string OwnFiles = ".";
 
     private static readonly string Source = Path.Combine(Repository.Root, "src");
+
+    /// <summary>The only exception: a public diagnostic hides secrets by itself, which takes the parsers.</summary>
+    private static readonly TypeReference Redaction = new(typeof(RedactedSource).FullName!, typeof(Redactor).FullName!);
 
     [Fact]
     public void A_namespace_is_the_path_of_its_folder()
@@ -35,9 +40,9 @@ public sealed partial class FolderTests
         Assembly[] modules = [typeof(LogBatch).Assembly, typeof(NodeEvents).Assembly, typeof(NodeProcess).Assembly];
 
         var references = modules.SelectMany(module => TypeReferences.Read(module.Location)).ToList();
-        var cycles = FindCycles(references);
+        var cycles = FindCycles(references.FindAll(reference => reference != Redaction));
 
-        Assert.NotEmpty(references);
+        Assert.Contains(Redaction, references);
         Assert.Empty(cycles);
     }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
@@ -9,11 +10,9 @@ internal sealed partial class RedactedSource(SourceFile source)
     /// <summary>A message is compared with this many characters before and after the start of its place.</summary>
     private const int QuotedMax = 4096;
 
-    private readonly bool[] _hidden = FindHidden(source);
-
-    /// <summary>Returns a flag for each character. The redactor sets it when the assembly loads: it needs the parsers
-    /// and the schema, which depend on this folder.</summary>
-    public static Func<SourceFile, bool[]> FindHidden { get; set; } = file => [.. file.Text.Select(_ => true)];
+    // The only cycle between folders, which FolderTests names. A diagnostic redacts itself, so that no caller can
+    // forget to, and the redactor needs the parsers, which report diagnostics.
+    private readonly bool[] _hidden = Redactor.FindHidden(source);
 
     /// <summary>Each hidden run becomes one mask, because its length would help to guess it.</summary>
     public string Show(int offset, int length, string mask = DisplayUrl.Mask) =>

@@ -1,6 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Promtail;
 
@@ -24,6 +22,9 @@ internal static class Redactor
         _yaml = new(() => YamlSchema.Create(probeModule, tenant));
     }
 
+    /// <returns>A flag for each character.</returns>
+    public static bool[] FindHidden(SourceFile file) => FindHidden(file.Text, PromtailFile.IsLikely(file));
+
     /// <param name="nesting">The number of strings around the text.</param>
     /// <returns>A flag for each character.</returns>
     public static bool[] FindHidden(string source, bool isYaml, int nesting = 0)
@@ -34,9 +35,4 @@ internal static class Redactor
         else new AlloyRedactor(text, _alloy.Value, nesting).Mark();
         return text.Finish();
     }
-
-    [ModuleInitializer]
-    [SuppressMessage("Usage", "CA2255", Justification = "No caller must have to switch masking on.")]
-    internal static void Register() =>
-        RedactedSource.FindHidden = file => FindHidden(file.Text, PromtailFile.IsLikely(file));
 }
