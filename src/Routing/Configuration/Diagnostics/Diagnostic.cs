@@ -32,6 +32,9 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
     /// <summary>Names the kind of mistake in a word that stays the same over versions: <c>missing-comma</c>.</summary>
     public string Code { get; init; } = Invalid;
 
+    /// <summary>Replaces the hint for a Promtail file; null if the hint fits both syntaxes.</summary>
+    internal string? PromtailHint { get => field is null ? null : Redact(field); init; }
+
     /// <summary>Lines of a configuration that do what the hint says; null for none.</summary>
     internal string? Example { get; init; }
 

@@ -11,10 +11,14 @@ internal sealed class Findings(IReadOnlySet<SourceFile> written, DiagnosticBag d
     /// <param name="place">The characters at fault.</param>
     /// <param name="cause">What is wrong.</param>
     /// <param name="remedy">What to do about it.</param>
-    public void Add(string code, SourcePlace place, string cause, string remedy)
+    /// <param name="promtailRemedy">The same for a Promtail file, if the remedy uses Alloy syntax.</param>
+    public void Add(string code, SourcePlace place, string cause, string remedy, string? promtailRemedy = null)
     {
         // What stands in a declaration is found as often as it is used.
-        if (written.Contains(place.Source) && _told.Add((place, cause)))
-            diagnostics.Warning(place, cause, remedy, code);
+        if (!written.Contains(place.Source) || !_told.Add((place, cause))) return;
+        diagnostics.Add(new Diagnostic(DiagnosticSeverity.Warning, place, cause, remedy)
+        {
+            Code = code, PromtailHint = promtailRemedy,
+        });
     }
 }

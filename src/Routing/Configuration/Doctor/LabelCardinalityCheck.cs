@@ -70,6 +70,8 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
                 findings.Add("label-not-extracted", place,
                     $"label \"{label}\" takes its value from \"{source}\", which no stage here extracts",
                     $"for a constant value, use stage.static_labels {{ values = {{{label} = \"{source}\"}} }}; "
+                    + "otherwise extract it in an earlier stage",
+                    $"for a constant value, use static_labels: {{{label}: {source}}}; "
                     + "otherwise extract it in an earlier stage");
             }
         }
@@ -106,6 +108,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         if (source.StartsWith("__", StringComparison.Ordinal)) source = label; // no stage sees the other
         findings.Add(Code, place, $"label \"{label}\" holds {reason}: every new value becomes a new stream",
             $"use stage.structured_metadata {{ values = {{{label} = \"{source}\"}} }}, which queries can also filter "
-            + "on, or limit it with cardinality_guard in loki.write");
+            + "on, or limit it with cardinality_guard in loki.write",
+            $"use structured_metadata: {{{label}: {source}}}, which queries can also filter on");
     }
 }

@@ -11,6 +11,15 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
 {
     public const string Code = "plain-secret";
 
+    private const string AlloyVariable = "sys.env(\"NAME\")";
+    private const string PromtailVariable = "${NAME} with --config.expand-env";
+
+    private static readonly Hint UrlHint = new(
+        $"use basic_auth {{ password = {AlloyVariable} }}", "use basic_auth: {username: …, password_file: …}");
+
+    private static readonly Hint HeaderHint = new(
+        $"read it from the environment: {AlloyVariable}", $"read it from the environment: {PromtailVariable}");
+
     private static readonly string[] WithFile = ["password", "bearer_token", "client_secret", "credentials"];
 
     /// <summary>Hidden, but seldom a credential: the body of a request, and the modules of an exporter.</summary>
@@ -28,7 +37,7 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
             foreach (var header in Headers) ExamineHeaders(body, header, findings);
             if (body.AttributeOf("url") is { Value: LiteralSyntax { Value: StringValue url } } attribute
                 && IsUrl(url.Text, out var hasPassword) && hasPassword)
-                Report("url", attribute.Value.Place, "use basic_auth { password = sys.env(\"NAME\") }", findings);
+                Report("url", attribute.Value.Place, UrlHint, findings);
         }
     }
 
@@ -38,7 +47,7 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
         foreach (var field in headers.Fields)
         {
             if (ValuesOf(field.Value).Any(IsPlain) && OptionKinds.SuggestsSecret(field.Name))
-                Report(field.Name, field.Value.Place, "read it from the environment: sys.env(\"NAME\")", findings);
+                Report(field.Name, field.Value.Place, HeaderHint, findings);
         }
     }
 
@@ -60,9 +69,17 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
         return true;
     }
 
-    private static string HintFor(string argument) => "read it from the environment, sys.env(\"NAME\")"
-        + (WithFile.Contains(argument) ? $", or from a file, {argument}_file" : "");
+    private static Hint HintFor(string argument)
+    {
+        var orFile = WithFile.Contains(argument) ? $", or from a file, {argument}_file" : "";
+        return new Hint(
+            $"read it from the environment, {AlloyVariable}{orFile}",
+            $"read it from the environment, {PromtailVariable}{orFile}");
+    }
 
-    private static void Report(string name, SourcePlace place, string hint, Findings findings) => findings.Add(
-        Code, place, $"\"{name}\" contains a credential in plain text: anyone who can read the file can use it", hint);
+    private static void Report(string name, SourcePlace place, Hint hint, Findings findings) => findings.Add(
+        Code, place, $"\"{name}\" contains a credential in plain text: anyone who can read the file can use it",
+        hint.Alloy, hint.Promtail);
+
+    private sealed record Hint(string Alloy, string Promtail);
 }

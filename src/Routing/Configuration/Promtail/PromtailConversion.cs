@@ -24,7 +24,7 @@ public sealed record PromtailConversion(
         var located = new DiagnosticBag();
         located.AddRange(findings.Select(finding => Origins.Find(finding.Place) is { } place
             // Copying the message redacts it by the converted text, which has the values of variables.
-            ? finding with { Place = place, Message = finding.Message, Hint = FileRemedies.Translate(finding.Hint) }
+            ? finding with { Place = place, Message = finding.Message, Hint = finding.PromtailHint ?? finding.Hint }
             : finding).Distinct());
         return located.Sorted();
     }

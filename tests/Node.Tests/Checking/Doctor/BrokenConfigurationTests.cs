@@ -114,6 +114,29 @@ public sealed class BrokenConfigurationTests : CommandTrial
     }
 
     [Theory]
+    [InlineData("a:b@loki", "", "level: ", "basic_auth: {username: …, password_file: …}")]
+    [InlineData("loki", "X-Api-Key: abc", "level: ", ": ${NAME} with --config.expand-env")]
+    [InlineData("loki", "", "level: error", "static_labels: {level: error};")]
+    public void A_hint_for_a_Promtail_file_is_in_its_syntax(string host, string header, string label, string expected)
+    {
+        var reader = new ConfigurationReader(
+            Stability.GenerallyAvailable, new ConfigurationFormat(), new ScriptedHost());
+
+        var read = reader.ReadFiles([new SourceFile("p.yaml", $$"""
+            clients:
+              - url: http://{{host}}/loki/api/v1/push
+                headers: { {{header}} }
+            scrape_configs:
+              - job_name: j
+                journal: {labels: {job: j} }
+                pipeline_stages:
+                  - labels: { {{label}} }
+            """)]);
+
+        Assert.Contains(expected, string.Join('\n', read.Findings.Select(finding => finding.Hint)));
+    }
+
+    [Theory]
     [InlineData(true, 3)]
     [InlineData(false, 0)]
     public void Listeners_on_the_IPv4_wildcard_get_a_hint_on_a_dual_stack_host(bool isDualStack, int expected)
