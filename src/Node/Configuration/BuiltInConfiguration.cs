@@ -17,7 +17,24 @@ internal static class BuiltInConfiguration
     /// <param name="ownContainer">The id of the container whose log has the node's own log; "" for none.</param>
     public static string Compose(
         Func<string, string?> environment, Func<string, bool> exists, string? store, string? token,
+        string? systemLog = null, string ownContainer = "") =>
+        Write(environment, exists, store, token is null ? null : $"\"{token}\"", systemLog, ownContainer);
+
+    /// <summary>The same as a file that works after a restart, for <c>weir config export</c>. The token for the node's
+    /// own store changes at each start. Over loopback, the node adds it by itself.</summary>
+    public static string ComposeExport(
+        Func<string, string?> environment, Func<string, bool> exists, Uri? store, bool needsToken,
         string? systemLog = null, string ownContainer = "")
+    {
+        if (store?.Host is "0.0.0.0" or "[::]") store = new UriBuilder(store) { Host = "127.0.0.1" }.Uri;
+        var token = needsToken && store?.IsLoopback == false ? "sys.env(\"WEIR_TOKEN\")" : null;
+        return Write(environment, exists, store?.ToString(), token, systemLog, ownContainer);
+    }
+
+    /// <param name="token">An expression in Alloy syntax.</param>
+    private static string Write(
+        Func<string, string?> environment, Func<string, bool> exists, string? store, string? token,
+        string? systemLog, string ownContainer)
     {
         var text = new StringBuilder();
         var docker = FindDocker(environment, exists);
@@ -35,7 +52,7 @@ internal static class BuiltInConfiguration
         text.Append(environment("WEIR_LOKI_URL") is { Length: > 0 }
             ? Loki(environment) : Store
                 .Replace("STORE_URL", store, StringComparison.Ordinal)
-                .Replace("TOKEN", token is null ? "" : $"\n\t\tbearer_token = \"{token}\"", StringComparison.Ordinal));
+                .Replace("TOKEN", token is null ? "" : $"\n\t\tbearer_token = {token}", StringComparison.Ordinal));
         return text.ToString();
     }
 

@@ -50,6 +50,9 @@ internal sealed record ReadConfiguration(
     /// <summary>The same in Alloy's language. It differs from the file when that is one of Promtail.</summary>
     public IReadOnlyList<SourceFile> Sources { get; init; } = [];
 
+    /// <summary>The built-in configuration as a file to keep; null for any other configuration.</summary>
+    public SourceFile? Export { get; init; }
+
     /// <summary>The address at which a Promtail file lets its server listen, as <c>host:port</c> or <c>:port</c>; ""
     /// when its server is off, null when it says nothing.</summary>
     public string? ListenAddress { get; init; }

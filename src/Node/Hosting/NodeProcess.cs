@@ -262,10 +262,21 @@ internal sealed class NodeProcess(
 
     private ReadConfiguration Read(AdminServer server, AdminAccess access) => managed is not null ? managed.Read()
         : settings.Configuration is { } path ? reader.ReadPath(path)
-        : reader.Read([new SourceFile(BuiltInConfiguration.Name, BuiltInConfiguration.Compose(
-            Environment.GetEnvironmentVariable, _docker.CheckSocket,
-            settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push").ToString(), access.OwnToken,
-            SystemLogChoice.Read(settings.StoragePath), OwnContainer.ReadIfLogged()))]);
+        : ReadBuiltIn(settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push"), access.OwnToken);
+
+    private ReadConfiguration ReadBuiltIn(Uri? store, string? token)
+    {
+        Func<string, string?> environment = Environment.GetEnvironmentVariable;
+        var hasDocker = BuiltInConfiguration.FindDocker(environment, _docker.CheckSocket) is not null;
+        var systemLog = SystemLogChoice.Read(settings.StoragePath);
+        var container = OwnContainer.ReadIfLogged();
+        var text = BuiltInConfiguration.Compose(
+            environment, _ => hasDocker, store?.ToString(), token, systemLog, container);
+        var export = BuiltInConfiguration.ComposeExport(
+            environment, _ => hasDocker, store, needsToken: token is not null, systemLog, container);
+        return reader.Read([new SourceFile(BuiltInConfiguration.Name, text)])
+            with { Export = new SourceFile(BuiltInConfiguration.Name, export) };
+    }
 
     private ClusterTransport OpenBroker(
         ClusterBlockOptions options, NodeIdentity identity, SqliteSpool spool, NodeEvents events) =>

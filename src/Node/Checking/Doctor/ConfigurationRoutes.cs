@@ -46,8 +46,7 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
 
         if (context.Request.Query["built_in"] == "true")
         {
-            var text = Shown(Find(inForce.Files, BuiltInConfiguration.Name));
-            await AdminServer.JsonAsync(context, new BuiltInAnswer(text is null ? null : BuiltInExport.ToFile(text)));
+            await AdminServer.JsonAsync(context, new BuiltInAnswer(Shown(inForce.Export)));
             return;
         }
 
