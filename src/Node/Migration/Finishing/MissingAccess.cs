@@ -6,6 +6,7 @@ using Weir.Routing.Foundation.Text;
 namespace Weir.Node.Migration.Finishing;
 
 /// <summary>Names the access that <c>weir.service</c> lacks, and the commands that grant it.</summary>
+/// <remarks>None restarts it: it would start with its own configuration, beside the old unit.</remarks>
 internal static class MissingAccess
 {
     private const int ShownMax = 10;
@@ -26,7 +27,7 @@ internal static class MissingAccess
         if (isDenied) return DescribeFiles([fault.Subject]);
         var grant = fault.Code == DockerFaults.SocketDenied.Code ? JoinGroups(["docker"])
             : fault.Code == JournalFaults.Denied.Code ? JoinGroups(["systemd-journal"])
-            : WithoutRestart(fault.Remedy);
+            : FaultCatalogue.Find(fault.Code)?.RemedyWithoutRestart ?? fault.Remedy;
         return $"{Readable.Line($"{fault.Component}: {fault.Cause}")}\nTo grant access: {Readable.Line(grant)}";
     }
 
@@ -39,9 +40,9 @@ internal static class MissingAccess
     {
         var real = FileOwnership.Find(path)?.RealPath ?? path;
         var isHidden = PathMap.IsWithin(real, "/tmp") || PathMap.IsWithin(real, "/var/tmp");
-        List<string> steps = isHidden ? [WithoutRestart(FaultText.InstallDropIn("host-tmp"))] : [];
+        List<string> steps = isHidden ? [FaultText.InstallDropIn("host-tmp", restarts: false)] : [];
         var groups = FindGroups(real, names);
-        if (groups is null) steps.Add(WithoutRestart(FaultText.InstallDropIn("read-all")));
+        if (groups is null) steps.Add(FaultText.InstallDropIn("read-all", restarts: false));
         else if (groups.Count > 0) steps.Add(JoinGroups(groups));
         return steps.Count > 0 ? string.Join("; ", steps) : "check its ACL, and the sandbox in `systemctl cat weir`";
     }
@@ -66,8 +67,4 @@ internal static class MissingAccess
 
     private static string JoinGroups(IEnumerable<string> groups) =>
         $"run `sudo usermod -aG {ShellWord.Quote(string.Join(',', groups))} weir`";
-
-    /// <summary>A restart would start <c>weir.service</c> with its own configuration, beside the old unit.</summary>
-    private static string WithoutRestart(string remedy) =>
-        remedy.Replace(FaultText.ThenRestart, "", StringComparison.Ordinal);
 }

@@ -3,6 +3,8 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of the <c>prometheus.exporter</c> components.</summary>
 internal static class ExporterFaults
 {
+    private const string GrantRead = "give Weir's user read permission; ";
+
     public static readonly FaultKind ProcfsMissing = new("exporter.procfs_missing", FaultLevel.Error)
     {
         Meaning = "The proc file system is not at the expected path.",
@@ -15,8 +17,8 @@ internal static class ExporterFaults
         Meaning = "Metrics are missing, because Weir may not read their files. It is a note if the collector only "
             + "runs by default.",
         Cause = "collector {subject} may not read its files[[ in {path}]]",
-        Remedy = "give Weir's user read permission; "
-            + FaultText.InstallDropIn("read-all", "`user: root`"),
+        Remedy = GrantRead + FaultText.InstallDropIn("read-all", "`user: root`"),
+        RemedyWithoutRestart = GrantRead + FaultText.InstallDropIn("read-all", restarts: false),
     };
 
     public static readonly FaultKind CollectorFailed = new("exporter.collector_failed", FaultLevel.Warning)
@@ -39,6 +41,7 @@ internal static class ExporterFaults
             + "those processes.",
         Cause = "reading other users' processes[[ in group {subject}]] needs CAP_SYS_PTRACE",
         Remedy = FaultText.InstallDropIn("processes", "`user: root` and `cap_add: [SYS_PTRACE]`"),
+        RemedyWithoutRestart = FaultText.InstallDropIn("processes", restarts: false),
     };
 
     public static readonly FaultKind NoMatcher = new("exporter.no_matcher", FaultLevel.Warning)
@@ -53,6 +56,7 @@ internal static class ExporterFaults
         Meaning = "Weir may open neither a ping socket nor a raw socket, so every ICMP probe fails.",
         Cause = "ICMP probes fail without CAP_NET_RAW",
         Remedy = FaultText.InstallDropIn("icmp"),
+        RemedyWithoutRestart = FaultText.InstallDropIn("icmp", restarts: false),
     };
 
     public static readonly FaultKind EngineUnavailable = new("exporter.engine_unavailable", FaultLevel.Warning)

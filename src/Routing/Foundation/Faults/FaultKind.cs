@@ -42,6 +42,10 @@ internal sealed class FaultKind(string code, FaultLevel level)
     /// <summary>Replaces a remedy that names settings which a Promtail file spells differently or lacks.</summary>
     public string? PromtailRemedy { get; init; }
 
+    /// <summary>Replaces a remedy that restarts <c>weir.service</c>, while that must stay stopped. Plain text.
+    /// </summary>
+    public string? RemedyWithoutRestart { get; init; }
+
     /// <summary>The remedy depends on the component or on the syntax of its configuration.</summary>
     public bool NamesOwnSettings =>
         PromtailRemedy is not null || Remedy.Contains("{" + SettingNames.Prefix, StringComparison.Ordinal);

@@ -18,9 +18,6 @@ internal static partial class FaultText
     /// <summary>Follows a step that grants access, because a process gets its groups when it starts.</summary>
     public const string RestartForGroup = "if you add the user to a group, restart Weir";
 
-    /// <summary>Ends a command that changes the packaged service.</summary>
-    public const string ThenRestart = " && sudo systemctl restart weir";
-
     /// <summary>Precedes a setting that a Promtail file cannot have.</summary>
     public const string Convert = "switch to Alloy syntax with `weir convert FILE`, and ";
 
@@ -34,9 +31,9 @@ internal static partial class FaultText
         ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
 
     /// <returns>The part of a remedy that installs one of the packaged systemd drop-ins.</returns>
-    public static string InstallDropIn(string name) => "under systemd, run `sudo install -Dm644 -t "
-        + $"/etc/systemd/system/weir.service.d /usr/share/weir/systemd/{name}.conf && sudo systemctl daemon-reload"
-        + $"{ThenRestart}`";
+    public static string InstallDropIn(string name, bool restarts = true) => "under systemd, run `sudo install -Dm644 "
+        + $"-t /etc/systemd/system/weir.service.d /usr/share/weir/systemd/{name}.conf && sudo systemctl daemon-reload"
+        + (restarts ? " && sudo systemctl restart weir`" : "`");
 
     /// <returns>The same, or the settings of a Compose service for a fault with the fact <c>in_container</c>.</returns>
     public static string InstallDropIn(string name, string compose) =>

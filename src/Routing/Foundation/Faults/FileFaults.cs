@@ -69,6 +69,7 @@ internal static class FileFaults
         Meaning = "The path is in /tmp or /var/tmp, which systemd replaces with empty folders for the service.",
         Cause = "{subject}: hidden by systemd's PrivateTmp",
         Remedy = FaultText.InstallDropIn("host-tmp"),
+        RemedyWithoutRestart = FaultText.InstallDropIn("host-tmp", restarts: false),
         Summary = Unread,
     };
 

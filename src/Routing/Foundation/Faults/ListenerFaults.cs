@@ -3,6 +3,7 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of sources that listen on a port: syslog, GELF, HTTP pushes and OTLP.</summary>
 internal static class ListenerFaults
 {
+    private const string GrantPort = "use a port from 1024 up, or grant CAP_NET_BIND_SERVICE: ";
     private const string NotListening = "Weir cannot listen on {count:port}, so what is sent there can be lost";
 
     public static readonly FaultKind AddressInUse = new("listener.address_in_use", FaultLevel.Error)
@@ -18,8 +19,8 @@ internal static class ListenerFaults
     {
         Meaning = "Weir lacks CAP_NET_BIND_SERVICE, which ports below 1024 require.",
         Cause = "cannot listen on {subject}: permission denied for a port below 1024",
-        Remedy = "use a port from 1024 up, or grant CAP_NET_BIND_SERVICE: "
-            + FaultText.InstallDropIn("low-ports"),
+        Remedy = GrantPort + FaultText.InstallDropIn("low-ports"),
+        RemedyWithoutRestart = GrantPort + FaultText.InstallDropIn("low-ports", restarts: false),
         Summary = NotListening,
     };
 

@@ -1,12 +1,25 @@
 using Weir.Node.Migration.Finishing;
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Platform.LocalService;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Tests.Migration.Finishing;
 
 /// <summary><c>deploy/package/tests/finish.py</c> runs the whole move.</summary>
 public sealed class FinishingTests
 {
+    [Fact]
+    public void Access_is_granted_without_starting_the_service()
+    {
+        const string Restart = " && sudo systemctl restart weir";
+        var faults = FaultCatalogue.All.Select(kind => kind.Create()).Where(fault => fault.Remedy.Contains(Restart));
+
+        Assert.NotEmpty(faults);
+        Assert.All(faults, fault => Assert.EndsWith(
+            fault.Remedy.Replace(Restart, ""),
+            MissingAccess.Describe(new ReportedFault("a", fault.Code, "", fault.Cause, fault.Remedy))));
+    }
+
     [Theory]
     [InlineData("{password_file: /old/key}", "{password_file: /new/key}")]
     [InlineData("${KEY:-/old/key}", "${KEY:-/new/key}")]
