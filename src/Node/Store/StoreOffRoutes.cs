@@ -1,4 +1,6 @@
 using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Store;
 
@@ -8,8 +10,13 @@ internal sealed class StoreOffRoutes : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.Map("/loki/api/v1/{**rest}", context => AdminServer.TextAsync(
-            context, StatusCodes.Status404NotFound, "this Weir node runs without --store.enabled"));
+        routes.Map("/loki/api/v1/{**rest}", context =>
+        {
+            context.Response.Headers[PushAnswer.FaultHeader] = EndpointFaults.StoreDisabled.Code;
+            // Senders of 0.8.0 and earlier look for the flag in this text.
+            return AdminServer.TextAsync(
+                context, StatusCodes.Status404NotFound, "this Weir node runs without --store.enabled");
+        });
         MapOtlp(routes);
     }
 

@@ -7,6 +7,7 @@ using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -16,6 +17,27 @@ public sealed class LokiPushClientTests
 {
     private static readonly IReadOnlyList<ReadOnlyMemory<byte>> Body =
         ["ab"u8.ToArray(), new byte[300_000], "c"u8.ToArray()];
+
+    [Theory]
+    [InlineData("endpoint.store_disabled", "any text", "endpoint.store_disabled")]
+    [InlineData(null, "this Weir node runs without --store.enabled", "endpoint.store_disabled")]
+    [InlineData("endpoint.timeout", "--store.enabled", "endpoint.wrong_url")]
+    [InlineData(null, "not found", "endpoint.wrong_url")]
+    [Provokes("endpoint.store_disabled")]
+    public async Task A_node_without_a_store_is_told_from_a_wrong_url(string? header, string text, string code)
+    {
+        await using var server = await LoopbackServer.StartAsync(async context =>
+        {
+            context.Response.StatusCode = 404;
+            context.Response.Headers[PushAnswer.FaultHeader] = header;
+            await context.Response.WriteAsync(text);
+        });
+        using var client = Client(server.Url, new());
+
+        var answer = await client.PushAsync(Body, "", default);
+
+        Assert.Equal(code, AnswerFaults.Create(new LaneKey("loki.write.out", "", "", 0), answer).Code);
+    }
 
     [Fact]
     public async Task A_push_carries_the_pieces_in_order_and_the_headers_that_Loki_expects()

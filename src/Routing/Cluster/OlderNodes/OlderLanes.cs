@@ -81,6 +81,7 @@ internal static partial class OlderLanes
         var failure = status > 0 ? Has(text, ", when asked for the last push") ? EndpointFaults.LookupFailed : null
             : state == LaneState.Throttled ? EndpointFaults.RateLimited
             : Array.Find(Failures, one => Has(text, one.Part)).Kind;
+        failure ??= OlderResponses.FindPushFailure(status, detail);
         var answer = new PushAnswer(PushOutcome.Answered, status, default, detail) { Failure = failure };
         return AnswerFaults.Create(lane, answer).With(LaneErrors.Answer, prefix + LaneErrors.Describe(status, detail));
     }

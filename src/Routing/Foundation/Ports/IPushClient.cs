@@ -25,6 +25,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The response header with which a Weir node states <see cref="CoversAllStreams"/>.</summary>
     internal const string AllStreamsHeader = "Weir-All-Streams";
 
+    /// <summary>The response header in which a Weir node gives the fault code of a rejection.</summary>
+    internal const string FaultHeader = "Weir-Fault";
+
     /// <summary>The endpoint would have reported an error about any stream. Loki does so only for the last.</summary>
     internal bool CoversAllStreams { get; init; }
 
@@ -47,7 +50,7 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
     public long? Written { get; init; }
 
-    /// <summary>Why there was no response; null if there was one, or if the client does not know.</summary>
+    /// <summary>The cause of a failure, if the client knows more than the status says; otherwise null.</summary>
     internal FaultKind? Failure { get; init; }
 
     /// <summary>The host and port of the proxy at which the push failed; null for other failures.</summary>

@@ -10,17 +10,24 @@ public sealed class LaneFaultTests
 {
     private readonly DeliveryFixture _fixture = new();
 
+    [Fact]
+    public void The_lane_of_an_older_node_names_a_disabled_store_in_its_text()
+    {
+        var lane = Push(404, "this Weir node runs without --store.enabled");
+
+        Assert.Equal("endpoint.store_disabled", OlderLanes.ReadError(lane.Lane, lane.State, lane.LastError).Code);
+    }
+
     [Theory]
     [InlineData(401, "no", "endpoint.unauthorized")]
     [InlineData(404, "", "endpoint.wrong_url")]
     [InlineData(200, "<!DOCTYPE html><p>hi", "endpoint.wrong_url")]
-    [InlineData(404, "this Weir node runs without --store.enabled", "endpoint.store_disabled")]
     [InlineData(400, "tenant ID is too long", "endpoint.invalid_tenant")]
     [InlineData(407, "", "endpoint.proxy_failed")]
     [InlineData(415, "status 401", "endpoint.unexpected_status")]
     [InlineData(429, "slow down", "endpoint.rate_limited")]
     [InlineData(503, "upstream: Connection refused, bad certificate", "endpoint.server_error")]
-    [Provokes("endpoint.unauthorized", "endpoint.wrong_url", "endpoint.store_disabled")]
+    [Provokes("endpoint.unauthorized", "endpoint.wrong_url")]
     [Provokes("endpoint.invalid_tenant", "endpoint.unexpected_status", "endpoint.rate_limited")]
     [Provokes("endpoint.server_error")]
     public void A_failed_push_is_classified_by_its_status(int status, string text, string code) =>

@@ -8,9 +8,6 @@ namespace Weir.Routing.Delivery.Writers.Answers;
 /// <summary>Classifies the answer to a push that will be retried.</summary>
 internal static class AnswerFaults
 {
-    /// <summary>The flag that a node without a store names in its 404.</summary>
-    private const string StoreFlag = "--store.enabled";
-
     public static Fault Create(in LaneKey lane, in PushAnswer answer)
     {
         var (kind, content) = (answer.Failure ?? Classify(lane, answer), FragmentKinds.Of(lane.Destination));
@@ -32,7 +29,6 @@ internal static class AnswerFaults
         400 when AnswerText.IsWrongPath(answer.Detail) => EndpointFaults.WrongUrl,
         400 => EndpointFaults.GatewayRejects,
         401 or 403 => EndpointFaults.Unauthorized,
-        404 when answer.Detail.Contains(StoreFlag, StringComparison.Ordinal) => EndpointFaults.StoreDisabled,
         < 400 or 404 or 405 => EndpointFaults.WrongUrl,
         407 => EndpointFaults.ProxyFailed,
         408 => EndpointFaults.Timeout,
