@@ -172,12 +172,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
             for (late.ThrowIfCancellationRequested(); ; await Task.Delay(AskAgainAfter, time, late))
             {
                 var answer = await cluster.Requests.AskAsync(node.Id, new Request { SearchLines = order }, late);
-                if (answer.IsError)
-                {
-                    return (null, answer.Error.Contains(name, StringComparison.Ordinal)
-                        ? answer.Error : $"node {name}: {answer.Error}");
-                }
-
+                if (answer.IsError) return (null, answer.DescribeError(name));
                 if (NodeAnswers.Read<SearchPart>(answer) is { IsDone: true } part) return (part, malformed);
             }
         }

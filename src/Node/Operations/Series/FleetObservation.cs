@@ -68,7 +68,7 @@ internal sealed class FleetObservation(
     private async ValueTask AskAsync(Observer node, Action<Member, string, SeriesPart> take, CancellationToken cancel)
     {
         var answer = await cluster.Requests.AskAsync(node.Member.Id, new Request { ObserveSeries = _order }, cancel);
-        node.Error = answer.Error;
+        node.Error = answer.IsError ? answer.DescribeError(node.Name) : "";
         node.Failures = answer.IsError ? node.Failures + 1 : 0;
         if (answer.IsError) return;
         try
@@ -132,8 +132,7 @@ internal sealed class FleetObservation(
     }
 
     private static string DescribeFailure(Observer node) =>
-        node.Error.Length == 0 ? $"node {node.Name} did not finish in time"
-        : node.Error.Contains(node.Name, StringComparison.Ordinal) ? node.Error : $"node {node.Name}: {node.Error}";
+        node.Error.Length == 0 ? $"node {node.Name} did not finish in time" : node.Error;
 
     /// <summary>One node. Only its own request of a round changes it.</summary>
     private sealed class Observer(Member member, string name)

@@ -7,11 +7,19 @@ using Weir.Routing.Foundation.Metrics;
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>What came of a request to a node.</summary>
-/// <param name="Error">Why there is no result, for people; "" where there is one.</param>
+/// <param name="Error">Why there is no result, for people; "" where there is one. In every release, a node puts its
+/// own name into the errors that it sends.</param>
 /// <param name="Json">The result, UTF-8.</param>
 public readonly record struct NodeAnswer(string Error, ReadOnlyMemory<byte> Json)
 {
     public bool IsError => Error.Length > 0;
+
+    /// <summary>The name by which the error calls the node; null if it names none.</summary>
+    internal string? NodeName { get; init; }
+
+    /// <summary>The error for a list about several nodes, in which each entry has to identify its node.</summary>
+    /// <param name="name">From <see cref="NodeNames"/>, so it has the id if nodes share a name.</param>
+    internal string DescribeError(string name) => NodeName == name ? Error : $"node {name}: {Error}";
 }
 
 /// <summary>Does what other nodes ask of this one.</summary>
@@ -46,15 +54,15 @@ public sealed class NodeRequests(
         var asked = new Asked(node);
         _asked[request.Id] = asked;
         await using var timer = time.CreateTimer(
-            _ => asked.Answered.TrySetResult(Failed(
-                $"node {members.Names.Of(node)} did not respond in {MembershipLimits.AnswerWithin.TotalSeconds:0} s")),
+            _ => asked.Answered.TrySetResult(
+                FailedAt(node, $"did not respond in {MembershipLimits.AnswerWithin.TotalSeconds:0} s")),
             null, MembershipLimits.AnswerWithin, Timeout.InfiniteTimeSpan);
         await using var stopped = cancel.UnsafeRegister(
             static (state, token) => ((Asked)state!).Answered.TrySetCanceled(token), asked);
         try
         {
             if (!await link.SendAsync(node, new NodeMessage { Request = request }, cancel))
-                return Failed($"node {members.Names.Of(node)} cannot be reached: there is no connection to "
+                return FailedAt(node, "cannot be reached: there is no connection to "
                     + (members.AreLinked ? "it" : "the broker"));
             return await asked.Answered.Task;
         }
@@ -68,7 +76,10 @@ public sealed class NodeRequests(
     public void Complete(string from, Answer answer)
     {
         if (_asked.TryGetValue(answer.Id, out var asked) && asked.Node == from)
-            asked.Answered.TrySetResult(new NodeAnswer(answer.Error, answer.Json.Memory));
+        {
+            var name = answer.Error.Length > 0 ? members.Find(from)?.State.Name : null;
+            asked.Answered.TrySetResult(new NodeAnswer(answer.Error, answer.Json.Memory) { NodeName = name });
+        }
         else _events.NodeMessageSkipped("late_answer", $"from {from}");
     }
 
@@ -108,6 +119,12 @@ public sealed class NodeRequests(
     }
 
     private static NodeAnswer Failed(string error) => new(error, default);
+
+    private NodeAnswer FailedAt(string node, string problem)
+    {
+        var name = members.Names.Of(node);
+        return new NodeAnswer($"node {name} {problem}", default) { NodeName = name };
+    }
 
     private sealed record Asked(string Node)
     {

@@ -9,6 +9,23 @@ public sealed class NodeMessageTests
     private readonly MembershipRig _rig = new();
 
     [Fact]
+    public void An_error_gets_the_name_of_its_node_unless_it_has_that_name() => _rig.Run(async () =>
+    {
+        var a = _rig.Start("a", "agent");
+        _rig.Start("b", "writer");
+        await _rig.WaitAsync(1);
+
+        var rejected = await a.Part.Requests.AskAsync("b", new Request(), default);
+        a.Wire.IsCut = true;
+        var cut = await a.Part.Requests.AskAsync("b", new Request(), default);
+
+        Assert.Equal(rejected.Error, rejected.DescribeError("host-b"));
+        Assert.Equal(cut.Error, cut.DescribeError("host-b"));
+        Assert.Equal($"node host-b@b: {rejected.Error}", rejected.DescribeError("host-b@b"));
+        Assert.Equal("node a: try again", new NodeAnswer("try again", default).DescribeError("a"));
+    });
+
+    [Fact]
     public void A_node_answers_another_one_and_itself() => _rig.Run(async () =>
     {
         var a = _rig.Start("a", "agent");
