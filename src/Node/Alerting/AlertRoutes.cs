@@ -11,6 +11,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
 
@@ -126,7 +127,11 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
     {
         var id = $"{context.Request.Query["id"]}";
         if (service.State.EndSilence(id, service.Context.Now) is not { } silence)
-            return RejectAsync(context, "no silence has this id: `weir alerts` lists them");
+        {
+            return ErrorResponse.WriteAsync(context, StatusCodes.Status400BadRequest,
+                $"no silence has this id: {CommandCatalogue.Alerts} lists them", CommandCatalogue.Alerts);
+        }
+
         return AdminServer.JsonAsync(context, Describe(id, silence));
     }
 

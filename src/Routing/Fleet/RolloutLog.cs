@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Fleet;
 
@@ -61,9 +62,9 @@ internal sealed class RolloutLog
         if (latest is { State: RolloutState.Running })
         {
             throw new InvalidDataException($"rollout {latest.Number} by {latest.Author} is "
-                + (RolloutPolicy.IsPaused(latest) ? "paused; continue it with `weir config resume`"
-                    : "still running; wait for it (`weir config status`)")
-                + ", or cancel it with `weir config rollback`");
+                + (RolloutPolicy.IsPaused(latest) ? $"paused; continue it with {CommandCatalogue.ConfigResume}"
+                    : $"still running; wait for it ({CommandCatalogue.ConfigStatus})")
+                + $", or cancel it with {CommandCatalogue.ConfigRollback}");
         }
 
         var stable = GetStable(latest);
@@ -82,7 +83,7 @@ internal sealed class RolloutLog
     public RolloutRecord DraftPause(bool isPaused, string author)
     {
         var record = Latest is { State: RolloutState.Running } latest ? latest.Clone()
-            : throw new InvalidDataException("no rollout is running; see `weir config history`");
+            : throw new InvalidDataException($"no rollout is running; see {CommandCatalogue.ConfigHistory}");
         RolloutPolicy.AddPause(record, isPaused, author, _time.GetUtcNow());
         return record;
     }
@@ -134,11 +135,11 @@ internal sealed class RolloutLog
         All.Find(one => one is { State: RolloutState.Complete, IsRollback: false }
             && one.Revision == current && one.PreviousRevision != current)?.PreviousRevision
         ?? throw new InvalidDataException($"the history has no revision before {Revision.Shorten(current)}; specify "
-            + "one from `weir config history`");
+            + $"one from {CommandCatalogue.ConfigHistory}");
 
     private string FindCompleted(string wanted) => wanted == Revision.Shorten("") ? ""
         : All.SelectMany(one => (string[])[GetStable(one).Revision, one.PreviousRevision]).Distinct()
             .Where(id => id.StartsWith(wanted, StringComparison.Ordinal)).ToList() is [var only] ? only
         : throw new InvalidDataException(
-            $"{wanted} does not identify one revision whose rollout completed; see `weir config history`");
+            $"{wanted} does not identify one revision whose rollout completed; see {CommandCatalogue.ConfigHistory}");
 }

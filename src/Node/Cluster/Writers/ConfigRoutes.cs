@@ -10,6 +10,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Configuration.Formatting;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Cluster.Writers;
 
@@ -25,6 +26,13 @@ internal sealed class ConfigRoutes(
     private static readonly TimeSpan CoordinatorWithin = TimeSpan.FromSeconds(40);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The commands that this writer or the coordinator suggests when it rejects a change.</summary>
+    private static readonly SuggestedCommand[] Suggested =
+    [
+        CommandCatalogue.ConfigHistory, CommandCatalogue.ConfigPlan, CommandCatalogue.ConfigResume,
+        CommandCatalogue.ConfigRollback, CommandCatalogue.ConfigStatus, CommandCatalogue.Status,
+    ];
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -58,8 +66,9 @@ internal sealed class ConfigRoutes(
             && store.Find(record.PreviousRevision) is { } before && store.Find(record.Revision) is { } after
             ? AdminServer.TextAsync(
                 context, StatusCodes.Status200OK, ConfigurationDiff.Create(before.Sources, after.Sources))
-            : AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                $"this writer does not have rollout {number} or its files; see `weir config history`");
+            : ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound,
+                $"this writer does not have rollout {number} or its files; see {CommandCatalogue.ConfigHistory}",
+                CommandCatalogue.ConfigHistory);
     }
 
     private async Task ChangeAsync(HttpContext context, Func<ConfigChange, List<string>, ChangeRequest> validate)
@@ -72,15 +81,16 @@ internal sealed class ConfigRoutes(
                 ? $"token {token.Name}" : $"on {directories.Known.Self.Name}";
             var user = TerminalText.Line(change.User is [_, ..] given ? given : "unknown");
             request.Author = $"{user[..Math.Min(user.Length, UserLengthMax)]} ({via})";
+            if (await TryRejectForOlderWriterAsync(context, request)) return;
             var answer = await SendAsync(request, context.RequestAborted);
             await (answer.Rollout is null
-                ? AdminServer.TextAsync(context, StatusCodes.Status409Conflict, answer.Problem)
+                ? ErrorResponse.WriteAsync(context, StatusCodes.Status409Conflict, answer.Problem, Suggested)
                 : AdminServer.JsonAsync(context,
                     new ConfigChanged(RolloutEntry.Create(answer.Rollout), [.. warnings, .. answer.Warnings])));
         }
         catch (Exception invalid) when (invalid is InvalidDataException or JsonException)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, invalid.Message);
+            await ErrorResponse.WriteAsync(context, StatusCodes.Status400BadRequest, invalid.Message, Suggested);
         }
     }
 
@@ -121,7 +131,7 @@ internal sealed class ConfigRoutes(
             is { } unmatched && revision.Id != stable)
         {
             throw new InvalidDataException($"--canary {TerminalText.Line(unmatched)} matches no online managed host "
-                + "whose file changes; `weir config plan` lists those hosts");
+                + $"whose file changes; {CommandCatalogue.ConfigPlan} lists those hosts");
         }
 
         return new ChangeRequest
@@ -131,21 +141,24 @@ internal sealed class ConfigRoutes(
         };
     }
 
+    /// <summary>Any writer can become the coordinator, so each has to understand the change.</summary>
+    private async Task<bool> TryRejectForOlderWriterAsync(HttpContext context, ChangeRequest request)
+    {
+        var isControlled = request.Pause || request.Controls is not null;
+        var older = directories.Known.All.Find(one => !one.IsForgotten
+            && (isControlled ? !one.SupportsRolloutControls : request.Apply is not null && !one.SupportsRevisions));
+        if (older is null) return false;
+
+        var forget = CommandCatalogue.ClusterForget.With(older.Id);
+        var problem = $"the writer {older.Name} runs a release that cannot "
+            + (isControlled ? "pause rollouts, choose canaries or tolerate failures" : "store revisions")
+            + $"; upgrade it, or if it is gone for good, run {forget}";
+        await ErrorResponse.WriteAsync(context, StatusCodes.Status409Conflict, problem, forget);
+        return true;
+    }
+
     private async Task<ChangeAnswer> SendAsync(ChangeRequest request, CancellationToken cancel)
     {
-        // Any writer can become the coordinator, so each has to understand the change.
-        var isControlled = request.Pause || request.Controls is not null;
-        if (directories.Known.All.Find(one => !one.IsForgotten && (isControlled
-            ? !one.SupportsRolloutControls : request.Apply is not null && !one.SupportsRevisions)) is { } older)
-        {
-            return new ChangeAnswer
-            {
-                Problem = $"the writer {older.Name} runs a release that cannot "
-                    + (isControlled ? "pause rollouts, choose canaries or tolerate failures" : "store revisions")
-                    + $"; upgrade it, or if it is gone for good, run `weir cluster forget {older.Id}`",
-            };
-        }
-
         // A call that broke may have taken effect, and a repeated rollback would go back twice.
         var (before, deadline) = (ReadLatest(), time.GetUtcNow() + CoordinatorWithin);
         for (var attempt = 0; time.GetUtcNow() < deadline && ReadLatest() == before; attempt++)
@@ -168,8 +181,8 @@ internal sealed class ConfigRoutes(
 
         return new ChangeAnswer
         {
-            Problem = "no coordinating writer has confirmed the change; check `weir config history` and "
-                + "`weir status`, then try again",
+            Problem = $"no coordinating writer has confirmed the change; check {CommandCatalogue.ConfigHistory} and "
+                + $"{CommandCatalogue.Status}, then try again",
         };
 
         (long, RolloutState) ReadLatest() => log.Latest is { } latest ? (latest.Id, latest.State) : default;

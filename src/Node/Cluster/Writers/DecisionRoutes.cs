@@ -5,6 +5,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Cluster.Writers;
 
@@ -76,13 +77,14 @@ internal sealed class DecisionRoutes(
         if (named.Exists(one => !one.IsRevoked)) named.RemoveAll(one => one.IsRevoked);
         if (named is [] or [{ IsRevoked: false }, _, ..])
         {
-            await AdminServer.TextAsync(
+            await ErrorResponse.WriteAsync(
                 context, named.Count == 0 ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict,
                 named.Count == 0
-                    ? $"no host {wanted} has joined: see `weir cluster hosts`; a writer cannot be revoked, but "
-                        + "`weir cluster rotate` can exclude it"
+                    ? $"no host {wanted} has joined: see {CommandCatalogue.ClusterHosts}; a writer cannot be revoked, "
+                        + "but `weir cluster rotate` can exclude it"
                     : $"{named.Count} hosts are named {wanted}: specify one of "
-                        + string.Join(", ", named.Select(one => one.Id)));
+                        + string.Join(", ", named.Select(one => one.Id)),
+                CommandCatalogue.ClusterHosts);
             return;
         }
 
@@ -121,8 +123,10 @@ internal sealed class DecisionRoutes(
         }
         else if (named.Count == 0)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                $"no writer or host {wanted} is known; see `weir nodes` and `weir cluster hosts`");
+            await ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound,
+                $"no writer or host {wanted} is known; see {CommandCatalogue.Nodes} "
+                    + $"and {CommandCatalogue.ClusterHosts}",
+                CommandCatalogue.Nodes, CommandCatalogue.ClusterHosts);
         }
         else
         {

@@ -57,7 +57,7 @@ internal sealed class RolloutCoordinator(
                 : request.Apply is null ? DraftRollback(request) : await DraftApplyAsync(request, members);
             if (!request.HasPause) _startedHere = answer.Rollout.Id;
             if (!answer.Rollout.Equals(history.Latest) && !await DecideAsync(answer.Rollout))
-                answer.Warnings.Add("the change is not in the writer's database yet; see `weir status`");
+                answer.Warnings.Add($"the change is not in the writer's database yet; see {CommandCatalogue.Status}");
             return answer;
         }
         catch (InvalidDataException rejected)
@@ -85,7 +85,8 @@ internal sealed class RolloutCoordinator(
     {
         var record = history.DraftRollback(request.Rollback, request.Author);
         string[] warnings = record.IsRollback && record.Revision == record.PreviousRevision
-            ? ["the hosts keep their last good revision; another `weir config rollback` goes further back"] : [];
+            ? [$"the hosts keep their last good revision; another {CommandCatalogue.ConfigRollback} goes further back"]
+            : [];
         return record.IsCancelled || store.Find(record.Revision) is not null
             ? new ChangeAnswer { Rollout = record, Warnings = { warnings } }
             : throw new InvalidDataException("the coordinating writer lacks the files of revision "

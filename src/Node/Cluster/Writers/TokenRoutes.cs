@@ -2,6 +2,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Cluster.Writers;
 
@@ -35,8 +36,8 @@ internal sealed class TokenRoutes(TokenRegistry tokens, DecisionSync sync) : IAd
         {
             if (tokens.Revoke(name) is not [_, ..] revoked)
             {
-                await AdminServer.TextAsync(
-                    context, StatusCodes.Status404NotFound, $"no token is named {name}; see `weir cluster tokens`");
+                await ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound,
+                    $"no token is named {name}; see {CommandCatalogue.ClusterTokens}", CommandCatalogue.ClusterTokens);
                 return;
             }
 

@@ -9,6 +9,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -71,7 +72,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
         else if (NodeAnswers.TryFind(cluster, wanted, out var id, out var problem)) nodes.Add(id);
         else if (ofBroker is null)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, problem);
+            await ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound, problem, CommandCatalogue.Nodes);
             return;
         }
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Ledger;
 
@@ -48,8 +49,9 @@ internal static class AuditCommand
                     + (parsed.GetValue(lines) ? "&lines=true" : ""), token);
                 if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
                 else Print(answer, client.Screen);
-                foreach (var problem in answer.Problems.Select(client.Screen.Caller.AddToMessage))
-                    client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
+                SuggestedCommand[] suggested = [CommandCatalogue.Ledger, CommandCatalogue.Audit];
+                var problems = answer.Problems.Select(text => client.Screen.Caller.AddToMessage(text, suggested));
+                foreach (var problem in problems) client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
                 code = answer.Findings.Count > 0 ? ExitCodes.Failed
                     : answer.Problems.Count > 0 ? ExitCodes.Undecided : ExitCodes.Done;
                 return ExitCodes.Done;

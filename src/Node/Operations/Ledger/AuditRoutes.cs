@@ -15,6 +15,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -184,8 +185,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         if (askAgainAt is null) return answer;
         var hidden = answer.Findings.Where(finding => finding.HiddenUntil is not null).Sum(finding => finding.Lacking);
         var problem = $"{hidden} lines cannot be checked yet, because Loki shows lines with old timestamps only after "
-            + "it has flushed them. Any dead letters and discarded lines among them (see `weir ledger`) will then "
-            + "count as lacking, and need no second audit. "
+            + $"it has flushed them. Any dead letters and discarded lines among them (see {CommandCatalogue.Ledger}) "
+            + "will then count as lacking, and need no second audit. "
             + $"For the others, run the audit again after {askAgainAt:u} "
             + $"(in {Amount.Time(askAgainAt.Value - answer.Until)}), with --since {answer.Since:s}Z";
         return answer with

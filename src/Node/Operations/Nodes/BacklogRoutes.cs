@@ -11,6 +11,7 @@ using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
@@ -55,7 +56,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     }
 
     private static Task RejectAsync(HttpContext context, string text) =>
-        AdminServer.TextAsync(context, StatusCodes.Status409Conflict, text);
+        ErrorResponse.WriteAsync(context, StatusCodes.Status409Conflict, text, CommandCatalogue.Lanes);
 
     private Task HandleAsync(HttpContext context, Func<HttpContext, ClusterView, List<LaneView>, Task> handle)
     {
@@ -104,7 +105,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             node is "" || node == part.Node || node == cluster.Members.Names.Of(part.Node));
         var error = view.Broker is not null ? "streams cannot be discarded in a fleet with RabbitMQ"
             : FragmentKinds.Of(parts[0].Destination) != FragmentKind.LokiPush ? "--streams needs a lane of loki.write"
-            : chosen.Count == 0 ? $"node {node} does not have this lane: see `weir lanes`" : FindMistake(selector);
+            : chosen.Count == 0 ? $"node {node} does not have this lane: see {CommandCatalogue.Lanes}"
+            : FindMistake(selector);
         if (error is not null)
         {
             await RejectAsync(context, error);
@@ -182,7 +184,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             : to.Length is 0 or > OfferLimits.NameLengthMax || !TenantChoice.IsSendable(to)
                 ? $"the tenant must have 1 to {OfferLimits.NameLengthMax} printable ASCII characters"
             : view.Broker is not null ? "lanes cannot be moved in a fleet with RabbitMQ"
-            : parts.Count == 0 ? $"lane {id} has no backlog on a running node: see `weir lanes`" : null;
+            : parts.Count == 0 ? $"lane {id} has no backlog on a running node: see {CommandCatalogue.Lanes}" : null;
         if (error is not null)
         {
             await RejectAsync(context, error);

@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Nodes;
 
@@ -85,9 +86,9 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
     public static Task UnknownAsync(HttpContext context, string lane, Roster roster)
     {
         var missing = roster.DescribeBacklogGaps();
-        return AdminServer.TextAsync(context, StatusCodes.Status404NotFound, missing.Count == 0
-            ? $"lane {lane} not found: see `weir lanes`"
-            : $"lane {lane} not found on the running nodes: {string.Join("; ", missing)}");
+        return ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound, missing.Count == 0
+            ? $"lane {lane} not found: see {CommandCatalogue.Lanes}"
+            : $"lane {lane} not found on the running nodes: {string.Join("; ", missing)}", CommandCatalogue.Lanes);
     }
 
     private async Task RetryAsync(HttpContext context, bool acceptsAnswer)

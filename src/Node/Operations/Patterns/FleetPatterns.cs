@@ -34,7 +34,7 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
         if (_hasBacklog)
         {
             Notes.Add("Includes the backlog. On a node with a backlog, delivered lines count only if its store has "
-                + "them: `weir patterns --live` samples new lines instead.");
+                + $"them: {NoteCommands.LivePatterns} samples new lines instead.");
         }
 
         var previousSeconds = HasAllStores ? GetPreviousSeconds() : 0;

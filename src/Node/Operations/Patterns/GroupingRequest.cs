@@ -4,6 +4,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Patterns;
 
@@ -27,7 +28,8 @@ internal sealed record GroupingRequest(
         }
         catch (Exception mistake) when (mistake is InvalidDataException or LogQlException)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
+            await ErrorResponse.WriteAsync(
+                context, StatusCodes.Status400BadRequest, mistake.Message, CommandCatalogue.Nodes);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

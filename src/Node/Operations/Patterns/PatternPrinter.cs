@@ -100,7 +100,8 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
     /// <returns>The given exit code, unless the result is partial.</returns>
     public static int PrintNotes(Screen screen, TextWriter errors, PatternBasis basis, int exitCode)
     {
-        foreach (var note in basis.Notes) errors.WriteLine(Readable.Line(screen.Caller.AddToMessage(note)));
+        foreach (var note in basis.Notes)
+            errors.WriteLine(Readable.Line(screen.Caller.AddToMessage(note, NoteCommands.All)));
         foreach (var missing in basis.Searched?.Missing ?? [])
             errors.WriteLine(Readable.Line($"weir: the result is partial: {missing}"));
         return basis.Searched is { IsPartial: true } ? ExitCodes.Undecided : exitCode;

@@ -8,6 +8,7 @@ using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
@@ -168,7 +169,12 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
 
             // The commands in a 403 describe the rights of a token, and are no next step.
-            if (answer.StatusCode != HttpStatusCode.Forbidden) text = screen.Caller.AddToMessage(text);
+            if (answer.StatusCode != HttpStatusCode.Forbidden)
+            {
+                var commands = ErrorResponse.FindCommands(answer) ?? OlderResponses.ListCommands(text);
+                text = screen.Caller.AddTo(text, commands);
+            }
+
             throw new AdminRefusalException(ExplainChallenge(answer)
                 ?? $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}")
             {

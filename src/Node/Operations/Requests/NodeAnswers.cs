@@ -4,6 +4,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Requests;
@@ -27,7 +28,7 @@ internal static class NodeAnswers
     {
         if (!TryFind(cluster, node, out var id, out var problem))
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, problem);
+            await ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound, problem, CommandCatalogue.Nodes);
             return;
         }
 
@@ -116,7 +117,7 @@ internal static class NodeAnswers
         problem = found.Count switch
         {
             1 => "",
-            0 => $"node {node} is unknown or offline: see `weir nodes`",
+            0 => $"node {node} is unknown or offline: see {CommandCatalogue.Nodes}",
             _ => $"{found.Count} nodes are named {node}: specify one of {string.Join(", ", found.Select(names.Of))}",
         };
         return id is not null;

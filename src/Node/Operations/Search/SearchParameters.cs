@@ -5,6 +5,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Search;
 
@@ -82,6 +83,6 @@ internal sealed class SearchParameters(HttpContext context, DateTimeOffset now)
                 || wanted == roster.Names.Of(node.Id)),
         ];
         return meant.Length > 0 || wanted.Length == 0
-            ? meant : throw new InvalidDataException($"node {wanted} not found: see `weir nodes`");
+            ? meant : throw new InvalidDataException($"node {wanted} not found: see {CommandCatalogue.Nodes}");
     }
 }

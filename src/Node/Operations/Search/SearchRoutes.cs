@@ -6,6 +6,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Search;
 
@@ -39,7 +40,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         }
         catch (Exception mistake) when (mistake is InvalidDataException or LogQlException)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
+            await ErrorResponse.WriteAsync(
+                context, StatusCodes.Status400BadRequest, mistake.Message, CommandCatalogue.Nodes);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

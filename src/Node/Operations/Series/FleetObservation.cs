@@ -3,6 +3,7 @@ using Weir.Node.Operations.Search;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Series;
@@ -118,7 +119,11 @@ internal sealed class FleetObservation(
         var notes = new List<string>();
         var down = done.Sum(node => (long)node.Last.TargetsDown);
         if (down > 0 && !query.IsConfined)
-            notes.Add($"{Amount.Of(down, "target is", "targets are")} down and will add series: see `weir status`.");
+        {
+            notes.Add($"{Amount.Of(down, "target is", "targets are")} down and will add series: "
+                + $"see {CommandCatalogue.Status}.");
+        }
+
         if (missing.Count == 0 && done.TrueForAll(node => node.Last.Places.Count == 0))
         {
             notes.Add("No node has a prometheus.remote_write component. Promtail configurations send no metrics, and "

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Series;
@@ -36,7 +37,8 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
         else if (!isFound) errors.WriteLine(Readable.Line(DescribeNothing(answer)));
         else if (answer.Drop is { } drop) PrintRules(answer, drop);
         else PrintGroups(answer);
-        foreach (var note in answer.Basis.Notes) errors.WriteLine(Readable.Line(screen.Caller.AddToMessage(note)));
+        foreach (var note in answer.Basis.Notes)
+            errors.WriteLine(Readable.Line(screen.Caller.AddToMessage(note, [CommandCatalogue.Status])));
         foreach (var missing in answer.Basis.Missing)
             errors.WriteLine(Readable.Line($"weir: the result is partial: {missing}"));
         return answer.Basis.IsPartial ? ExitCodes.Undecided : isFound ? ExitCodes.Done : ExitCodes.Failed;
@@ -126,7 +128,7 @@ internal sealed class SeriesPrinter(Screen screen, TextWriter errors, bool isJso
         foreach (var rule in drop.Rules)
         {
             screen.WriteLine();
-            Comment(screen.Caller.AddTo(rule.Instruction, [DropRules.Apply.Line]));
+            Comment(screen.Caller.AddToMessage(rule.Instruction, [DropRules.Apply]));
             foreach (var line in rule.Text.Split('\n')) screen.WriteLine(line);
         }
 

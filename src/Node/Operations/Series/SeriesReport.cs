@@ -4,6 +4,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Series;
@@ -65,7 +66,8 @@ internal sealed class SeriesReport(SeriesQuery query, FleetContext fleet)
         {
             var others = _dropping.Count > 1 ? $" and {Amount.Of(_dropping.Count - 1, "more node")}" : "";
             notes.Add($"series_guard drops new series on {_dropping.Min}{others}. They are not counted here, and "
-                + "`weir status` names their metric. Series that ended in the last 20 minutes keep their places.");
+                + $"{CommandCatalogue.Status} names their metric. "
+                + "Series that ended in the last 20 minutes keep their places.");
         }
 
         if (_lacksLabels || _counts.LacksLabels)

@@ -2,6 +2,7 @@ using Weir.Node.Features;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Operations.Series;
 
@@ -33,7 +34,8 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
         {
             if (context.Response.HasStarted)
                 await ProgressEvents.SendAsync(context, ProgressEvents.Failure, mistake.Message);
-            else await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
+            else await ErrorResponse.WriteAsync(
+                context, StatusCodes.Status400BadRequest, mistake.Message, CommandCatalogue.Nodes);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

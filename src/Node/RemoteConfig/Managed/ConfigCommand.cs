@@ -2,6 +2,7 @@ using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
 using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.RemoteConfig.Managed;
@@ -120,7 +121,8 @@ internal static class ConfigCommand
         var changed = await client.PostAsync<ConfigChanged>(
             $"{ConfigStatus.Path}/{action}",
             change with { User = Environment.GetEnvironmentVariable("SUDO_USER") ?? Environment.UserName }, cancel);
-        foreach (var warning in changed.Warnings) Warn(client, client.Screen.Caller.AddToMessage(warning));
+        SuggestedCommand[] suggested = [CommandCatalogue.Status, CommandCatalogue.ConfigRollback];
+        foreach (var warning in changed.Warnings) Warn(client, client.Screen.Caller.AddToMessage(warning, suggested));
         return changed.Rollout;
     }
 

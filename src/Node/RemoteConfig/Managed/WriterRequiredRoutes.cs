@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RemoteConfig.Managed;
 
@@ -6,7 +7,7 @@ namespace Weir.Node.RemoteConfig.Managed;
 internal sealed class WriterRequiredRoutes : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.Map(
-        $"{ConfigStatus.Path}/{{**rest}}", context => AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
+        $"{ConfigStatus.Path}/{{**rest}}", context => ErrorResponse.WriteAsync(context, StatusCodes.Status409Conflict,
             "this node is not a writer of a fleet; ask a writer, or a host with an operator token; on a standalone "
-            + "node, edit the file and run `weir reload`"));
+            + $"node, edit the file and run {CommandCatalogue.Reload}", CommandCatalogue.Reload));
 }

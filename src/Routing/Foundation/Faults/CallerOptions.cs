@@ -16,14 +16,15 @@ internal sealed record CallerOptions(string? Address = null, string? TokenFile =
 
     /// <summary>Completes a remedy that a node has sent together with its commands.</summary>
     /// <param name="commands">The lines of those that ask this node. Anything else in the remedy stays text.</param>
-    public string AddTo(string remedy, IEnumerable<string> commands)
-    {
-        foreach (var command in commands.Distinct().Select(line => new SuggestedCommand(line)))
-            remedy = remedy.Replace(command.ToString(), AddTo(command).ToString(), StringComparison.Ordinal);
-        return remedy;
-    }
+    public string AddTo(string remedy, IEnumerable<string> commands) =>
+        AddToMessage(remedy, commands.Select(line => new SuggestedCommand(line)));
 
-    /// <summary>Completes an error or a note of the API. These are plain text, and their commands ask the same node.
-    /// </summary>
-    public string AddToMessage(string message) => AddTo(message, SuggestedCommand.ListMarked(message));
+    /// <summary>Completes a note or a warning of the API.</summary>
+    /// <param name="commands">Those that its author may have inserted.</param>
+    public string AddToMessage(string message, IEnumerable<SuggestedCommand> commands)
+    {
+        foreach (var command in commands.Distinct())
+            message = message.Replace(command.ToString(), AddTo(command).ToString(), StringComparison.Ordinal);
+        return message;
+    }
 }

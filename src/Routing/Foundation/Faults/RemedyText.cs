@@ -10,8 +10,7 @@ internal sealed partial record RemedyText
 {
     private const string QuotedRemedy = "{remedy}";
 
-    private static readonly SuggestedCommand ShowNode = new("weir nodes NODE");
-    private static readonly SuggestedCommand Reload = new("weir reload");
+    private static readonly SuggestedCommand ShowNode = CommandCatalogue.Nodes.With("NODE");
 
     private readonly Part[] _parts;
 
@@ -66,11 +65,11 @@ internal sealed partial record RemedyText
     }
 
     private SuggestedCommand? GetCommand(Part part) =>
-        part.Command == ShowNode && Node.Length > 0 ? new SuggestedCommand("weir nodes").With(Node) : part.Command;
+        part.Command == ShowNode && Node.Length > 0 ? CommandCatalogue.Nodes.With(Node) : part.Command;
 
     private string GetPlace(SuggestedCommand command)
     {
-        if (command == Reload && ReloadsWriters) return "each writer";
+        if (command == CommandCatalogue.Reload && ReloadsWriters) return "each writer";
         return command.Scope == CommandScope.Node ? Place : "";
     }
 

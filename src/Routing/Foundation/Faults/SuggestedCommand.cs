@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
@@ -22,26 +21,16 @@ internal enum CommandScope : byte
 /// <summary>A <c>weir</c> command in a remedy or a hint. <see cref="CallerOptions"/> renders it for its reader.
 /// </summary>
 /// <param name="Line">Such as <c>weir lanes resume</c>. Add values with <see cref="With"/>, which quotes them.</param>
-internal sealed partial record SuggestedCommand(string Line)
+internal sealed record SuggestedCommand(string Line, CommandScope Scope)
 {
-    public CommandScope Scope => ShellWord.Split(Line).Skip(1).ToArray() switch
+    /// <summary>Takes the scope from the <see cref="CommandCatalogue"/>.</summary>
+    public SuggestedCommand(string line)
+        : this(line, CommandCatalogue.FindScope(line))
     {
-        ["reload" or "doctor" or "support" or "health"] or ["status", "--tree"] => CommandScope.Node,
-        ["logs" or "errors" or "patterns" or "series" or "services", ..] or ["alerts", "try", ..] =>
-            CommandScope.Tenant,
-        ["status" or "top" or "nodes" or "shards" or "lanes" or "drain" or "tenants" or "tail", ..]
-            or ["ledger" or "audit" or "deadletters" or "alerts" or "config", ..]
-            or ["cluster", "check" or "hosts" or "history" or "revoke" or "forget" or "tokens" or "limit", ..] =>
-            CommandScope.Cluster,
-        _ => CommandScope.Machine,
-    };
-
-    /// <summary>Reads the commands that a plain-text message of the API marks with backticks.</summary>
-    public static IEnumerable<string> ListMarked(string message) =>
-        Marked().Matches(message).Select(command => command.Groups[1].Value);
+    }
 
     public SuggestedCommand With(params IEnumerable<string> arguments) =>
-        new(string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(Line)));
+        this with { Line = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(Line)) };
 
     /// <summary>Adds nothing without a value, or if the command has that option.</summary>
     public SuggestedCommand WithOption(string name, string? value) =>
@@ -49,7 +38,4 @@ internal sealed partial record SuggestedCommand(string Line)
 
     /// <summary>As it appears in a sentence.</summary>
     public override string ToString() => $"`{Line}`";
-
-    [GeneratedRegex("`(weir [^`]+)`")]
-    private static partial Regex Marked();
 }

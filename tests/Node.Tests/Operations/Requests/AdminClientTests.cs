@@ -1,12 +1,30 @@
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Node.Tests.Platform.Http.Server;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Tests.Operations.Requests;
 
 /// <summary>What commands say of a node that does not answer them.</summary>
 public sealed class AdminClientTests : OperatorTrial
 {
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_commands_that_an_error_lists_get_the_address(bool isOlder)
+    {
+        var listed = CommandCatalogue.Nodes.With("bü,ro");
+        var text = $"`weir drain` is unknown: see {listed}";
+        await using var server = await LoopbackServer.StartAsync(context => isOlder
+            ? AdminServer.TextAsync(context, 409, text)
+            : ErrorResponse.WriteAsync(context, 409, text, CommandCatalogue.Status, listed));
+
+        await InvokeAsync(Root(), "lanes", "--addr", $"127.0.0.1:{server.Port}");
+
+        Assert.Contains($"`{listed.Line} --addr 127.0.0.1:{server.Port}`", Errors.ToString());
+        Assert.Equal(isOlder, Errors.ToString().Contains("weir drain --addr"));
+    }
+
     [Fact]
     public async Task A_certificate_of_an_own_authority_is_named_with_the_way_to_trust_it()
     {

@@ -1,0 +1,13 @@
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Operations.Patterns;
+
+/// <summary>The commands that the notes of <c>weir patterns</c> and <c>weir errors</c> suggest.</summary>
+internal static class NoteCommands
+{
+    public static readonly SuggestedCommand LivePatterns = CommandCatalogue.Patterns.With("--live");
+    public static readonly SuggestedCommand LiveErrors = CommandCatalogue.Errors.With("--live");
+    public static readonly SuggestedCommand ShowError = CommandCatalogue.Errors.With("ID");
+
+    public static readonly IReadOnlyList<SuggestedCommand> All = [LivePatterns, LiveErrors, ShowError];
+}

@@ -1,0 +1,24 @@
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>An error of the API that suggests commands. A header lists them, so that the client can add its own
+/// address and token file to each.</summary>
+internal static class ErrorResponse
+{
+    private const string CommandsHeader = "Weir-Commands";
+
+    /// <param name="commands">Those that the text may contain, and that ask this node.</param>
+    public static Task WriteAsync(
+        HttpContext context, int status, string text, params IEnumerable<SuggestedCommand> commands)
+    {
+        context.Response.Headers[CommandsHeader] =
+            string.Join(',', commands.Select(command => Uri.EscapeDataString(command.Line)));
+        return AdminServer.TextAsync(context, status, text);
+    }
+
+    /// <returns>Null if the response has no list.</returns>
+    public static IEnumerable<string>? FindCommands(HttpResponseMessage response) =>
+        response.Headers.TryGetValues(CommandsHeader, out var lists)
+            ? lists.SelectMany(list => list.Split(',')).Select(line => Uri.UnescapeDataString(line)) : null;
+}
