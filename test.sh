@@ -10,6 +10,7 @@
 #   WEIR_LANES=N            runs at most N test classes with real processes at a time (three for each core, up to 12)
 #   WEIR_HANG_SECONDS=N     fails the running tests when none has started or ended for N seconds (600; 7200 in a long run)
 #   WEIR_SKIPS_EXPECTED=RE  a skip whose reason does not match RE counts as a failure
+#   WEIR_BUILDS=FOLDER      uses the archives that .ci/build has made of this commit, instead of building
 # shellcheck disable=SC2317 # begin and step call functions by name
 set -uo pipefail
 cd "$(dirname "$0")" || exit
@@ -165,7 +166,9 @@ if [ -n "${WEIR_BUILT_AT:-}" ]; then
   unset WEIR_BUILT_AT
 else
   say "install and build"
-  if [ -n "$name" ] || wants node slow-node servers writers packages; then begin build build_solution; fi
+  if [ -n "$name" ] || wants node slow-node servers writers packages; then
+    if [ -n "${WEIR_BUILDS:-}" ]; then begin build unpack_builds; else begin build build_solution; fi
+  fi
   tests/install.sh "$which"
   installed=$?
   [[ $installed = [03] ]] || { note failed tests/install.sh; finish; }

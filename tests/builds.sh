@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The builds that the tests need. test.sh reads this file, and defines note, say, $cache and $scratch.
+# The builds that the tests need. test.sh and .ci/build read this file, and define note, say, $cache and $scratch.
 # shellcheck disable=SC2154
 
 # The binary names the last commit that changed its inputs, so a commit to docs or tests rebuilds nothing.
@@ -10,6 +10,15 @@ export UseSharedCompilation=true # the compiler's server is warm after the first
 
 build_solution() {
   dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"}
+}
+
+# Takes the place of the builds that .ci/build has made. Some tests read the restored packages.
+unpack_builds() {
+  mkdir -p "$cache" \
+    && tar -xzf "$WEIR_BUILDS/solution.tar.gz" \
+    && tar -xzf "$WEIR_BUILDS/native.tar.gz" \
+    && tar -C "$cache" -xzf "$WEIR_BUILDS/releases.tar.gz" \
+    && dotnet restore Cluster.sln -v q
 }
 
 # Simulations get to states that nothing else reaches.
@@ -39,14 +48,20 @@ build_release_0_3() { build_release WEIR_OLD_0_3 b94b4d8; }
 # Sets $native and $precompiled. These builds take minutes, so they are kept until one of their inputs changes.
 locate_binaries() {
   local key
+  # The machine that made them may have had another gcc or SDK.
+  if [ -n "${WEIR_BUILDS:-}" ]; then name_binaries packed; return; fi
   key=$({
     echo "$WEIR_COMMIT"
     dotnet --version
     gcc --version 2> /dev/null
     find "${inputs[@]}" tests/precompile.sh \( -name bin -o -name obj \) -prune -o -type f -exec sha256sum {} + | sort
   } | sha256sum | cut -c 1-16)
-  native=src/Node/obj/native-$key
-  precompiled=src/Node/obj/precompiled-$key
+  name_binaries "$key"
+}
+
+name_binaries() {
+  native=src/Node/obj/native-$1
+  precompiled=src/Node/obj/precompiled-$1
 }
 
 # The binary as packages have it. The threads of a server GC would spin while they wait for each other's CPU time.

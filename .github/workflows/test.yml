@@ -16,7 +16,38 @@ concurrency:
   group: test-${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
+  build:
+    strategy:
+      matrix:
+        kind: [solution, native, releases]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    container: buildpack-deps:bookworm # the glibc of the tests
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # earlier releases are built from the history
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/cache@v4
+        with:
+          path: ~/.nuget/packages
+          key: packages-${{ matrix.kind }}-${{ hashFiles('global.json', '*/*/packages.lock.json') }}
+      - run: .ci/build "$KIND" artifacts/builds
+        env:
+          KIND: ${{ matrix.kind }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: build-${{ matrix.kind }}
+          path: artifacts/builds
+          compression-level: 0
+          retention-days: 3
   test:
+    needs: build
+    if: ${{ !cancelled() }} # after a failed build, the parts must fail: a skipped job counts as a passed check
     strategy:
       fail-fast: false
       matrix:
@@ -30,7 +61,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the mixed-version tests build the last release
+          fetch-depth: 0 # the upgrade trial packs the last release
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v4
@@ -57,8 +88,15 @@ jobs:
           echo WEIR_LOKI=/opt/loki/loki-linux-amd64 >> "$GITHUB_ENV"
         env:
           LOKI_VERSION: 3.7.2
+      - uses: actions/download-artifact@v4
+        if: matrix.part != 'lint' && matrix.part != 'simulations'
+        with:
+          pattern: build-*
+          merge-multiple: true
+          path: artifacts/builds
       - run: .ci/run "$PART"
         env:
+          WEIR_BUILDS: artifacts/builds
           PART: ${{ matrix.part }}
           WEIR_LONG: ${{ inputs.mode == 'long' && 1 || 0 }}
       - uses: actions/upload-artifact@v4
@@ -66,20 +104,18 @@ jobs:
         with:
           name: test-results-${{ matrix.part }}
           path: TestResults
-  compose:
-    strategy:
-      fail-fast: false
-      matrix:
-        example: [standalone, single, fleet]
+  compose: # with the real images; in one job, so that Docker builds each of Weir's once
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: deploy/compose/test.sh "$EXAMPLE" --pull # with the real images
-        env:
-          EXAMPLE: ${{ matrix.example }}
+      - run: deploy/compose/test.sh standalone --pull
+      - run: deploy/compose/test.sh single --pull
+        if: ${{ !cancelled() }}
+      - run: deploy/compose/test.sh fleet --pull
+        if: ${{ !cancelled() }}
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
