@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent
+ROOT = TESTS.parents[2]
 CHART = TESTS.parent / 'weir'
 CLUSTER = f'{TESTS}/cluster.sh .'
 LOKI = 'http://loki-gateway.loki.svc/loki/api/v1/push'
@@ -56,7 +57,7 @@ def apply(kind, name, **fields):
 
 
 def prepare_cluster():
-    """Imports the images under the chart's default names, and creates volumes and the namespaces weir and shop."""
+    """Imports the images under the chart's default names, starts Loki, and creates volumes and the namespaces weir and shop."""
     for archive in Path(os.environ['WEIR_IMAGES']).glob('*.tar'):
         run(f'{CLUSTER} images import {archive}')
     version = re.search(r'appVersion: (\S+)', (CHART / 'Chart.yaml').read_text())[1]
@@ -73,6 +74,22 @@ def prepare_cluster():
     apply('Namespace', 'weir')
     apply('Namespace', 'shop')
     eventually(run, 'kubectl -n shop get serviceaccount default')
+    if not Path('loki-port').exists():
+        start_loki()
+
+
+def start_loki():
+    """Weir's embedded store stands in for Loki. It runs on the control plane, where it outlives every node."""
+    run(f'{CLUSTER} enter node1 sh -e', '''
+        mkdir /run/image
+        ctr images mount docker.io/library/built-weir:test /run/image
+        cp -r /run/image/usr/lib/weir loki
+        ctr images unmount /run/image''')
+    Path('loki/config.alloy').write_text('logging { }')
+    run(f'{CLUSTER} enter control setsid --fork loki/weir run loki/config.alloy --store.enabled --storage.path=/var/lib/loki '
+        '--server.http.listen-addr=127.0.0.1:3101 > control/logs/loki 2>&1')
+    eventually(run, 'loki/weir health --addr 127.0.0.1:3101')
+    Path('loki-port').write_text('3101')
 
 
 def tag_image(*names):
@@ -91,8 +108,8 @@ def install(values, settings='', chart=CHART):
     wait_for_rollout()
 
 
-def upgrade(settings):
-    run(f"helm upgrade weir {CHART} --reuse-values --set '{settings}'")
+def upgrade(settings, chart=CHART):
+    run(f"helm upgrade weir {chart} --reuse-values --set '{settings}'")
     wait_for_rollout()
 
 
@@ -138,7 +155,8 @@ def read_streams(tenant=None):
 
 
 def find_numbered_lines(stream):
-    return re.findall(r'<(\w+:\d+)>', ''.join(stream['lines']))
+    # The JSON of an OTLP record escapes the brackets.
+    return re.findall(r'(?:<|\\u003c)(\w+:\d+)(?:>|\\u003e)', ''.join(stream['lines']))
 
 
 def expect_stream(labels, tenant=None):

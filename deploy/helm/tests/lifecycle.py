@@ -8,7 +8,7 @@ import shutil
 import time
 from pathlib import Path
 
-from cluster import (AGENT, CHART, COUNTS, LOKI, TESTS, WRITER, apply, eventually, expect_each_once, expect_healthy,
+from cluster import (AGENT, CHART, COUNTS, LOKI, ROOT, TESTS, WRITER, apply, eventually, expect_each_once, expect_healthy,
                      expect_output, expect_stream, install, list_pods, prepare_cluster, read_counts, read_streams, run,
                      run_steps, start_workload, uninstall, upgrade, wait_for_rollout)
 
@@ -135,7 +135,7 @@ def remove_writers():
 
 
 def apply_kustomize_fleet_then_agents():
-    shutil.copytree(TESTS / '../../kubernetes', 'kustomize', ignore=shutil.ignore_patterns('tokens'))
+    shutil.copytree(ROOT / 'deploy/kubernetes', 'kustomize', ignore=shutil.ignore_patterns('tokens'))
     prepare_tokens('kustomize/fleet/tokens', 'weir-cluster')
     first = None
     for variant in 'fleet', 'agents':

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""The test cluster's DNS server, and stand-ins for Loki and a webhook receiver. Runs in the cluster's folder.
+"""The test cluster's DNS server, a gateway in front of its Loki, and a webhook receiver. Runs in the cluster's folder.
 
 Files in that folder change their behavior:
   dns-cache     the seconds for which DNS answers are cached
   password      the password of the tenant shop
-  loki-is-down  Loki answers 503 while this file exists
-  loki-port     requests also go to a real Loki on this port of the control plane, which decides the answer
+  loki-is-down  the gateway answers 503 while this file exists
+  loki-port     Loki's port on the control plane
 """
 import base64
 import http.client
@@ -129,10 +129,7 @@ class Gateway(http.server.BaseHTTPRequestHandler):
     do_GET = do_POST = serve
 
     def ask_loki(self, body):
-        port = read_setting('loki-port')
-        if not port:
-            return (204, b'') if self.path == '/loki/api/v1/push' else (404, b'only pushes are accepted')
-        loki = http.client.HTTPConnection('127.0.0.1', int(port))
+        loki = http.client.HTTPConnection('127.0.0.1', int(read_setting('loki-port')))
         loki.request(self.command, self.path, body, {**self.headers, 'Host': 'localhost'})
         response = loki.getresponse()
         return response.status, response.read()
