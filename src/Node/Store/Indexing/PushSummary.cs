@@ -22,7 +22,7 @@ internal readonly record struct LineGroup(long Stream, LineLevel Level, int Line
 internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool HasMetadata, bool HasEscapes)
 {
     /// <summary>Another layout, hash or rule for levels gets another one, and summaries are made again.</summary>
-    private const byte Version = 8;
+    private const byte Version = 9;
 
     private const int MetadataFlag = 1;
     private const int EscapesFlag = 2;

@@ -27,11 +27,12 @@ internal ref struct LogRecord
     private bool _isGelf;
     private bool _isCompact; // Serilog's compact format leaves out the level Information
     private bool _isMongo;
+    private bool _isClusterEvent; // in both formats of loki.source.kubernetes_events, eventRV precedes the type
 
     private enum Key : byte
     {
         Other, Level, Severity, Word, OtelNumber, PythonNumber, Letter, Message, Log, Record, Name, Status, Request,
-        Http, Gelf, Template, Priority, Packed, Text, Envelope,
+        Http, Gelf, Template, Priority, Packed, Text, Envelope, EventVersion, Type,
     }
 
     /// <summary>False if the text is not a record.</summary>
@@ -163,6 +164,8 @@ internal ref struct LogRecord
                 Message = value;
                 break;
             case Key.Template: _isCompact = true; break;
+            case Key.EventVersion: _isClusterEvent = true; break;
+            case Key.Type when _isClusterEvent && value.SequenceEqual("Warning"u8): _level = LineLevel.Warn; break;
         }
     }
 
@@ -202,6 +205,8 @@ internal ref struct LogRecord
             "http" or "res" or "response" => Key.Http,
             "short_message" => Key.Gelf,
             "@mt" or "@m" => Key.Template,
+            "eventrv" => Key.EventVersion,
+            "type" => Key.Type,
             _ => Key.Other,
         };
     }

@@ -41,6 +41,16 @@ public sealed class LineLevelsTests
         Assert.Equal(level, LevelOf(line));
 
     [Theory]
+    [InlineData("warn", "name=cart-0 kind=Pod eventRV=7 reason=BackOff type=Warning count=3 msg=\"Back-off\" ")]
+    [InlineData("warn", "name=cart-0 kind=Pod eventRV=7 reason=Failed type=Warning msg=\"Error: ErrImagePull\" ")]
+    [InlineData("warn", """{"count":3,"eventRV":"7","kind":"Pod","msg":"Back-off","name":"cart-0","type":"Warning"}""")]
+    [InlineData("unknown", "name=cart-0 kind=Pod eventRV=7 reason=Pulled type=Normal msg=\"type=Warning\" ")]
+    [InlineData("unknown", "name=storm kind=Weather reason=wind type=Warning msg=\"issued\"")]
+    [InlineData("info", """{"type":"Warning","level":"info","msg":"banner shown"}""")]
+    public void Only_a_Kubernetes_event_has_the_level_of_its_type(string level, string line) =>
+        Assert.Equal(level, LevelOf(line));
+
+    [Theory]
     [InlineData("error", "2026-01-31T08:00:00.001Z ERROR 1 --- [main] c.s.Start : no info")]
     [InlineData("warn", "08:00:00.001 [error-handler-1] WARN  shop.Start - slow")]
     [InlineData("info", "[2026-01-31T08:00:00,001][INFO ][o.e.n.Node] an ERROR is ignored")]
