@@ -112,7 +112,8 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             screen.WriteLine();
             Field("Service", kind.Service);
             var project = kind.Entry?.Labels.GetValueOrDefault("project");
-            if (kind.Scope is not null) Field("Project", kind.Scope);
+            var isNamespace = kind.Entry?.Labels.GetValueOrDefault("namespace") == kind.Scope;
+            if (kind.Scope is not null) Field(isNamespace ? "Namespace" : "Project", kind.Scope);
             else if (project is not null) Field("Project", $"{project}, in the latest entry");
             if (kind.Tenant.Length > 0) Field("Tenant", kind.Tenant);
             var earlier = kind.PreviousCount > 0 ? $", and {Readable.Count(kind.PreviousCount)} earlier" : "";

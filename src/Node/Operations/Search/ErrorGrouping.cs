@@ -93,6 +93,9 @@ internal sealed class ErrorKind
     /// <summary>Of the first entry, on the node that counts.</summary>
     internal LabelSet? FirstStream { get; set; }
 
+    /// <inheritdoc cref="FirstStream"/>
+    internal string? FirstPod { get; set; }
+
     /// <summary>On the node that asks: the id of a silence that covers it.</summary>
     internal string? Silence { get; set; }
 
@@ -133,7 +136,8 @@ internal sealed class ErrorKind
 internal readonly record struct ErrorKey(string Tenant, string? Scope, string Id, bool IsRelated);
 
 /// <summary>The labels of an entry that say which deploys concern it. A missing one is "".</summary>
-internal sealed record ErrorOrigin(string Host, string Project, string Container);
+/// <param name="Pod">Null outside Kubernetes, and from a node before 0.9.0.</param>
+internal sealed record ErrorOrigin(string Host, string Project, string Container, string? Pod = null);
 
 /// <summary>The errors of one node.</summary>
 /// <param name="Unlisted">Entries of the period whose kinds were over a limit.</param>
@@ -205,8 +209,13 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (error.Identity.Base != kind.Base) kind.BaseId = null;
         if (isInPeriod && !isSampled) kind.Trend[(time - query.From) / GetStep(query.From, query.To)]++;
         if (error.Level > kind.Level) kind.Level = error.Level;
-        if (time < kind.First) kind.FirstStream = error.Stream;
-        kind.First = Math.Min(kind.First, time);
+        if (time < kind.First)
+        {
+            kind.First = time;
+            kind.FirstStream = error.Stream;
+            kind.FirstPod = PodLabels.GetPod(error.Stream, error.Metadata);
+        }
+
         kind.Last = Math.Max(kind.Last, time);
         if (time == kind.Last && StreamOrigin.FindFileOfJob(error.Stream) is { } file)
         {
@@ -233,7 +242,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             if (kind.FirstStream is null) continue;
             var origin = ServiceOrigin.Read(kind.Service, kind.FirstStream);
             kind.FirstOrigin = new ErrorOrigin(
-                StreamOrigin.GetHost(kind.FirstStream), origin.Project, origin.Container.TrimStart('/'));
+                StreamOrigin.GetHost(kind.FirstStream), origin.Project, origin.Container.TrimStart('/'),
+                origin.IsOfKubernetes ? kind.FirstPod : null);
         }
 
         var unlisted = _unlisted + _kinds.Values.Sum(kind => kind.Count) - listed.Sum(kind => kind.Count);
@@ -285,7 +295,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             Words = wording?.Format(), Marks = wording?.FormatMarks(),
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
             FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
-            FormerService = ServiceName.FindFormer(error.Stream),
+            FormerService = ServiceName.FindFormer(error.Stream, error.Metadata),
             Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),
         };
     }

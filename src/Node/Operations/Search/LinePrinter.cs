@@ -120,7 +120,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     private (string Name, string? Scope) Identify(LineAnswer line)
     {
         var stream = _labelSets.Of(line.Labels);
-        var name = ServiceName.FindUnit(stream)?.Value ?? line.Service;
+        var name = ServiceName.FindUnit(stream)?.Value ?? ServiceName.FindWorkload(stream) ?? line.Service;
         return (name, ServiceScope.Find(name, stream)?.Name);
     }
 

@@ -229,7 +229,8 @@ internal sealed class ErrorScan(
         _matcher.Level = entry.Level;
         if (!_matcher.IsMatch(stream.Labels, entry.Metadata, entry.Text)) return;
         entry.Identity = ErrorFingerprint.Identify(entry.Text, entry.Metadata);
-        entry.Service = stream.Service;
+        var workload = entry.Metadata.IsEmpty ? null : ServiceName.FindWorkload(stream.Labels, entry.Metadata);
+        entry.Service = workload ?? stream.Service;
         for (var i = 0; i < query.Filter.ExcludedKinds.Count; i++)
             if (HasId(entry, query.Filter.ExcludedKinds[i])) return;
         if (query.Filter.ErrorKind is not { } id || HasId(entry, id)) visit(entry);
@@ -238,7 +239,7 @@ internal sealed class ErrorScan(
     private bool HasId(ErrorEntry entry, ulong id)
     {
         if (HasId(entry, entry.Service, id)) return true;
-        var formerService = ServiceName.FindFormer(entry.Stream);
+        var formerService = ServiceName.FindFormer(entry.Stream, entry.Metadata);
         return formerService is not null && HasId(entry, formerService, id);
     }
 

@@ -194,8 +194,9 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             var former = ErrorFingerprint.OfFormerEntry(entry.Text, entry.Metadata);
             var sighting = Describe(open, counter, former != 0 || hasDetails ? former : identity.Base, entry.ReadAtMs);
             var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
+            var renamed = plan.GetRenamedService(entry.Metadata);
             var details = hasDetails
-                ? new KindDetails(identity) { FormerKind = formerKind, RenamedService = plan.RenamedService } : null;
+                ? new KindDetails(identity) { FormerKind = formerKind, RenamedService = renamed } : null;
             Found.Add(sighting with
             {
                 Key = sighting.Key with { Details = details },
@@ -254,14 +255,19 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         public string Service { get; } =
             FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
 
-        public string RenamedService { get; } = ServiceName.FindFormer(Stream) is null ? ""
-            : FaultText.Cut(ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
-
         public LineLevel? Level { get; } = LineLevels.OfStream(Stream);
 
         public OpenEntry? Last { get; set; }
 
         public bool Wants(LineLevel level) => (Levels & (1 << (int)level)) != 0;
+
+        /// <returns>"" if the service still has its name.</returns>
+        public string GetRenamedService(ReadOnlySpan<byte> metadata)
+        {
+            if (ServiceName.FindFormer(Stream, metadata) is null) return "";
+            var name = ServiceName.FindWorkload(Stream, metadata) ?? ServiceName.OfErrors(Stream);
+            return FaultText.Cut(name, CountLimits.LabelLengthMax);
+        }
     }
 
     private readonly ref struct EndedEntry(

@@ -33,7 +33,9 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         var isAccepted = (hasLabel && condition.AcceptsText(own))
             || (isService && condition.AcceptsText(ServiceName.Of(stream)))
             || (name == Service && ServiceName.FindUnit(stream) is { } unit && condition.AcceptsText(unit.Value))
-            || (name == Service && ServiceName.FindSwarmService(stream) is { } swarm && condition.AcceptsText(swarm));
+            || (name == Service && ServiceName.FindSwarmService(stream) is { } swarm && condition.AcceptsText(swarm))
+            || (name == Service && ServiceName.FindWorkload(stream) is { } workload && condition.AcceptsText(workload));
+        if (!isAccepted && name == Service && ServiceName.MayMixWorkloads(stream)) return null;
         // The label service_name can satisfy service.name, but does not hide a field of that name.
         return isAccepted || (_label == name && (hasLabel || isService)) ? isAccepted != isNegated : null;
     }
@@ -44,6 +46,12 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
 
     private bool Accepts(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
+        if (name == Service)
+        {
+            var pod = PodLabels.GetPod(metadata);
+            return !pod.IsEmpty && condition.Accepts(PodNames.GetWorkload(pod));
+        }
+
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
             if (IsNamed(pairs.Name)) return condition.Accepts(pairs.Value);
         using var uncoloured = PlainText.StripColours(line);

@@ -38,22 +38,41 @@ internal static partial class ServiceName
 
     /// <summary>The service that errors are grouped by: a journal's unit, if it has a lasting name. Scopes and
     /// some instances of templates have a new name each time, and would split one cause into many. So would the tasks
-    /// of a Swarm service.</summary>
+    /// of a Swarm service. For a pod, see <see cref="FindWorkload"/>.</summary>
     public static string OfErrors(LabelSet stream)
     {
         var unit = FindUnit(stream)?.Value ?? "";
         if (UnitNames.IsService(unit)) return unit;
-        return FindSwarmService(stream) ?? Of(stream);
+        return FindWorkload(stream) ?? FindSwarmService(stream) ?? Of(stream);
     }
 
-    /// <summary>Up to 0.8.0, all instances of templates were grouped under their job. Ids of errors, silences and the
-    /// memory of known errors can have that name.</summary>
+    /// <summary>Up to 0.8.0, all instances of templates were grouped under their job, and pods under their container.
+    /// Ids of errors, silences and the memory of known errors can have that name.</summary>
     /// <returns>Null if <see cref="OfErrors"/> has not changed for this stream.</returns>
-    public static string? FindFormer(LabelSet stream)
+    public static string? FindFormer(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
+        if (FindWorkload(stream, metadata) is { } workload) return workload == Of(stream) ? null : Of(stream);
         var unit = FindUnit(stream)?.Value ?? "";
         return unit.Contains('@') && UnitNames.IsService(unit) ? Of(stream) : null;
     }
+
+    /// <summary>Many workloads call their container <c>app</c>, and a sidecar is no service of its own.</summary>
+    /// <param name="metadata">Of a line, which can have the pod.</param>
+    /// <returns>Null unless the pod is known, and only its container names the stream.</returns>
+    public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
+    {
+        if (!IsNamedAfterPodContainer(stream)) return null;
+        var pod = PodLabels.GetPod(stream, metadata);
+        if (pod.Length == 0) return null;
+        // The kubelet appends the name of its node to that of a static pod.
+        var ofNode = $"-{StreamOrigin.GetHost(stream)}";
+        var isStatic = pod.Length > ofNode.Length && pod.EndsWith(ofNode, StringComparison.Ordinal);
+        return isStatic ? pod[..^ofNode.Length] : PodNames.GetWorkload(pod);
+    }
+
+    /// <summary>Whether <see cref="FindWorkload"/> depends on the metadata of each line.</summary>
+    public static bool MayMixWorkloads(LabelSet stream) =>
+        IsNamedAfterPodContainer(stream) && !stream.TryGet(PodLabels.Pod, out _);
 
     /// <returns>Null unless the stream is named after the container of a Swarm task.</returns>
     public static string? FindSwarmService(LabelSet stream)
@@ -64,6 +83,15 @@ internal static partial class ServiceName
 
     public static LabelSet AddTo(LabelSet stream, LabelSets labelSets) =>
         stream.TryGet(Name, out _) ? stream : labelSets.With(stream, Name, Of(stream));
+
+    private static bool IsNamedAfterPodContainer(LabelSet stream)
+    {
+        if (PodLabels.FindNamespace(stream) is null) return false;
+        // A store and k8s-monitoring copy the container's name to the first source, service_name.
+        foreach (var source in Sources.AsSpan(1))
+            if (stream.TryGet(source, out var name)) return source == "container" && name == Of(stream);
+        return false;
+    }
 
     /// <summary>SERVICE.SLOT.TASK, or SERVICE.NODE.TASK for a global service. An id has 25 digits of base 36.</summary>
     [GeneratedRegex(@"^(.+)\.(?:[0-9]+|[0-9a-z]{25})\.[0-9a-z]{25}$")]

@@ -3,16 +3,28 @@ using Weir.Protocol.Batches;
 namespace Weir.Routing.Expressions.Filters;
 
 /// <summary>The labels of a stream that tell services of the same name apart. A missing one is "".</summary>
-/// <param name="ProjectLabel">The name of the label that has the project.</param>
+/// <param name="ProjectLabel">The name of the label that has the Compose project or the namespace.</param>
 internal readonly record struct ServiceOrigin(string Name, string Project, string ProjectLabel, string Container)
 {
     public static IReadOnlyList<string> ProjectLabels { get; } =
         ["compose_project", "com_docker_compose_project", "project"];
 
+    /// <summary>From <see cref="PodNames.GetGroup"/>.</summary>
+    public string PodGroup { get; init; } = "";
+
+    public bool IsOfKubernetes => ProjectLabel == PodLabels.Namespace;
+
     /// <param name="name">From <see cref="ServiceName.OfErrors"/>.</param>
-    public static ServiceOrigin Read(string name, LabelSet stream)
+    /// <param name="metadata">Of a line, which can have the pod.</param>
+    public static ServiceOrigin Read(string name, LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
         var container = stream.TryGet("container", out var value) ? value : "";
+        if (PodLabels.FindNamespace(stream) is { } space)
+        {
+            var group = PodNames.GetGroup(PodLabels.GetPod(stream, metadata));
+            return new(name, space, PodLabels.Namespace, container) { PodGroup = group };
+        }
+
         for (var i = 0; i < ProjectLabels.Count; i++)
         {
             var label = ProjectLabels[i];

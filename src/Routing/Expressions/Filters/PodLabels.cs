@@ -1,0 +1,44 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>Reads the labels that Helm charts give to the lines of pods.</summary>
+internal static partial class PodLabels
+{
+    public const string Namespace = "namespace";
+    public const string Pod = "pod";
+
+    /// <returns>Null unless the lines are those of a pod. Kubernetes events have a namespace too.</returns>
+    public static string? FindNamespace(LabelSet stream)
+    {
+        if (!stream.TryGet(Namespace, out var space)) return null;
+        if (stream.TryGet(Pod, out _)) return space;
+        // A Docker host can have a fixed label of that name. service_namespace is from k8s-monitoring.
+        for (var i = 0; i < ServiceOrigin.ProjectLabels.Count; i++)
+        {
+            if (stream.TryGet(ServiceOrigin.ProjectLabels[i], out _) && !stream.TryGet("service_namespace", out _))
+                return null;
+        }
+
+        return stream.TryGet("container", out var container) && !DockerName().IsMatch(container) ? space : null;
+    }
+
+    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
+    /// <returns>"" if neither has the pod.</returns>
+    public static string GetPod(LabelSet stream, ReadOnlySpan<byte> metadata) =>
+        stream.TryGet(Pod, out var pod) ? pod : Encoding.UTF8.GetString(GetPod(metadata));
+
+    public static ReadOnlySpan<byte> GetPod(ReadOnlySpan<byte> metadata)
+    {
+        for (var pairs = new MetadataReader(metadata); pairs.Read();)
+            if (pairs.Name.SequenceEqual("pod"u8)) return pairs.Value;
+        return [];
+    }
+
+    /// <summary>Kubernetes allows none of these signs, and Compose writes PROJECT-SERVICE-NUMBER.</summary>
+    [GeneratedRegex("[/_.]|-.+-[0-9]+$")]
+    private static partial Regex DockerName();
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>Relates pods to workloads by the names that Kubernetes generates, which needs no API and works for pods
+/// that are gone. It is pure.</summary>
+/// <remarks>A <i>group</i> stands for pods that come and go, as in <c>cart-*</c>, or is the name of one pod that lasts,
+/// such as <c>db-0</c>. Lines are counted by group, so that rollouts and CronJobs add no counters.</remarks>
+internal static partial class PodNames
+{
+    private const string AnySuffix = "-*";
+
+    /// <summary>Kubernetes leaves vowels out of generated text, which tells it from a word such as <c>redis</c>.
+    /// </summary>
+    private const string Letter = "[^-.aeiouy]";
+
+    private const string Random = Letter + "{5}";
+
+    /// <summary>With the hash of a ReplicaSet or the time of a CronJob's run, or without; or a long number.</summary>
+    private const string Generated = "-(" + Letter + "{6,10}-[^-]{5}|" + Random + "|[0-9]{6,})";
+
+    private const string Ordinal = "-[0-9]{1,4}";
+
+    /// <summary>Kubernetes cuts a prefix to this length, even within the hash, and adds five letters.</summary>
+    private const int PrefixLengthMax = 58;
+
+    private const int RandomLength = 5;
+    private const int HashLengthMax = 10;
+    private const int NameLengthMax = 253;
+
+    /// <returns>The pod's own name if no controller seems to have named it.</returns>
+    public static string GetWorkload(string pod) => pod[..MeasureWorkload(pod)];
+
+    /// <summary>Allocates nothing.</summary>
+    public static ReadOnlySpan<byte> GetWorkload(ReadOnlySpan<byte> pod)
+    {
+        if (pod.Length > NameLengthMax) return pod;
+        Span<char> name = stackalloc char[pod.Length];
+        Encoding.Latin1.GetChars(pod, name);
+        return pod[..MeasureWorkload(name)];
+    }
+
+    public static string GetGroup(string pod) => FindGenerated(pod) is { } start ? pod[..start] + AnySuffix : pod;
+
+    public static string GetWorkloadOfGroup(string group) =>
+        IsGenerated(group) ? group[..^AnySuffix.Length] : GetWorkload(group);
+
+    /// <summary>Also recognizes a workload whose name is too long to fit into those of its pods.</summary>
+    public static bool IsOfWorkload(string pod, string workload) => GetWorkload(pod) == workload
+        || (workload.Length >= PrefixLengthMax && pod.AsSpan().StartsWith(workload.AsSpan(0, PrefixLengthMax)));
+
+    /// <returns>A search filter for the lines of the workload's pods, whether <c>pod</c> is a label or metadata.
+    /// </returns>
+    public static string CreateFilter(string space, string workload) =>
+        $"namespace={LogFilter.Quote(space)} pod=~{LogFilter.Quote(CreatePattern(workload, []))}";
+
+    /// <param name="groups">Of its pods, as far as they are known.</param>
+    /// <returns>A regular expression for the whole names of the workload's pods.</returns>
+    public static string CreatePattern(string workload, IReadOnlyCollection<string> groups)
+    {
+        var name = Regex.Escape(workload);
+        if (groups.Count == 0) return $"{CreateGeneratedPattern(workload)}|{name}({Ordinal})?";
+        var pattern = string.Join('|', groups.Select(CreateAlternative).Distinct().Order(StringComparer.Ordinal));
+        // Static pods have one name for each node.
+        return pattern.Length <= LogFilter.LengthMax / 2 ? pattern : $"{name}(-.+)?";
+
+        string CreateAlternative(string group)
+        {
+            if (IsGenerated(group)) return CreateGeneratedPattern(GetWorkloadOfGroup(group));
+            return group != workload && GetWorkload(group) == workload ? name + Ordinal : Regex.Escape(group);
+        }
+    }
+
+    private static bool IsGenerated(string group) => group.EndsWith(AnySuffix, StringComparison.Ordinal);
+
+    private static string CreateGeneratedPattern(string workload)
+    {
+        var room = PrefixLengthMax - workload.Length - 1;
+        if (room < 0) return Regex.Escape(workload[..PrefixLengthMax]) + Random;
+        var name = Regex.Escape(workload);
+        return room > HashLengthMax ? name + Generated : $"{name}({Generated}|-[0-9bcdf]{{{room}}}{Random})";
+    }
+
+    private static int MeasureWorkload(ReadOnlySpan<char> pod) =>
+        FindGenerated(pod) ?? FindSuffix(OrdinalSuffix(), pod) ?? pod.Length;
+
+    private static int? FindGenerated(ReadOnlySpan<char> pod) => FindSuffix(GeneratedSuffix(), pod)
+        ?? (pod.Length == PrefixLengthMax + RandomLength ? FindSuffix(CutSuffix(), pod) : null);
+
+    private static int? FindSuffix(Regex suffix, ReadOnlySpan<char> pod)
+    {
+        var matches = suffix.EnumerateMatches(pod);
+        return matches.MoveNext() && matches.Current.Index > 0 ? matches.Current.Index : null;
+    }
+
+    [GeneratedRegex(Generated + "$", RegexOptions.ExplicitCapture)]
+    private static partial Regex GeneratedSuffix();
+
+    [GeneratedRegex("(?:-[0-9bcdf]{1,10})?" + Random + "$")]
+    private static partial Regex CutSuffix();
+
+    [GeneratedRegex(Ordinal + "$")]
+    private static partial Regex OrdinalSuffix();
+}

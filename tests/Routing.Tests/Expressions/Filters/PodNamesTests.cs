@@ -1,0 +1,70 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Routing.Tests.Expressions.Filters;
+
+public sealed class PodNamesTests
+{
+    [Theory]
+    [InlineData("cart-6d4cf56db6-x7k2p", "cart")]
+    [InlineData("cart-x7k2p", "cart")]
+    [InlineData("cart-29979360-x7k2p", "cart")]
+    [InlineData("cart-12", "cart")]
+    [InlineData("cart", "cart")]
+    [InlineData("cart-api-6d4cf56db6-x7k2p", "cart-api")]
+    [InlineData("cart-bff-x7k2p", "cart-bff")]
+    [InlineData("cart-exporter-x7k2p", "cart-exporter")]
+    [InlineData("cart-2-6d4cf56db6-x7k2p", "cart-2")]
+    [InlineData("cart-db-0", "cart-db")]
+    [InlineData("cart-redis", "cart-redis")]
+    [InlineData("c.rt-0", "c.rt")]
+    public void A_pod_belongs_to_one_workload_and_only_that_filter_selects_it(string pod, string workload)
+    {
+        Assert.Equal(workload, PodNames.GetWorkload(pod));
+        Assert.Equal(workload, PodNames.GetWorkloadOfGroup(PodNames.GetGroup(pod)));
+        foreach (var other in (string[])[workload, "cart", "cart-api", "c.rt"])
+            Assert.Equal(other == workload, Selects(PodNames.CreateFilter("shop", other), $"namespace=shop pod={pod}"));
+        Assert.False(Selects(PodNames.CreateFilter("blog", workload), $"namespace=shop pod={pod}"));
+    }
+
+    [Fact]
+    public void A_long_name_is_found_wherever_Kubernetes_cuts_it()
+    {
+        for (var length = 46; length <= 63; length++)
+        {
+            var workload = new string('a', length);
+            var pod = $"{workload}-6d4cf56db6-"[..58] + "x7k2p";
+
+            Assert.True(PodNames.IsOfWorkload(pod, workload), pod);
+            Assert.True(Selects(PodNames.CreateFilter("shop", workload), $"namespace=shop pod={pod}"), pod);
+        }
+    }
+
+    [Theory]
+    [InlineData("namespace=shop pod=cart-0 container=app", "shop/cart", "app")]
+    [InlineData("namespace=shop pod=cart-0 container=app service_name=app project=p", "shop/cart", "app")]
+    [InlineData("namespace=shop pod=cart-0 container=cart", "shop/cart", null)]
+    [InlineData("namespace=shop pod=cart-0 container=app app=store", "shop/store", null)]
+    [InlineData("namespace=shop pod=cart-0 container=app service_name=store", "shop/store", null)]
+    [InlineData("namespace=shop container=app service_name=cart", "shop/cart", null)]
+    [InlineData("namespace=kube-system pod=etcd-node-1 container=etcd node=node-1", "kube-system/etcd", null)]
+    [InlineData("namespace=shop job=kubernetes-events", "/kubernetes-events", null)]
+    [InlineData("namespace=prod project=shop service=db container=db", "shop/db", null)]
+    [InlineData("namespace=prod service=db container=shop-db-1", "/db", null)]
+    [InlineData("pod=cart-0 container=app", "/app", null)]
+    public void The_pod_names_a_service_in_the_place_of_its_container(string labels, string row, string? former)
+    {
+        var stream = Parse(labels);
+
+        var origin = ServiceOrigin.Read(ServiceName.OfErrors(stream), stream);
+
+        Assert.Equal((row, former), ($"{origin.Project}/{origin.Name}", ServiceName.FindFormer(stream)));
+        Assert.True(Selects($"service={origin.Name} service={former ?? origin.Name}", labels));
+        Assert.False(Selects("service=other", labels));
+    }
+
+    private static bool Selects(string filter, string labels) => LogFilter.Parse(filter).MatchesLabels(Parse(labels));
+
+    private static LabelSet Parse(string labels) => new LabelSets().Of(
+        labels.Split(' ').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]));
+}
