@@ -3,7 +3,7 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Services;
 
-/// <summary>Gives each service its crashes, restarts and failed one-off runs. It is pure.</summary>
+/// <summary>Gives each service its crashes, restarts, warnings and failed one-off runs. It is pure.</summary>
 internal static class EventRows
 {
     /// <summary>Of one service.</summary>
@@ -39,9 +39,12 @@ internal static class EventRows
             ServiceEventKind.OutOfMemory => "out_of_memory",
             ServiceEventKind.Restart => "restart",
             ServiceEventKind.FailedRun => "failed_run",
+            ServiceEventKind.Warning => EventRow.Warning,
             _ => null,
         };
         if (kind is null || known.At <= 0 || known.At >= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) return null;
-        return new EventRow(kind, known.At, host, known.Instance, known.ExitCode);
+        var row = new EventRow(kind, known.At, host, known.Instance, known.ExitCode);
+        if (known.Kind != ServiceEventKind.Warning) return row;
+        return row with { Reason = known.Reason, Message = known.Message, Count = known.Count };
     }
 }

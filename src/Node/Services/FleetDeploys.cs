@@ -18,8 +18,12 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
 {
     /// <summary>Lines can be named after the service or after its container.</summary>
     private readonly ILookup<string, (string Host, Deploy Deploy)> _byName = deploys
+        .Where(known => !known.Deploy.IsRollout)
         .SelectMany(known => new[] { known.Deploy.Service, known.Deploy.Container }, (known, name) => (known, name))
         .ToLookup(named => named.name, named => named.known);
+
+    private readonly ILookup<string, Deploy> _rolloutsByNamespace =
+        deploys.Select(known => known.Deploy).Where(deploy => deploy.IsRollout).ToLookup(deploy => deploy.Project);
 
     /// <summary>Deploys are only context, so a node that does not answer is left out.</summary>
     /// <param name="from">Milliseconds since the epoch.</param>
@@ -48,7 +52,8 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
             .Where(known => known.Host == origin.Host || !nodeNames.Contains(origin.Host))
             .Where(known => IsOfContainer(known) || IsOfProject(known.Deploy)).Select(known => known.Deploy);
         var seenAt = kind.First / UnixNanoseconds.PerMillisecond;
-        var deploy = Deploys.FindBeforeError(own, seenAt, origin.Container);
+        var deploy = string.IsNullOrEmpty(origin.Pod) ? Deploys.FindBeforeError(own, seenAt, origin.Container)
+            : FindRollout(origin.Project, origin.Pod, seenAt);
         if (deploy is null || kind.IsOld || readFrom / UnixNanoseconds.PerMillisecond >= deploy.At) return null;
         return Deploys.DescribeOnset(deploy, seenAt);
 
@@ -58,6 +63,10 @@ internal sealed class FleetDeploys(ICollection<(string Host, Deploy Deploy)> dep
         bool IsOfProject(Deploy other) =>
             origin.Project.Length > 0 ? other.Project == origin.Project : !other.HasNamesake;
     }
+
+    /// <summary>The pod tells the workload, whatever the lines are called and whichever node has read them.</summary>
+    private Deploy? FindRollout(string space, string pod, long seenAt) => Deploys.FindBeforeError(
+        _rolloutsByNamespace[space].Where(rollout => rollout.FirstPods.ContainsKey(pod)), seenAt, pod);
 
     private static async Task<IList<Deploy>> AskAsync(
         Participation cluster, Member node, long from, CancellationToken late)

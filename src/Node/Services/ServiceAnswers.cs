@@ -18,6 +18,8 @@ internal sealed record ServiceList(
 /// <param name="UncheckedHosts">The nodes on which it has not answered.</param>
 internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<string> UncheckedHosts)
 {
+    public const string Kubernetes = "kubernetes";
+
     public static string GetName(PlatformKind kind) => kind.ToString().ToLowerInvariant();
 }
 
@@ -29,6 +31,14 @@ internal sealed record ServiceRow(string Name)
 
     /// <summary>Its name, or PROJECT/NAME if another project has that name too.</summary>
     public string? Id { get; init; }
+
+    /// <summary><c>kubernetes</c> if its project is a namespace; otherwise null.</summary>
+    public string? Platform { get; init; }
+
+    /// <summary>Null unless a node watches its workload, and that has replicas.</summary>
+    public long? WantedReplicas { get; init; }
+
+    public long? ReadyReplicas { get; init; }
 
     /// <summary>The terms of a search for its lines.</summary>
     public IReadOnlyList<string>? Filter { get; init; }
@@ -91,7 +101,12 @@ internal sealed record ServiceRow(string Name)
 
     public IReadOnlyList<ContainerRow>? Containers { get; init; }
 
+    internal bool IsOfKubernetes => Platform == PlatformRow.Kubernetes;
+
     public string GetId() => Id ?? Name;
+
+    /// <summary>Its name in a sentence. A workload always has its namespace.</summary>
+    public string GetTitle() => IsOfKubernetes ? $"{Project}/{Name}" : GetId();
 }
 
 /// <summary>A deploy on one host, or a rollout over several.</summary>
@@ -101,15 +116,29 @@ internal sealed record DeployRow(
     long FirstMs, long LastMs, string FromImage, string ToImage, string Change, int HostCount,
     IReadOnlyList<string> Hosts);
 
-/// <param name="Kind">crash, out_of_memory, restart or failed_run.</param>
+/// <param name="Kind">crash, out_of_memory, restart, failed_run or warning.</param>
 /// <param name="AtMs">Since the epoch.</param>
-internal sealed record EventRow(string Kind, long AtMs, string Host, string Instance, string ExitCode);
+internal sealed record EventRow(string Kind, long AtMs, string Host, string Instance, string ExitCode)
+{
+    /// <summary>A Kubernetes event. Only this kind has a reason, a message and a count.</summary>
+    public const string Warning = "warning";
 
-/// <summary>A finding of the host checks about containers.</summary>
+    public string? Reason { get; init; }
+
+    public string? Message { get; init; }
+
+    public int? Count { get; init; }
+}
+
+/// <summary>A finding of the host checks about a service.</summary>
 /// <param name="Service">By the labels of the engine, which the lines need not share.</param>
 internal sealed record ServiceFinding(
     string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example,
-    IReadOnlyList<string>? Commands = null, string? Severity = null);
+    IReadOnlyList<string>? Commands = null, string? Severity = null)
+{
+    /// <summary>Its project is a namespace, and it has no host.</summary>
+    internal bool IsOfWorkload => FindingKind.IsOfWorkload(FindingKind.Find(Check, isCritical: true)?.Check);
+}
 
 /// <param name="ExitCode">Of its last exit; "" if that is unknown, as for the reason.</param>
 /// <param name="CpuSeconds">Since its start.</param>
@@ -135,6 +164,19 @@ internal sealed record ContainerRow(
 
     /// <summary>Set if it has exited, and Weir has no recent lines of it.</summary>
     public string? LogsCommand { get; init; }
+
+    /// <summary>Such as <c>Deployment</c>, if the row stands for a whole workload. Its pods are further, optional
+    /// rows, whose host is their Kubernetes node.</summary>
+    public string? WorkloadKind { get; init; }
+
+    public int? ReadyReplicas { get; init; }
+
+    public int? WantedReplicas { get; init; }
+
+    /// <summary>A check judges it only if it is named, as for a unit or a Job.</summary>
+    public bool IsJudgedByName { get; init; }
+
+    internal bool IsPod => Platform == PlatformRow.Kubernetes && WorkloadKind is null;
 
     public ServiceVerdict Judge() => ServiceJudge.Judge(Condition);
 }

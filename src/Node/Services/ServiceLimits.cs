@@ -5,8 +5,11 @@ namespace Weir.Node.Services;
 /// <summary>The periods and sizes of the list of services.</summary>
 internal static class ServiceLimits
 {
-    /// <summary>On one node: at most about 2 MB.</summary>
-    public const int ServicesMax = 2000;
+    /// <summary>On one node: at most about 5 MB.</summary>
+    public const int ServicesMax = 5000;
+
+    /// <summary>In the answer of one node, about 4 MB. A store has one for each pod of a StatefulSet.</summary>
+    public const int PartsMax = 15_000;
 
     /// <summary>The container labels of one node.</summary>
     public const int ContainersMax = 2000;

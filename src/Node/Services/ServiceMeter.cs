@@ -112,10 +112,11 @@ internal sealed class ServiceMeter(TimeProvider time)
             return
             [
                 .. from known in Select(isWanted, now)
-                   group known by (Project: getProject(known.Key.Origin), known.Key.Origin.Name) into service
+                   let origin = known.Key.Origin
+                   group known by new PartKey(getProject(origin), origin.Name, origin.PodGroup) into service
                    // A line that goes to several destinations was written once.
                    select service.GroupBy(known => known.Key.Destination, known => known.Value)
-                       .Select(volumes => Describe(service.Key.Project, service.Key.Name, [.. volumes], now))
+                       .Select(volumes => Describe(service.Key, [.. volumes], now))
                        .OrderByDescending(part => part.Lines.Sum())
                        .ThenBy(part => part.HasLastLineAgeMs ? part.LastLineAgeMs : long.MaxValue).First(),
             ];
@@ -126,11 +127,11 @@ internal sealed class ServiceMeter(TimeProvider time)
         _volumes.Where(known =>
             now - known.Value.SeenAt < ServiceLimits.ListedFor && isWanted(known.Key.Destination, known.Key.Tenant));
 
-    private ServicePart Describe(string project, string name, List<Volume> volumes, TimeSpan now)
+    private ServicePart Describe(PartKey key, List<Volume> volumes, TimeSpan now)
     {
-        var part = new ServicePart
+        var part = new ServicePart(key.CreatePart())
         {
-            Project = project, Name = name, IsRead = true,
+            IsRead = true,
             LinesPerMinute = volumes.Sum(volume => volume.Lines.ReadRate(now, RateBuckets)) * TimeSpan.SecondsPerMinute,
             BytesPerDay = volumes.Sum(volume => volume.Bytes.ReadRate(now)) * TimeSpan.SecondsPerDay,
             Lines = { ServiceRows.AddUp(volumes.Select(volume => volume.Lines.Read(now))) },

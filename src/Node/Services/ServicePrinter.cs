@@ -18,10 +18,21 @@ internal sealed class ServicePrinter(Screen screen)
     public static string DescribePlatforms(IReadOnlyList<PlatformRow> platforms)
     {
         var seen = platforms.Where(platform => platform.CheckedCount > 0)
-            .Select(platform => $"{platform.Name} on {Amount.Of(platform.CheckedCount, "node")}");
+            .Select(platform => platform.Name == PlatformRow.Kubernetes ? platform.Name // one node sees the cluster
+                : $"{platform.Name} on {Amount.Of(platform.CheckedCount, "node")}");
         var unseen = platforms.Where(platform => platform.UncheckedHosts.Count > 0).Select(platform =>
             $" Not checked: {platform.Name} on {PathGroups.Abbreviate([.. platform.UncheckedHosts])}.");
         return $"Platforms checked: {string.Join(", ", seen.DefaultIfEmpty("none"))}.{string.Concat(unseen)}";
+    }
+
+    /// <returns>"" if no exit is known.</returns>
+    public static string DescribeExit(ContainerRow container)
+    {
+        List<string> exit = [];
+        if (container.ExitReason.Length > 0) exit.Add(container.ExitReason.Replace('_', ' '));
+        if (container.ExitCode.Length > 0) exit.Add($"code {container.ExitCode}");
+        if (container.ExitAgeSeconds is not null) exit.Add($"{FormatAge(container.ExitAgeSeconds)} ago");
+        return string.Join(", ", exit);
     }
 
     public void PrintNames(IEnumerable<ServiceRow> services)
@@ -74,18 +85,21 @@ internal sealed class ServicePrinter(Screen screen)
         screen.WriteLine();
         foreach (var service in troubled)
         {
-            var command = screen.Suggest("weir services", service.GetId());
+            var command = screen.Suggest("weir services", service.GetTitle());
             screen.WriteWrapped($"{DescribeState(service)} See {command}.", Tone.Bad);
         }
     }
 
     private void PrintDetails(ServiceRow service)
     {
-        screen.WriteWrapped(DescribeState(service), service.Trouble.Length > 0 ? Tone.Bad : Tone.Heading);
+        // The finding of a workload begins with the same words as its state.
+        var hasHeading = !service.Findings.Any(finding => finding.IsOfWorkload);
+        var tone = service.Trouble.Length > 0 ? Tone.Bad : Tone.Heading;
+        if (hasHeading) screen.WriteWrapped(DescribeState(service), tone);
         PrintFailedRun(service.FailedRun);
-        foreach (var finding in service.Findings)
+        foreach (var (i, finding) in service.Findings.Index())
         {
-            screen.WriteLine();
+            if (hasHeading || i > 0) screen.WriteLine();
             screen.WriteWrapped(finding.Summary, Tone.Bad);
             var remedy = screen.CompleteRemedy(finding.Remedy, finding.Commands);
             FiringAlerts.PrintAdvice(finding.Check, finding.Example, remedy, screen);
@@ -96,8 +110,12 @@ internal sealed class ServicePrinter(Screen screen)
         var hosts = service.ByHost ?? [];
         var total = service with { Id = hosts.Count == 1 ? hosts[0].Name : "(all)" };
         PrintTable("host", hosts.Count == 1 ? [total] : [.. hosts, total]);
-        foreach (var container in service.Containers ?? []) Print(container);
+        var instances = service.Containers ?? [];
+        foreach (var container in instances.Where(instance => !instance.IsPod)) Print(container);
+        var workload = new WorkloadPrinter(screen);
+        workload.PrintPods([.. instances.Where(instance => instance.IsPod)]);
         PrintDeploys(service);
+        workload.PrintWarnings(service.Events ?? []);
         var hasLines = service.LinesPerMinute is not null || service.Errors is not null;
         if (!hasLines && service.Containers?.Any(container => container.LogsCommand is not null) == true) return;
         var filter = service.Filter ?? [FilterHints.CreateArgument("service", service.Name)];
@@ -107,21 +125,27 @@ internal sealed class ServicePrinter(Screen screen)
 
     private static string DescribeState(ServiceRow service) => TroubleWords.Parse(service.Trouble) switch
     {
-        ServiceTrouble.Down when service.RunningCount > 0 => $"{service.GetId()} is partly down.",
-        ServiceTrouble.Failed => $"{service.GetId()} has failed.",
-        ServiceTrouble.Crashing => $"{service.GetId()} keeps crashing.",
-        ServiceTrouble.Crashed when UnitNames.IsService(service.Name) => $"{service.GetId()} has crashed.",
-        ServiceTrouble.Crashed => $"A container of {service.GetId()} has crashed.",
-        ServiceTrouble.Ended => $"A container of {service.GetId()} has ended by itself.",
-        ServiceTrouble.OutOfMemory => $"{service.GetId()} has run out of memory.",
-        ServiceTrouble.NotBack => $"{service.GetId()} has not come back.",
-        ServiceTrouble.FailedToStart => $"A container of {service.GetId()} failed to start.",
-        ServiceTrouble.None => $"{service.GetId()}: {FormatState(service)}",
-        _ => $"{service.GetId()} is {service.Trouble}.",
+        ServiceTrouble.Down when (service.ReadyReplicas ?? service.RunningCount) > 0 =>
+            $"{service.GetTitle()} is partly down.",
+        ServiceTrouble.Failed => $"{service.GetTitle()} has failed.",
+        ServiceTrouble.Crashing => $"{service.GetTitle()} keeps crashing.",
+        ServiceTrouble.Crashed when UnitNames.IsService(service.Name) => $"{service.GetTitle()} has crashed.",
+        ServiceTrouble.Crashed when service.IsOfKubernetes => $"A pod of {service.GetTitle()} has crashed.",
+        ServiceTrouble.Crashed => $"A container of {service.GetTitle()} has crashed.",
+        ServiceTrouble.Ended => $"A container of {service.GetTitle()} has ended by itself.",
+        ServiceTrouble.OutOfMemory => $"{service.GetTitle()} has run out of memory.",
+        ServiceTrouble.NotBack => $"{service.GetTitle()} has not come back.",
+        ServiceTrouble.FailedToStart => $"A container of {service.GetTitle()} failed to start.",
+        ServiceTrouble.None => $"{service.GetTitle()}: {FormatState(service)}",
+        _ => $"{service.GetTitle()} is {service.Trouble}.",
     };
 
-    private static string FormatState(ServiceRow row) => row.RunningCount > 0 && row.RunningCount < row.ContainerCount
-        ? $"{row.State} {row.RunningCount}/{row.ContainerCount}" : row.State;
+    private static string FormatState(ServiceRow row)
+    {
+        if (row.WantedReplicas > 0) return $"{row.ReadyReplicas}/{row.WantedReplicas} ready";
+        var isPartial = row.RunningCount > 0 && row.RunningCount < row.ContainerCount;
+        return isPartial ? $"{row.State} {row.RunningCount}/{row.ContainerCount}" : row.State;
+    }
 
     private static string FormatNumber(double? number, bool hasMore = false) => number is not { } known
         ? Readable.Unknown
@@ -146,9 +170,10 @@ internal sealed class ServicePrinter(Screen screen)
             && (subject == "host" || rows.SelectMany(row => row.Hosts).Distinct().Count() == 1);
         // Scripts rely on the piped columns, so there the name has the project if it needs it.
         var showsProjects = isTerminal && subject != "host" && rows.Any(row => row.Project?.Length > 0);
+        var scope = rows.All(row => row.IsOfKubernetes || string.IsNullOrEmpty(row.Project)) ? "namespace" : "project";
         Column[] columns =
         [
-            new("project") { Wanted = 10 }, new(subject) { Wanted = 14 }, new("state") { IsWhole = true }, "hosts",
+            new(scope) { Wanted = 10 }, new(subject) { Wanted = 14 }, new("state") { IsWhole = true }, "hosts",
             "lines/min", new("bytes/day") { LeftOut = 1 }, "errors/h", new("backlog") { IsWhole = true }, "last line",
             "trouble",
         ];
@@ -198,7 +223,8 @@ internal sealed class ServicePrinter(Screen screen)
         {
             var hosts = deploy.HostCount == 1 ? deploy.Hosts[0] : Amount.Of(deploy.HostCount, "host");
             var time = DateTimeOffset.FromUnixTimeMilliseconds(deploy.FirstMs);
-            screen.WriteWrapped($"{deploy.Change} on {hosts}", prefix: $"  {time:u}  ");
+            var text = service.IsOfKubernetes ? deploy.Change : $"{deploy.Change} on {hosts}";
+            screen.WriteWrapped(text, prefix: $"  {time:u}  ");
         }
     }
 
@@ -210,15 +236,14 @@ internal sealed class ServicePrinter(Screen screen)
         if (container.UptimeSeconds is not null) state += $", up {FormatAge(container.UptimeSeconds)}";
         if (container.Restarts is { } restarts) state += $", {Amount.Of(restarts, "restart")}";
         screen.WriteLine();
-        screen.WriteWrapped($"{container.Name} on {container.Host}: {state}", isTroubled ? Tone.Bad : Tone.Heading);
+        var place = container.WorkloadKind is null ? $" on {container.Host}" : "";
+        screen.WriteWrapped($"{container.Name}{place}: {state}", isTroubled ? Tone.Bad : Tone.Heading);
         if (container.Image.Length > 0) screen.WriteWrapped(container.Image, prefix: "  Image:     ");
-        List<string> exit = [];
-        if (container.ExitReason.Length > 0) exit.Add(container.ExitReason.Replace('_', ' '));
-        if (container.ExitCode.Length > 0) exit.Add($"code {container.ExitCode}");
-        if (container.ExitAgeSeconds is not null) exit.Add($"{FormatAge(container.ExitAgeSeconds)} ago");
-        if (exit.Count > 0) screen.WriteWrapped(string.Join(", ", exit), prefix: "  Last exit: ");
+        var exit = DescribeExit(container);
+        if (exit.Length > 0) screen.WriteWrapped(exit, prefix: "  Last exit: ");
         var cause = container.Cause ?? container.StartError;
-        if (cause?.Length > 0) screen.WriteWrapped(cause, prefix: "  Error:     ");
+        var label = container.WorkloadKind is null ? "  Error:     " : "  Cause:     ";
+        if (cause?.Length > 0) screen.WriteWrapped(cause, prefix: label);
         var remedy = container.Remedy ?? "";
         if (remedy.Length == 0 && TroubleWords.Parse(container.Trouble) == ServiceTrouble.NotBack)
             remedy = $"Run `docker start {ShellWord.Quote(container.Name)}`, or remove the container.";

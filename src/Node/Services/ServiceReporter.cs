@@ -38,19 +38,23 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     {
         var wanted = request.ListServices;
         if (wanted.HasDeploysFrom)
-            return new("", new ServiceReport { Deploys = { ListDeploys(wanted.DeploysFrom) } }.ToByteArray());
+        {
+            var deploys = ListDeploys(wanted.DeploysFrom).Take(ServiceLimits.DeploysMax);
+            return new("", new ServiceReport { Deploys = { deploys } }.ToByteArray());
+        }
+
         if (!_hasEarlierStreams) await AddEarlierStreamsAsync(cancel);
         var report = new ServiceReport { HasProjects = true };
         var destinations = delivery.Destinations.ToDictionary(known => known.Id, known => known.Settings);
         var stored = _scans.ListStored().FindAll(service => IsWanted(wanted, service.Tenant));
         List<ServiceOrigin> origins = [.. stored.Select(service => service.Origin), .. _meter.ListOrigins(IsOfTenant)];
-        var index = new ServiceIndex(origins);
+        var index = new ServiceIndex(origins.FindAll(origin => !origin.IsOfKubernetes));
         var listing = ListInstancesAsync(index, wanted, report);
         await Task.WhenAll(listing, wanted.OnlyNames ? Task.CompletedTask : _scans.RefreshAsync());
-        var containers = await listing;
+        var instances = await listing;
+        var containers = SelectContainers(instances, index, wanted);
         index.AddContainers(containers);
-        List<ServiceEvent> events =
-            wanted.Tenants.Count > 0 ? [] : [.. ListPlatforms().SelectMany(platform => platform.ListEvents())];
+        var events = wanted.Tenants.Count > 0 ? [] : ListEvents(kind => kind != PlatformKind.Kubernetes);
         index.AddRuns(events);
 
         var parts = new Parts(index, _meter.Read(IsOfTenant, index.GetProject));
@@ -64,15 +68,16 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
         if (!wanted.OnlyNames)
         {
-            AddErrors(parts, stored);
+            AddErrors(parts, stored, wanted);
             AddBacklogs(parts, wanted);
             report.HasMoreErrors = !_scans.Errors.IsComplete;
             report.HasMoreBacklog = !_scans.Backlog.IsComplete;
         }
 
-        var selected = ServiceSelection.SelectCandidates(wanted.Name, parts.All);
-        report.Services.Add(selected.OrderByDescending(part => part.Containers.Count).Take(ServiceLimits.ServicesMax));
-        if (_meter.IsIncomplete || selected.Count > ServiceLimits.ServicesMax)
+        var workloads = ListWorkloads(instances, wanted);
+        var selected = ServiceSelection.SelectCandidates(wanted.Name, [.. parts.All, .. workloads]);
+        report.Services.Add(selected.OrderByDescending(part => part.Containers.Count).Take(ServiceLimits.PartsMax));
+        if (_meter.IsIncomplete || selected.Count > ServiceLimits.PartsMax)
             report.Gaps.Add($"has more than {ServiceLimits.ServicesMax} services, and lists only some");
         return new NodeAnswer("", report.ToByteArray());
 
@@ -89,7 +94,24 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     private IEnumerable<Deploy> ListDeploys(long from) => ListPlatforms().SelectMany(source => source.ListDeploys())
         .Where(deploy => deploy.At > from).OrderByDescending(deploy => deploy.At)
         // Two addresses can lead to one engine.
-        .DistinctBy(deploy => (deploy.Container, deploy.Service, deploy.At)).Take(ServiceLimits.DeploysMax);
+        .DistinctBy(deploy => (deploy.Project, deploy.Container, deploy.Service, deploy.At));
+
+    private IEnumerable<Deploy> ListDeploys(ListServices wanted) => ListDeploys(
+        wanted.Name.Length > 0 ? 0 : (time.GetUtcNow() - ServiceLimits.TrendPeriod).ToUnixTimeMilliseconds());
+
+    private List<ServiceEvent> ListEvents(Func<PlatformKind, bool> isWanted) =>
+        [.. ListPlatforms().Where(platform => isWanted(platform.Kind)).SelectMany(platform => platform.ListEvents())];
+
+    private List<ServicePart> ListWorkloads(List<InstancePart> instances, ListServices wanted)
+    {
+        var own = instances.FindAll(instance => instance.Platform == PlatformKind.Kubernetes);
+        if (own.Count == 0) return [];
+        var needsEvents = wanted.Name.Length > 0 && !wanted.OnlyNames;
+        var events = needsEvents ? ListEvents(kind => kind == PlatformKind.Kubernetes) : [];
+        var rollouts = ListDeploys(wanted).Where(deploy => deploy.IsRollout)
+            .OrderByDescending(deploy => ServiceSelection.HasName(wanted.Name, deploy.Service));
+        return WorkloadParts.Create(own, rollouts.Take(ServiceLimits.DeploysMax), events, wanted.Name);
+    }
 
     private async Task AddEarlierStreamsAsync(CancellationToken cancel)
     {
@@ -111,29 +133,47 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         var all = ListPlatforms();
         var platforms = all.Where(platform => !PlatformList.IsUnused(platform, all))
             .Where(platform => wanted.KnowsPlatforms || platform.Kind == PlatformKind.Containers).ToList();
-        var lists = await Task.WhenAll(platforms.Select(platform => platform.ListAsync(NeedsDetails)));
+        var lists = await Task.WhenAll(platforms.Select(ListAsync));
         var kinds = platforms.ConvertAll(platform => platform.Kind);
         report.UncheckedPlatforms.Add(kinds.Where((_, i) => lists[i] is null).Distinct());
         report.CheckedPlatforms.Add(kinds.Except(report.UncheckedPlatforms));
         if (report.UncheckedPlatforms.Contains(PlatformKind.Containers))
             report.Gaps.Add("cannot list its containers: the engine does not respond");
-        var instances = lists.SelectMany(list => list ?? []).Where(IsListed)
+        return [.. lists.SelectMany(list => list ?? [])];
+
+        async Task<List<InstancePart>?> ListAsync(IServicePlatform platform)
+        {
+            // A check asks in this way, and must not judge the state before a deploy.
+            if (wanted.OnlyNames && wanted.Name.Length > 0)
+            {
+                var isCurrent = await platform.CatchUpAsync(wanted.Name);
+                if (!isCurrent) return null;
+            }
+
+            return await platform.ListAsync(instance => NeedsDetails(instance, index, wanted));
+        }
+    }
+
+    /// <returns>The instances that run on this node.</returns>
+    private static List<InstancePart> SelectContainers(List<InstancePart> all, ServiceIndex index, ListServices wanted)
+    {
+        var instances = all.Where(instance => instance.Platform != PlatformKind.Kubernetes && IsListed(instance))
             .DistinctBy(instance => (instance.Platform, instance.Name)).ToList();
         instances.ForEach(OlderInstances.AddOlderFields);
         return instances;
 
         bool IsListed(InstancePart instance) => !instance.IsJudgedByName || index.HasLines(instance)
-            || ServiceJudge.GetTrouble(instance) != ServiceTrouble.None || NeedsDetails(instance);
-
-        bool NeedsDetails(InstancePart container) => wanted.Name.Length > 0
-            && (ServiceSelection.HasName(wanted.Name, index.GetName(container))
-                || ServiceSelection.Match(wanted.Name, container) is not (NameMatch.None or NameMatch.Project));
+            || ServiceJudge.GetTrouble(instance) != ServiceTrouble.None || NeedsDetails(instance, index, wanted);
     }
+
+    private static bool NeedsDetails(InstancePart instance, ServiceIndex index, ListServices wanted) =>
+        wanted.Name.Length > 0 && (ServiceSelection.HasName(wanted.Name, index.GetName(instance))
+            || ServiceSelection.IsNamed(wanted.Name, instance));
 
     private void AddDeploys(Parts parts, ListServices wanted)
     {
-        var from = wanted.Name.Length > 0 ? 0 : (time.GetUtcNow() - ServiceLimits.TrendPeriod).ToUnixTimeMilliseconds();
-        var deploys = ListDeploys(from).ToLookup(deploy => (deploy.Project, deploy.Service));
+        var deploys = ListDeploys(wanted).Where(deploy => !deploy.IsRollout).Take(ServiceLimits.DeploysMax)
+            .ToLookup(deploy => (deploy.Project, deploy.Service));
         foreach (var part in parts.All)
         {
             var owners = part.Containers.Select(container => (container.Project, container.Owner));
@@ -151,18 +191,20 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
             var isWanted = run.At > from || ServiceSelection.HasName(wanted.Name, run.Service);
             var hasRow = parts.All.SelectMany(part => part.Containers)
                 .Any(instance => instance.Project == run.Project && instance.Owner == run.Service);
-            if (isWanted && !hasRow) parts.GetOrAdd(new ServiceKey(run.Project, run.Service));
+            if (isWanted && !hasRow) parts.GetOrAdd(new PartKey(run.Project, run.Service));
         }
 
         EventRows.AddTo(parts.All, wanted.Name.Length > 0 && !wanted.OnlyNames ? events : lastRuns);
     }
 
-    private void AddErrors(Parts parts, List<TenantService> stored)
+    private void AddErrors(Parts parts, List<TenantService> stored, ListServices wanted)
     {
         // A store that no longer gets all lines must give no all-clear.
         var feed = Coverage?.Read();
         if (feed is { IsIdle: true } or { IsBypassed: true }) return;
-        foreach (var sources in stored.GroupBy(service => parts.GetKey(service.Origin)))
+        // Where the pod is metadata, only the scan has seen it.
+        var ofPods = _scans.Errors.Counts.Keys.Where(key => key.Origin.IsOfKubernetes && IsWanted(wanted, key.Tenant));
+        foreach (var sources in stored.Union(ofPods).GroupBy(service => parts.GetKey(service.Origin)))
         {
             var part = parts.GetOrAdd(sources.First().Origin);
             part.IsCentral = feed?.IsEndpoint == true;
@@ -185,24 +227,26 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     /// <summary>The services of one answer, by project and name.</summary>
     private sealed class Parts(ServiceIndex index, List<ServicePart> metered)
     {
-        private readonly Dictionary<ServiceKey, ServicePart> _parts =
-            metered.ToDictionary(part => new ServiceKey(part.Project, part.Name));
+        private readonly Dictionary<PartKey, ServicePart> _parts = metered.ToDictionary(PartKey.Read);
 
         public ICollection<ServicePart> All => _parts.Values;
 
-        public ServiceKey GetKey(ServiceOrigin origin) => new(index.GetProject(origin), origin.Name);
+        public PartKey GetKey(ServiceOrigin origin) => new(index.GetProject(origin), origin.Name, origin.PodGroup);
 
         public ServicePart GetOrAdd(ServiceOrigin origin)
         {
             var part = GetOrAdd(GetKey(origin));
             if (origin.ProjectLabel.Length > 0) part.ProjectLabel = origin.ProjectLabel;
+            // Up to 0.8.0 the container has named the service, so it also selects lines that are only stored.
+            var isNew = origin.Container.Length > 0 && !part.ContainerLabels.Contains(origin.Container);
+            if (origin.IsOfKubernetes && isNew) part.ContainerLabels.Add(origin.Container);
             return part;
         }
 
         public ServicePart GetOrAdd(InstancePart container) =>
-            GetOrAdd(new ServiceKey(index.GetProject(container), index.GetName(container)));
+            GetOrAdd(new PartKey(index.GetProject(container), index.GetName(container)));
 
-        public ServicePart GetOrAdd(ServiceKey key) => _parts.TryGetValue(key, out var part)
-            ? part : _parts[key] = new ServicePart { Project = key.Scope, Name = key.Name };
+        public ServicePart GetOrAdd(PartKey key) =>
+            _parts.TryGetValue(key, out var part) ? part : _parts[key] = key.CreatePart();
     }
 }

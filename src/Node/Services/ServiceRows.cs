@@ -25,15 +25,7 @@ internal static class ServiceRows
         IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails, string wanted = "",
         bool isCheck = false)
     {
-        var byHost = findings.ToLookup(finding => finding.Host);
-        var shares = nodes.OrderBy(node => node.Host, StringComparer.Ordinal).SelectMany(
-            node => node.Report.HasProjects ? node.Report.Services : node.Report.Services.SelectMany(SplitOlder),
-            (node, part) => new Share(node, part, [.. byHost[node.Host].Where(finding => Concerns(finding, part))]))
-            .ToList();
-        // A finding stays visible while its host does not answer.
-        shares.AddRange([.. findings.Except(shares.SelectMany(share => share.Findings)).Select(finding => new Share(
-            new NodeServices(finding.Host, new()),
-            new ServicePart { Name = finding.Service, Project = finding.Project }, [finding]))]);
+        var shares = ListShares(nodes, findings);
         // After a change of labels, the old lines of a service must not hide its containers from a check.
         var withContainers = shares.FindAll(share =>
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
@@ -51,6 +43,7 @@ internal static class ServiceRows
                 List<Share> own = [.. project];
                 var isNamed = wanted.Length > 0 && own.Exists(share =>
                     ServiceSelection.Match(wanted, share.Part) is not (NameMatch.Project or NameMatch.None));
+                if (!isNamed && own.TrueForAll(IsQuietJob)) continue;
                 var row = showsDetails ? CreateDetailed(namesakes.Key, own, isNamed) : Create(namesakes.Key, own);
                 rows.Add(Identify(row with { Project = project.Key }, own, hasNamesake: projects.Count > 1));
             }
@@ -70,6 +63,28 @@ internal static class ServiceRows
             for (var i = 0; i < Math.Min(sum.Length, trend.Count); i++) sum[i] += Math.Clamp(trend[i], 0, NumberMax);
         return sum;
     }
+
+    private static List<Share> ListShares(IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings)
+    {
+        var byHost = findings.Where(finding => !finding.IsOfWorkload).ToLookup(finding => finding.Host);
+        var shares = nodes.OrderBy(node => node.Host, StringComparer.Ordinal).SelectMany(
+            node => node.Report.HasProjects ? node.Report.Services : node.Report.Services.SelectMany(SplitOlder),
+            (node, part) => new Share(node, part, [.. byHost[node.Host].Where(finding => Concerns(finding, part))]))
+            .ToList();
+        // A finding stays visible while its host does not answer, and that of a workload has no host.
+        foreach (var finding in findings.Except(shares.SelectMany(share => share.Findings)).ToList())
+        {
+            var part = new ServicePart { Name = finding.Service, Project = finding.Project };
+            if (finding.IsOfWorkload) part.ProjectLabel = PodLabels.Namespace;
+            shares.Add(new Share(new NodeServices(finding.Host, new()), part, [finding]));
+        }
+
+        return shares.ConvertAll(new WorkloadIndex(shares).Join);
+    }
+
+    /// <summary>A Job has a row only if it is named, or has lines or trouble.</summary>
+    private static bool IsQuietJob(Share share) => share.IsOfCluster && share.Findings.Length == 0
+        && share.Part.Containers.All(job => job.IsJudgedByName && ServiceJudge.GetTrouble(job) == ServiceTrouble.None);
 
     /// <summary>A node of 0.7.0 has one part for all projects. Only its containers can be told apart.</summary>
     private static IEnumerable<ServicePart> SplitOlder(ServicePart part)
@@ -94,15 +109,23 @@ internal static class ServiceRows
 
     private static ServiceRow Identify(ServiceRow row, List<Share> shares, bool hasNamesake)
     {
-        var service = FilterHints.CreateArgument("service", row.Name);
         var hasEnded = row.ContainerCount == 0 || row.State is "exited" or "dead";
         return row with
         {
             Id = hasNamesake ? $"{row.Project}/{row.Name}" : row.Name,
-            Filter = hasNamesake ? [service, .. CreateProjectTerms(row, shares)] : [service],
+            Filter = CreateFilter(row, shares, hasNamesake),
+            Platform = shares.Exists(share => share.IsOfKubernetes) ? PlatformRow.Kubernetes : null,
             IsFinishedRun = hasEnded && row.Trouble.Length == 0 && GeneratedNames.IsGenerated(row.Name)
                 && row.ContainerNames.Contains(row.Name.TrimStart('/')),
         };
+    }
+
+    private static string[] CreateFilter(ServiceRow row, List<Share> shares, bool hasNamesake)
+    {
+        if (shares.TrueForAll(share => share.IsOfKubernetes))
+            return WorkloadIndex.CreateFilter(new ServiceKey(row.Project ?? "", row.Name), shares);
+        var service = FilterHints.CreateArgument("service", row.Name);
+        return hasNamesake ? [service, .. CreateProjectTerms(row, shares)] : [service];
     }
 
     /// <returns>What selects the lines of its project; nothing if no label does.</returns>
@@ -140,7 +163,7 @@ internal static class ServiceRows
         Containers =
         [
             .. shares.SelectMany(share => share.Part.Containers, (share, own) => Describe(share, own, isNamed))
-                .OrderBy(row => TroubleWords.Parse(row.Trouble))
+                .OrderBy(row => row.IsPod).ThenBy(row => TroubleWords.Parse(row.Trouble))
                 .ThenBy(row => $"{row.Host} {row.Name}", StringComparer.Ordinal).Take(ServiceLimits.RowsMax),
         ],
     };
@@ -148,14 +171,18 @@ internal static class ServiceRows
     private static IEnumerable<(string Host, ServiceEvent Event)> ListEvents(List<Share> shares) =>
         shares.SelectMany(share => share.Part.Events, (share, known) => (share.Host, known));
 
-    private static List<Share> SelectHosts(List<Share> shares) =>
-        shares.TrueForAll(share => share.IsOnlyStored) ? shares : shares.FindAll(share => !share.IsOnlyStored);
+    private static List<Share> SelectHosts(List<Share> shares)
+    {
+        var hosts = shares.FindAll(share => !share.IsOfCluster);
+        return hosts.TrueForAll(share => share.IsOnlyStored) ? hosts : hosts.FindAll(share => !share.IsOnlyStored);
+    }
 
     private static ServiceRow Create(string name, List<Share> shares)
     {
         var hosts = SelectHosts(shares).Select(share => share.Host).Distinct().ToList();
         var parts = shares.ConvertAll(share => share.Part);
-        var all = parts.SelectMany(part => part.Containers).ToList();
+        var all = parts.SelectMany(part => part.Containers).Where(known => !WorkloadParts.IsPod(known)).ToList();
+        var replicated = all.FindAll(known => known.HasWantedReplicas);
         var containers = all.TrueForAll(known => known.IsOneOff) ? all : all.FindAll(known => !known.IsOneOff);
         var findings = shares.SelectMany(share => share.Findings).OrderBy(GetTrouble);
         var troubles = findings.Select(GetTrouble).Concat(containers.Select(ServiceJudge.GetTrouble));
@@ -170,6 +197,8 @@ internal static class ServiceRows
             Hosts = [.. hosts.Take(ServiceLimits.NamesMax)],
             ContainerCount = containers.Count,
             RunningCount = containers.Count(container => container.State == "running"),
+            WantedReplicas = (long?)Sum(replicated.Select(workload => (double)workload.WantedReplicas)),
+            ReadyReplicas = (long?)Sum(replicated.Select(workload => (double)workload.ReadyReplicas)),
             ContainerNames =
             [
                 .. all.Select(container => container.Name).Union(labels.Select(label => label.TrimStart('/')))
@@ -219,7 +248,7 @@ internal static class ServiceRows
         FindingKind.Find(finding.Check, isCritical: finding.Severity != "warning")?.Trouble ?? ServiceTrouble.Unhealthy;
 
     private static ContainerRow Describe(Share share, InstancePart container, bool isNamed) => new(
-        container.Name, share.Host, container.Image, container.State,
+        container.Name, WorkloadParts.IsPod(container) ? container.Node : share.Host, container.Image, container.State,
         TroubleWords.Format(ServiceJudge.GetTrouble(container)),
         ToSeconds(container.HasUptimeMs, container.UptimeMs), container.HasRestarts ? container.Restarts : null,
         container.ExitCode, container.ExitReason, ToSeconds(container.HasExitAgeMs, container.ExitAgeMs),
@@ -228,7 +257,10 @@ internal static class ServiceRows
         Condition = OlderInstances.ReadWord(container), Platform = PlatformRow.GetName(container.Platform),
         IsOptional = container.IsOptional || (container.IsJudgedByName && !isNamed),
         StartError = OlderInstances.ReadCondition(container) == ServiceCondition.FailedToStart ? container.Cause : "",
-        Cause = container.Cause, Remedy = container.Remedy,
+        Cause = container.Cause, Remedy = container.Remedy, IsJudgedByName = container.IsJudgedByName,
+        WorkloadKind = WorkloadParts.IsWorkload(container) ? container.WorkloadKind : null,
+        ReadyReplicas = container.HasReadyReplicas ? container.ReadyReplicas : null,
+        WantedReplicas = container.HasWantedReplicas ? container.WantedReplicas : null,
         LogsCommand = MayLackLines(share, container)
             ? $"docker logs --tail 50 {ShellWord.Quote(container.Name)}" : null,
     };
@@ -240,13 +272,5 @@ internal static class ServiceRows
         if (container.State != "exited" || container.IsOneOff) return false;
         var labels = share.Part.ContainerLabels;
         return labels.Count == 0 ? !share.Part.IsRead : !labels.Any(label => label.TrimStart('/') == container.Name);
-    }
-
-    /// <summary>One service on one node.</summary>
-    private sealed record Share(NodeServices Node, ServicePart Part, ServiceFinding[] Findings)
-    {
-        public string Host => Node.Host;
-
-        public bool IsOnlyStored => !Part.IsRead && Part.Containers.Count == 0 && Findings.Length == 0;
     }
 }

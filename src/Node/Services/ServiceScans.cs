@@ -92,7 +92,7 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
 
         void Add(ErrorEntry error)
         {
-            var origin = ServiceOrigin.Read(error.Service, error.Stream);
+            var origin = ServiceOrigin.Read(error.Service, error.Stream, error.Metadata);
             if (!groupings.TryGetValue(origin, out var grouping))
                 grouping = groupings[origin] = new ErrorGrouping(query, new GroupErrors { HistoryFrom = from });
             grouping.Add(error);

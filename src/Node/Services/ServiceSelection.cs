@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Services;
 
@@ -26,6 +27,10 @@ internal static class ServiceSelection
         return container.Aliases.Contains(wanted) ? NameMatch.Alias : NameMatch.None;
     }
 
+    /// <summary>Whether the name selects its service, and not only its whole project.</summary>
+    public static bool IsNamed(string wanted, InstancePart instance) =>
+        instance.Owner == wanted || Match(wanted, instance) is not (NameMatch.None or NameMatch.Project);
+
     /// <summary>A check of a name that is both a service and a project covers both.</summary>
     public static bool IsServiceOrProject(string wanted, ServicePart part) =>
         part.Containers.Any(instance => part.Project == wanted || instance.Project == wanted
@@ -40,6 +45,10 @@ internal static class ServiceSelection
     {
         if (wanted.Length == 0) return [.. parts];
         var names = parts.Where(part => Match(wanted, part) != NameMatch.None).Select(part => part.Name).ToHashSet();
-        return [.. parts.Where(part => names.Contains(part.Name) || HasName(wanted, part.Name))];
+        return [.. parts.Where(part => names.Contains(part.Name) || HasName(wanted, part.Name) || MayJoin(part))];
+
+        // Only the asker sees which lines of a namespace belong to which of its workloads.
+        bool MayJoin(ServicePart part) => part.ProjectLabel == PodLabels.Namespace
+            && (!wanted.Contains('/') || wanted.StartsWith($"{part.Project}/", StringComparison.Ordinal));
     }
 }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 using Weir.Node.Alerting;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Features;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
@@ -49,10 +50,11 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
                 .. from alert in alerts.State.List().Active
                    let kind = HostCheckKind.Find(alert)
                    where kind is not null && alert.Labels.ContainsKey("service")
-                   let isKnown = fleet.Cluster.Members.Find(alert.HostId) is not null
+                   let space = FindingKind.IsOfWorkload(kind.Check) ? alert.Labels.GetValueOrDefault("namespace") : null
+                   let isKnown = space is null && fleet.Cluster.Members.Find(alert.HostId) is not null
                    select new ServiceFinding(
                        kind.Id, isKnown ? names.Of(alert.HostId) : alert.Labels.GetValueOrDefault("node", ""),
-                       alert.Labels["service"], alert.Labels.GetValueOrDefault("project", ""),
+                       alert.Labels["service"], space ?? alert.Labels.GetValueOrDefault("project", ""),
                        alert.Annotations.GetValueOrDefault("summary", ""),
                        alert.Annotations.GetValueOrDefault("remedy", ""), alert.Example, [.. alert.Commands],
                        alert.Labels.GetValueOrDefault("severity")),

@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+using Weir.Node.HostChecks.Model;
+using Weir.Node.Operations.Requests;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Services;
+
+/// <summary>Joins the lines that agents and stores report to the workloads that another node watches.</summary>
+internal sealed class WorkloadIndex
+{
+    private readonly HashSet<ServiceKey> _workloads = [];
+
+    // The value is the workload's name, or null if several workloads have the key.
+    private readonly Dictionary<ServiceKey, string?> _byPodGroup = [];
+    private readonly Dictionary<ServiceKey, string?> _byAlias = [];
+
+    public WorkloadIndex(IEnumerable<Share> shares)
+    {
+        foreach (var part in shares.Where(share => share.IsOfCluster).Select(share => share.Part))
+        {
+            _workloads.Add(new ServiceKey(part.Project, part.Name));
+            foreach (var group in part.PodGroups) Add(_byPodGroup, group, part);
+            foreach (var alias in part.Containers.SelectMany(instance => instance.Aliases)) Add(_byAlias, alias, part);
+        }
+    }
+
+    /// <param name="shares">Those of one row, all of Kubernetes.</param>
+    /// <returns>The search terms for the lines of all its pods and their containers.</returns>
+    public static string[] CreateFilter(ServiceKey row, List<Share> shares)
+    {
+        var space = FilterHints.CreateArgument(PodLabels.Namespace, row.Scope);
+        var groups = shares.SelectMany(share => share.Part.PodGroups).ToHashSet();
+        var withoutPods = shares.FindAll(share => !share.IsOfCluster && share.Part.PodGroups.Count == 0);
+        var isWorkload = shares.Exists(share => share.IsOfCluster)
+            || (withoutPods.Count == 0 && groups.All(group => PodNames.GetWorkloadOfGroup(group) == row.Name));
+        if (!isWorkload) return [FilterHints.CreateArgument("service", row.Name), space];
+
+        var pods = PodNames.CreatePattern(row.Name, groups);
+        if (withoutPods.Count == 0) return [space, $"pod=~{LogFilter.Quote(pods)}"];
+        // The labels do not show whether these lines have their pod as metadata, or not at all.
+        var names = withoutPods.Select(share => share.ReportedName).Append(row.Name).Distinct()
+            .Order(StringComparer.Ordinal).Select(Regex.Escape);
+        return [space, $"service=~{LogFilter.Quote(string.Join('|', names))}", $"pod=~{LogFilter.Quote($"({pods})?")}"];
+    }
+
+    /// <returns>The share, under the name of its workload if that is known.</returns>
+    public Share Join(Share share)
+    {
+        if (!share.IsOfKubernetes || share.IsOfCluster) return share;
+        var name = FindWorkload(share.Part) ?? share.Part.Name;
+        if (name == share.Part.Name) return share;
+        // The reported name still selects the row, as that of a container does.
+        return share with { Part = new ServicePart(share.Part) { Name = name, ContainerLabels = { share.Part.Name } } };
+    }
+
+    private static void Add(Dictionary<ServiceKey, string?> owners, string name, ServicePart workload)
+    {
+        var key = new ServiceKey(workload.Project, name);
+        if (!owners.TryAdd(key, workload.Name) && owners[key] != workload.Name) owners[key] = null;
+    }
+
+    private string? FindWorkload(ServicePart lines)
+    {
+        var key = new ServiceKey(lines.Project, lines.Name);
+        var group = lines.PodGroups.FirstOrDefault();
+        if (group is null) return _workloads.Contains(key) ? key.Name : _byAlias.GetValueOrDefault(key);
+        var owner = _byPodGroup.GetValueOrDefault(key with { Name = group });
+        if (owner is not null) return owner;
+
+        // The pods are gone. Those of cart-migration must not join cart because they had the label app=cart.
+        var derived = key with { Name = PodNames.GetWorkloadOfGroup(group) };
+        return _workloads.Contains(derived) || _workloads.Contains(key) ? derived.Name : null;
+    }
+}

@@ -1,0 +1,53 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Services;
+
+/// <summary>Decides what the node that watches a cluster reports. Pods and events are sent only for the workloads that
+/// a request names. It is pure.</summary>
+internal static class WorkloadParts
+{
+    /// <summary>The name of a container, such as <c>app</c>, can select every workload.</summary>
+    private const int DetailedMax = 20;
+
+    /// <summary>Of one workload, with those in trouble first.</summary>
+    private const int PodsMax = 1000;
+
+    public static bool IsWorkload(InstancePart instance) => instance.WorkloadKind.Length > 0;
+
+    public static bool IsPod(InstancePart instance) =>
+        instance.Platform == PlatformKind.Kubernetes && !IsWorkload(instance);
+
+    /// <param name="instances">All workloads and pods.</param>
+    public static List<ServicePart> Create(
+        IEnumerable<InstancePart> instances, IEnumerable<Deploy> deploys, List<ServiceEvent> events, string wanted)
+    {
+        var byWorkload = instances.DistinctBy(instance => (instance.Project, instance.Name))
+            .ToLookup(instance => new ServiceKey(instance.Project, instance.Owner));
+        var rollouts = deploys.ToLookup(deploy => new ServiceKey(deploy.Project, deploy.Service));
+        var parts = byWorkload.ToDictionary(own => own.Key, own => new ServicePart
+        {
+            Project = own.Key.Scope, Name = own.Key.Name, ProjectLabel = PodLabels.Namespace,
+            Containers = { own.Where(IsWorkload) },
+            PodGroups = { own.Where(IsPod).Select(pod => PodNames.GetGroup(pod.Name)).Distinct() },
+            Deploys = { rollouts[own.Key].Select(RemovePods) },
+        });
+        if (wanted.Length == 0) return [.. parts.Values];
+
+        var named = byWorkload.Where(own => own.Any(instance => ServiceSelection.IsNamed(wanted, instance)))
+            .OrderByDescending(own => own.Key.Name == wanted).Take(DetailedMax).ToList();
+        foreach (var own in named)
+        {
+            var pods = own.Where(IsPod).OrderByDescending(pod => pod.Name == wanted).ThenBy(ServiceJudge.GetTrouble);
+            parts[own.Key].Containers.Add(pods.Take(PodsMax));
+        }
+
+        EventRows.AddTo(named.Select(own => parts[own.Key]), events);
+        return [.. parts.Values];
+    }
+
+    /// <summary>Only the list of errors needs the pods of a rollout.</summary>
+    private static Deploy RemovePods(Deploy deploy) =>
+        new() { At = deploy.At, From = deploy.From, To = deploy.To, IsRollout = true };
+}
