@@ -119,6 +119,9 @@ internal sealed class ConfigurationReader
     /// <summary>The role of the node whose configuration is checked; null: inferred from the file.</summary>
     public FleetRole? Role { get; init; } = FleetRole.None;
 
+    /// <summary>The configuration is for another machine, which may have module files that are missing here.</summary>
+    public bool SkipsUnreadableModules { get; init; }
+
     /// <summary>The role for which the last file was checked.</summary>
     public FleetRole CheckedRole { get; private set; }
 
@@ -152,7 +155,7 @@ internal sealed class ConfigurationReader
     public ReadConfiguration Read(IReadOnlyList<SourceFile> files)
     {
         IReadOnlyList<SyntaxTree> trees = [.. files.Select(Parser.Parse)];
-        var (loaded, understood, diagnostics) = OfflineLoad.Load(_loader, trees);
+        var (loaded, understood, diagnostics) = OfflineLoad.Load(_loader, trees, SkipsUnreadableModules);
         if (_host is not null)
         {
             CheckedRole = ConfigurationDoctor.Examine(

@@ -4,6 +4,7 @@ using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
+using Weir.Routing.Configuration.Doctor;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Doctor;
@@ -29,9 +30,13 @@ internal static class ValidateCommand
             DefaultValueFactory = _ => "text",
         };
         output.AcceptOnlyFromAmong("text", "json");
+        var offline = new Option<bool>("--offline")
+        {
+            Description = "Check a configuration for another machine, whose files and secrets are missing here.",
+        };
         var stability = new ConfigurationArgument.StabilityOption();
         var format = new ConfigurationArgument.FormatOptions();
-        var command = new Command("validate", "Check a configuration without running it.") { output };
+        var command = new Command("validate", "Check a configuration without running it.") { output, offline };
         path.AddTo(command, isRequired: adoptService is null);
         stability.AddTo(command);
         format.AddTo(command);
@@ -47,9 +52,16 @@ internal static class ValidateCommand
                 return ExitCodes.Misused;
             }
 
+            var isOffline = parsed.GetValue(offline);
             var reader = new ConfigurationReader(
-                service?.Stability ?? stability.Value(parsed), service?.Format ?? format.Value(parsed), host);
-            var read = await ComponentTrial.RunAsync(reader.ReadPath(name), cancel);
+                service?.Stability ?? stability.Value(parsed), service?.Format ?? format.Value(parsed),
+                isOffline ? new OfflineInspection(host) : host)
+            {
+                SkipsUnreadableModules = isOffline, Role = isOffline ? null : FleetRole.None,
+            };
+            var read = reader.ReadPath(name);
+            if (isOffline) read = AlertingTrial.Run(read, isOffline: true);
+            else read = await ComponentTrial.RunAsync(read, cancel);
             read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
             if (parsed.GetValue(output) == "json") streams.Output.WriteLine(FindingsJson.Render(read));
             else Print(name, read, streams.Output, streams.Error);

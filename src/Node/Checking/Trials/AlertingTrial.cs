@@ -4,10 +4,12 @@ using Weir.Node.Configuration;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Doctor;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.Templates;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking.Trials;
 
@@ -19,7 +21,8 @@ internal static class AlertingTrial
     /// type of receiver, and nothing is sent to it.</summary>
     private static readonly Secret UnknownUrl = new("https://ntfy.sh/unknown");
 
-    public static ReadConfiguration Run(ReadConfiguration read)
+    /// <param name="isOffline">Secrets are missing here, so receivers may be incomplete.</param>
+    public static ReadConfiguration Run(ReadConfiguration read, bool isOffline = false)
     {
         var plan = read.Plans?.FirstOrDefault(one => one.Name == AlertingOptions.BlockName);
         if (plan?.Preview() is not AlertingOptions options || !read.Places.TryGetValue(plan.Id, out var block))
@@ -29,9 +32,12 @@ internal static class AlertingTrial
         {
             Receivers = [.. options.Receivers.Select(one => one.Url.IsEmpty ? one with { Url = UnknownUrl } : one)],
         };
-        var hasVariable = Environment.GetEnvironmentVariable(AlertSettings.UrlVariable) is { Length: > 0 };
+        var hasVariable = isOffline
+            || Environment.GetEnvironmentVariable(AlertSettings.UrlVariable) is { Length: > 0 };
         var settings = new AlertSettings(
             known, name => hasVariable && name == AlertSettings.UrlVariable ? UnknownUrl.Reveal() : null, null);
+        if (isOffline && HasUnknownValues(read, plan))
+            settings.Faults.RemoveAll(fault => fault.Kind == AlertFaults.ReceiverInvalid);
         var diagnostics = settings.Faults.Concat(settings.Receivers.Select(TryBody).OfType<Fault>())
             .Select(fault => settings.Diagnostics.GetValueOrDefault(fault) ?? Describe(fault, block))
             .Concat(FindTenantFolders(settings)).Concat(settings.Warnings);
@@ -61,6 +67,9 @@ internal static class AlertingTrial
             Plans = null, Errors = [.. read.Errors, .. found.Errors], Findings = [.. read.Findings, .. found.Findings],
         };
     }
+
+    private static bool HasUnknownValues(ReadConfiguration read, ComponentPlan plan) =>
+        plan.References.Count > 0 || read.Findings.Any(finding => finding.Code == UnsetVariableCheck.Code);
 
     /// <summary>Points to the name of the rule, receiver or file if the block has it as a literal.</summary>
     private static Diagnostic Describe(Fault fault, SourcePlace block)

@@ -14,7 +14,8 @@ internal sealed record OfflineConfiguration(
 /// import.</summary>
 internal static class OfflineLoad
 {
-    public static OfflineConfiguration Load(ConfigurationLoader loader, IReadOnlyList<SyntaxTree> trees)
+    public static OfflineConfiguration Load(
+        ConfigurationLoader loader, IReadOnlyList<SyntaxTree> trees, bool skipsUnreadable)
     {
         var known = new Dictionary<string, object?>(StringComparer.Ordinal);
         while (true)
@@ -27,7 +28,8 @@ internal static class OfflineLoad
             {
                 // Without options its file is known only when it runs.
                 var options = block.Evaluate(known.GetValueOrDefault, new DiagnosticBag()) as ImportFileOptions;
-                known[block.Id] = options is null ? null : Read(block, options, diagnostics);
+                var readErrors = skipsUnreadable ? new DiagnosticBag() : diagnostics;
+                known[block.Id] = options is null ? null : Read(block, options, readErrors);
             }
 
             if (diagnostics.HasErrors) return new OfflineConfiguration(null, understood, diagnostics);

@@ -103,8 +103,66 @@ public sealed class ValidateTrialTests : CommandTrial
         Assert.DoesNotContain("hunter", Errors.ToString(), StringComparison.Ordinal);
     }
 
-    private Task<int> ValidateAsync(string path) =>
-        InvokeAsync([ValidateCommand.Create(new HostInspection())], ["validate", path]);
+    [Theory]
+    [InlineData("local.file \"f\" { filename = \"/no-such\" }")]
+    [InlineData("import.file \"m\" { filename = \"/no-such\" }\nm.source \"s\" { }")]
+    [InlineData("http {\ntls {\ncert_file = \"/no-such\"\nkey_file = \"/no-such\"\n}\n}")]
+    public async Task Offline_a_missing_file_is_no_error(string block)
+    {
+        var path = Write("c.alloy", $"{block}\n{Writer}");
+
+        Assert.Equal((1, 0), (await ValidateAsync(path), await ValidateAsync(path, "--offline")));
+    }
+
+    [Theory]
+    [InlineData("stage.cri { }", 0)]
+    [InlineData("stage.crii { }", 1)]
+    [InlineData("stage.regex { expresion = \"a\" }", 1)]
+    [InlineData("stage.regex { expression = \"(\" }", 1)]
+    [InlineData("stage.json { expressions = {a = \"b[\"} }", 1)]
+    [InlineData("stage.pattern { pattern = \"<a><b>\" }", 1)]
+    [InlineData("stage.template {\nsource = \"a\"\ntemplate = \"{{ .a\"\n}", 1)]
+    [InlineData("stage.match {\nselector = \"{a=\"\naction = \"drop\"\n}", 1)]
+    public async Task Offline_a_typing_error_is_found_beside_secrets_and_APIs(string stage, int expected)
+    {
+        var path = Write("c.alloy", $$"""
+            loki.source.journal "j" { forward_to = [loki.process.p.receiver] }
+            loki.source.kubernetes_events "e" { forward_to = [loki.process.p.receiver] }
+            loki.process "p" {
+              forward_to = [loki.write.w.receiver]
+              stage.tenant { value = sys.env("WEIR_TEST_NOT_SET") }
+              {{stage}}
+            }
+            loki.write "w" {
+              endpoint {
+                url               = sys.env("WEIR_TEST_NOT_SET")
+                bearer_token_file = "/no-such"
+              }
+            }
+            """);
+
+        Assert.Equal(expected, await ValidateAsync(path, "--offline"));
+    }
+
+    [Theory]
+    [InlineData("count_over_time", 0)]
+    [InlineData("count_over_tim", 1)]
+    public async Task Offline_rule_files_are_checked(string function, int expected)
+    {
+        var rules = Write("rules.yaml", $$"""
+            groups:
+              - name: g
+                rules:
+                  - alert: A
+                    expr: sum({{function}}({job="a"}[5m])) > 1
+            """);
+        var path = Write("c.alloy", $"alerting {{ rule_files = [\"{rules}\"] }}\n{Writer}");
+
+        Assert.Equal(expected, await ValidateAsync(path, "--offline"));
+    }
+
+    private Task<int> ValidateAsync(params string[] arguments) =>
+        InvokeAsync([ValidateCommand.Create(new HostInspection())], ["validate", .. arguments]);
 
     private static async Task<int> RunAsync(string path)
     {

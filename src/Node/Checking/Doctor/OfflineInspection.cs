@@ -1,0 +1,20 @@
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Checking.Doctor;
+
+/// <summary>Stands in for another machine, which is assumed to have every file and socket.</summary>
+internal sealed class OfflineInspection(IHostInspection local) : IHostInspection
+{
+    public string? SocketProblem(string path) => null;
+
+    public string? JournalProblem(string folder) => null;
+
+    /// <summary>The warning about an unset variable tells the user which values were not checked.</summary>
+    public bool HasVariable(string name) => local.HasVariable(name);
+
+    public bool HasCollector(string name) => local.HasCollector(name);
+
+    public bool HasFolder(string path) => true;
+
+    public int? CountFiles(string glob) => local.CountFiles(glob) is null ? null : 1;
+}
