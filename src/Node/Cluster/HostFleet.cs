@@ -8,6 +8,7 @@ using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Hosts;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
@@ -52,6 +53,9 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     }
 
     public FragmentRoute Route => _side.Route;
+
+    /// <summary>For the goodbye: why the host could not start again with its configuration; "" if it could.</summary>
+    public string StartError { get; set; } = "";
 
     public IEnumerable<string> OwnEndpoints => HostSide.OwnEndpointsOf(_delivery!)
         .Union(_side.Route.DeclaredEndpoints).Take(OfferLimits.OwnEndpointsMax);
@@ -135,10 +139,11 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     }
 
     /// <param name="delivery">It has stopped, so its last commit is done.</param>
-    private static Goodbye CreateGoodbye(NodeDelivery delivery, ByteString ledger) => new()
+    private Goodbye CreateGoodbye(NodeDelivery delivery, ByteString ledger) => new()
     {
         BacklogBytes = delivery.BytesLeft,
         Ledger = ledger,
+        StartError = StartFailures.Summarize(StartError),
         Remainder = new HostRemainder
         {
             DeadLetters = delivery.SpoolUsage.DeadLetters,

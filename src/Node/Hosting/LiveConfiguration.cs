@@ -19,8 +19,12 @@ internal sealed class LiveConfiguration(
 {
     private const string Part = "node";
 
+    /// <summary>A file on a mount that hangs must not hold up a stop.</summary>
+    private static readonly TimeSpan CheckWithin = TimeSpan.FromSeconds(2);
+
     private readonly SemaphoreSlim _loading = new(1, 1);
     private volatile IReadOnlyList<ComponentState> _disabled = [];
+    private volatile FailedLoad? _failed;
 
     /// <summary>An operator has asked for a reload.</summary>
     public event Action? Reloading;
@@ -63,6 +67,7 @@ internal sealed class LiveConfiguration(
             foreach (var warning in next.Warnings)
                 node.Log.Write(LogSeverity.Warn, "config", "configuration warning", new LogField("warning", warning));
             var errors = next.Plans is null ? next.Errors : await node.Graph.LoadAsync(next.Plan, cancel);
+            _failed = errors.Count > 0 ? new FailedLoad(next.Digest, errors[0]) : null;
             if (errors.Count > 0) return errors;
             _disabled = [.. next.Disabled.Select(StateOf)];
             state.Taken(next);
@@ -75,6 +80,27 @@ internal sealed class LiveConfiguration(
         }
     }
 
+    /// <summary>Checks the configuration as it is on disk now, without loading it.</summary>
+    /// <returns>The first error that a start would have; "" if none is known.</returns>
+    public async Task<string> FindStartErrorAsync()
+    {
+        try
+        {
+            var next = await Task.Run(read).WaitAsync(CheckWithin, time);
+            if (next.Plans is null) return next.Errors[0];
+
+            // Some errors, such as a missing certificate, appear only when the components are created.
+            var failed = _failed;
+            return failed?.Digest == next.Digest ? failed.Error : "";
+        }
+        catch (TimeoutException)
+        {
+            return _failed?.Error ?? "";
+        }
+    }
+
     private ComponentState StateOf(DisabledBlock block) => new(
         block.Id, block.Name, new Health(HealthState.Disabled, block.Reason, time.GetUtcNow()), [], null, null, null);
+
+    private sealed record FailedLoad(string Digest, string Error);
 }

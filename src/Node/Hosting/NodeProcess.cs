@@ -6,6 +6,7 @@ using Weir.Node.Checking.Planning;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
 using Weir.Node.Configuration;
 using Weir.Node.Docker;
 using Weir.Node.Features;
@@ -114,10 +115,10 @@ internal sealed class NodeProcess(
     /// <param name="before">Whoever collected here before.</param>
     private async Task<int> BuildAsync(Predecessor before, StopSignals stop)
     {
-        if (early is { Plans: null }) return ReadConfiguration.Refuse(early.Errors);
+        if (early is { Plans: null }) return await RefuseAsync(early.Errors, stop.Token);
         var block = BlockOf<ClusterBlockOptions>("cluster");
         var broker = settings.Cluster.Apply(block, out var problems);
-        if (problems.Count > 0) return ReadConfiguration.Refuse(problems);
+        if (problems.Count > 0) return await RefuseAsync(problems, stop.Token);
         StorageFolder.CloseWhatIsMade();
         StorageFolder.Prepare(settings.StoragePath, log);
         if (early is null) SystemLogChoice.Record(settings.StoragePath, settings.SpoolPath, SystemLogChoice.IsReadable);
@@ -199,7 +200,7 @@ internal sealed class NodeProcess(
         MemoryRelease.EndPhase();
         var errors = await configuration.LoadAsync(early, stop);
         if (managed is not null) errors = await managed.FallBackAsync(configuration, errors, stop);
-        if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
+        if (errors.Count > 0) return await RefuseAsync(errors, stop);
         await node.Fleet.StartAsync(node.Cluster, stop);
         using var localToken = LocalTokenFile.Create(server.Address, access, log);
         using var serviceToken = _manager.IsPresent ? ServiceToken.Publish(access.LocalToken) : null;
@@ -228,7 +229,7 @@ internal sealed class NodeProcess(
 
         log.Write(LogSeverity.Info, Part, "stopping: closing the sources and flushing to the spool");
         _unready = "the node is stopping";
-        await node.Fleet.LeaveAsync(); // others go on with its work meanwhile
+        await LeaveAsync(node.Fleet, configuration); // others go on with its work meanwhile
         return 0;
 
         void Reload(PosixSignalContext signal)
@@ -236,6 +237,23 @@ internal sealed class NodeProcess(
             signal.Cancel = true;
             _ = node.WatchAsync("reload", configuration.ReloadAsync(stop));
         }
+    }
+
+    /// <returns>The exit code.</returns>
+    private async Task<int> RefuseAsync(IReadOnlyList<string> errors, CancellationToken stop)
+    {
+        var code = ReadConfiguration.Refuse(errors);
+        await FailedStartReport.SendAsync(settings.StoragePath, errors[0], settings.Fleet.Proxy, _time, stop);
+        return code;
+    }
+
+    private async Task LeaveAsync(IFleet fleet, LiveConfiguration configuration)
+    {
+        await fleet.LeaveAsync();
+
+        // A managed or served configuration falls back to the last good one.
+        var hasOwnFile = settings.Configuration is not null && managed is null && remote is null;
+        if (fleet is HostFleet host && hasOwnFile) host.StartError = await configuration.FindStartErrorAsync();
     }
 
     private Task WatchConfigurationAsync(LiveConfiguration configuration, CancellationToken stop)

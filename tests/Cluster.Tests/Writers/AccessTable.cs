@@ -69,6 +69,7 @@ internal static class AccessTable
         ("Offers/Offer", Roles.Host | Roles.Writer),
         ("Links/Attend", Roles.Host | Roles.Writer),
         ("Links/Introduce", Roles.Writer),
+        ("Links/ReportFailedStart", Roles.Host | Roles.Writer),
         ("Links/Probe", Roles.Host | Roles.Writer),
         ("Peers/Detour", Roles.Writer),
         ("Peers/ReadDecisions", Roles.Writer),

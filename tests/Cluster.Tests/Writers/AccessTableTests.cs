@@ -178,7 +178,7 @@ public sealed class AccessTableTests(ITestOutputHelper output)
                 "Enrol" => EnrolmentAnswer.Parser.ParseFrom(answer).Refusal,
                 "Offer" => WriterMessage.Parser.ParseFrom(answer).Refusal,
                 "Attend" => LinkMessage.Parser.ParseFrom(answer).Refusal,
-                "Leave" or "Probe" => Refusal.Parser.ParseFrom(answer),
+                "Leave" or "Probe" or "ReportFailedStart" => Refusal.Parser.ParseFrom(answer),
                 _ => null,
             };
             return refusal?.Reason is not ("foreign_certificate" or "revoked" or "foreign_token" or "revoked_token"

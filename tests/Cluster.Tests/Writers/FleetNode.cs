@@ -155,7 +155,7 @@ internal sealed class FleetNode : IAsyncDisposable
         await Machine.DisposeAsync();
     }
 
-    private async Task<string> SaveConfigurationAsync()
+    public async Task<string> SaveConfigurationAsync()
     {
         var path = Path.Combine(_folder, $"{Name}.alloy");
         await File.WriteAllTextAsync(path, Configuration);

@@ -14,6 +14,34 @@ public sealed class GoodbyeTests(ITestOutputHelper output)
     public Task Dead_letters_and_held_lines_are_a_problem_and_a_busy_file_is_none() =>
         TrialFleet.TryAsync(output, StopAsync);
 
+    [Fact]
+    public Task An_invalid_file_is_a_problem_from_a_stop_or_a_failed_start_until_the_host_returns() =>
+        TrialFleet.TryAsync(output, BreakConfigurationAsync);
+
+    private static async Task BreakConfigurationAsync(TrialFleet fleet)
+    {
+        await fleet.GrowAsync(writers: 1, hosts: 1);
+        var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
+        await fleet.StartAsync(writers: 1, hosts: 1);
+        await writer.ShowsAsync("/api/v1/hosts", "name", "h0", "status", "alive");
+        var path = await host.SaveConfigurationAsync();
+
+        await File.AppendAllTextAsync(path, "\nfirst.typo \"a\" { }\n");
+        await host.StopAsync();
+        await SeeProblemAsync("first.typo");
+
+        await File.WriteAllTextAsync(path, "second.typo \"a\" { }\n");
+        string[] start = [.. host.Machine.Prefix, host.Program, "run", path, "--storage.path", host.Storage];
+        (await Machine.RunAsync(start)).Expect(1);
+        await SeeProblemAsync("second.typo");
+
+        await host.StartAsync();
+        await writer.HealthyAsync();
+
+        Task SeeProblemAsync(string name) => Eventually.SeeAsync(name, () => writer.GetAsync("/api/v1/overview"),
+            answer => answer.Text.Contains("fleet.host_cannot_start") && answer.Text.Contains(name));
+    }
+
     private static async Task StopAsync(TrialFleet fleet)
     {
         await fleet.GrowAsync(writers: 1, hosts: 2);

@@ -72,7 +72,16 @@ internal sealed class LinkService(
         return new Refusal();
     }
 
-    /// <summary>A host is stopped before it leaves, so a link that stays open is that of another copy.</summary>
+    public override async Task<Refusal> ReportFailedStart(FailedStart request, ServerCallContext context)
+    {
+        var (caller, refusal) = door.Admit(context.GetHttpContext());
+        if (caller is not { IsWriter: false }) return refusal ?? new Refusal();
+        if (await IsLinkedAsync(caller.Id, context.CancellationToken)) return new Refusal();
+        inventory.RecordFailedStart(caller.Id, request.Error);
+        return new Refusal();
+    }
+
+    /// <summary>The calling host is not running, so a link that stays open is that of another copy.</summary>
     private async Task<bool> IsLinkedAsync(string node, CancellationToken cancel)
     {
         var ended = open.WhenEnded(node);

@@ -39,9 +39,10 @@ internal static class WriterGauges
             "weir_fleet_stranded_hosts", "Stopped and missing hosts that left undelivered data behind.").With();
         metrics.OnCollect(() =>
         {
-            // Hosts behind an unreachable writer must fire the alert rules for missing hosts.
-            var current = inventory.Current
-                .Select(host => host.LostWriter is null ? host : host with { Status = HostStatus.Missing }).ToList();
+            // Hosts that cannot start or are behind an unreachable writer must fire the alert rules for missing hosts.
+            var current = inventory.Current.Select(host =>
+                host.LostWriter is null && !host.CannotStart ? host : host with { Status = HostStatus.Missing })
+                .ToList();
             foreach (var status in Counted)
                 hosts.With(HostInventory.GetName(status)).Set(current.Count(host => host.Status == status));
             strandedHosts.Set(current.Count(host => host.IsProblem && host.HasUndeliveredData));

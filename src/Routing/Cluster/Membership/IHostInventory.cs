@@ -9,9 +9,15 @@ namespace Weir.Routing.Cluster.Membership;
 internal sealed record InventoryHost(
     string Id, string Name, HostStatus Status, DateTimeOffset? LastSeen, long BacklogBytes)
 {
-    /// <summary>Lines may be lost: it is missing or unknown, or it stopped with undelivered data.</summary>
+    /// <summary>Lines may be lost: it is missing or unknown, stopped with undelivered data, or cannot start.
+    /// </summary>
     public bool IsProblem => Status == HostStatus.Missing || LostWriter is not null
-        || (Status == HostStatus.Stopped && HasUndeliveredData);
+        || (Status == HostStatus.Stopped && HasUndeliveredData) || CannotStart;
+
+    /// <summary>The error in its configuration; null if none is known.</summary>
+    public string? StartError { get; init; }
+
+    public bool CannotStart => StartError is not null && Status is HostStatus.Stopped or HostStatus.Missing;
 
     /// <summary>The name of the unreachable writer because of which its status is unknown; otherwise null.</summary>
     public string? LostWriter { get; init; }

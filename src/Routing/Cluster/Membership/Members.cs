@@ -195,6 +195,15 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         Record(message.From, last);
     }
 
+    internal bool HasRunning(string name, long startedAfterMs)
+    {
+        lock (_gate)
+        {
+            return _known.Values
+                .Any(node => node.IsHere && node.StartedAtMs > startedAfterMs && node.State.Name == name);
+        }
+    }
+
     /// <summary>Stops showing a node that went silent, because it is not expected back.</summary>
     internal void Dismiss(string id)
     {

@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Hosts of the inventory that are missing, or that stopped with undelivered data.</summary>
+/// <summary>Hosts of the inventory that are missing, cannot start, or stopped with undelivered data.</summary>
 internal sealed class HostProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => Problem.Create(
@@ -14,7 +14,7 @@ internal sealed class HostProblems : IProblemKind
             .WithPositive("backlog", host.BacklogBytes).With("id", host.Id).With("is_lower_bound", host.IsLowerBound)
             .WithPositive("dead_letters", host.Remainder?.DeadLetters ?? 0)
             .WithPositive("held_lines", host.Remainder?.HeldLines ?? 0)
-            .WithPositive("lag", host.Remainder?.LagSeconds ?? 0),
+            .WithPositive("lag", host.Remainder?.LagSeconds ?? 0).With("error", host.StartError),
         facts.Names.Of(host.Id) is var shown && shown != host.Id ? shown : host.Name, "node", $"nodes/{host.Id}",
         host.LastSeen));
 
@@ -24,6 +24,13 @@ internal sealed class HostProblems : IProblemKind
             return $"a writer was copied, and {Amount.Of(found.Count, "node is", "nodes are")} not heard";
         if (facts.AbsentHosts.Any(host => host.LostWriter is not null))
             return $"a writer is unreachable, and {Amount.Of(found.Count, "node is", "nodes are")} not heard";
+        var failing = facts.AbsentHosts.Count(host => host.CannotStart);
+        if (failing > 0)
+        {
+            var others = Amount.Of(found.Count - failing, "other node is", "other nodes are");
+            return $"{Amount.Of(failing, "host")} cannot start{(failing < found.Count ? $", and {others} down" : "")}";
+        }
+
         var stopped = facts.AbsentHosts.Count(host => host.Status == HostStatus.Stopped);
         var missing = $"{Amount.Of(found.Count - stopped, "node")} went silent";
         var left = facts.AbsentHosts.Any(host => host.Remainder is not null) ? "undelivered data" : "a backlog";
@@ -33,6 +40,7 @@ internal sealed class HostProblems : IProblemKind
 
     private static FaultKind GetKind(InventoryHost host) => host.Status switch
     {
+        _ when host.CannotStart => FleetFaults.HostCannotStart,
         HostStatus.Stopped => FleetFaults.HostStopped,
         HostStatus.Unknown => FleetFaults.HostUnknown,
         _ => FleetFaults.HostMissing,

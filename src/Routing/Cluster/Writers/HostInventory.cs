@@ -151,7 +151,7 @@ internal sealed class HostInventory : IHostInventory
         {
             Remainder = record.Remainder, HasStore = record.HasHasStore ? record.HasStore : null,
             Services = record.ServicesSeenMs == record.LastSeenMs ? record.Services : null,
-            Tenants = record.GrantedTenants, IsLowerBound = isLowerBound,
+            Tenants = record.GrantedTenants, IsLowerBound = isLowerBound, StartError = FindStartError(record),
         };
     }
 
@@ -197,9 +197,23 @@ internal sealed class HostInventory : IHostInventory
             if (member.State.HasHasStore) record.HasStore = member.State.HasStore;
             record.GrantedTenants.Clear();
             record.GrantedTenants.Add(member.State.GrantedTenants);
+            record.StartFailure =
+                member.IsLive ? null : StartFailures.FindAtDeparture(record, member.State, last, _time.GetUtcNow());
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
             if (IsNews(record, before, isLastWord: last is not null)) Decide(record, decision);
             else if (before.Status is HostStatus.Stopped or HostStatus.Retired) _members?.Dismiss(member.Id);
+        }
+    }
+
+    /// <summary>The host has exited at its start, because of an error in its configuration.</summary>
+    public void RecordFailedStart(string id, string error)
+    {
+        lock (_gate)
+        {
+            var decision = _decisions.Find($"host/{id}");
+            if (decision?.Enrolled is null) return;
+            var record = StartFailures.Update(decision.Enrolled, error, _time.GetUtcNow());
+            if (record is not null) Decide(record, decision);
         }
     }
 
@@ -263,6 +277,7 @@ internal sealed class HostInventory : IHostInventory
         var isMoreComplete = record.HasHasStore != before.HasHasStore
             || !record.GrantedTenants.Equals(before.GrantedTenants);
         if (isMoreComplete && record.Status == HostStatus.Alive) return true;
+        if (isLastWord && record.StartFailure?.Error != before.StartFailure?.Error) return true;
         if (isLastWord)
             return (record.Status, record.BacklogBytes, record.Ledger)
                 != (before.Status, before.BacklogBytes, before.Ledger) || !Equals(record.Remainder, before.Remainder);
@@ -276,9 +291,10 @@ internal sealed class HostInventory : IHostInventory
         .Where(lane => member.Condition != MemberCondition.Left || !LaneStates.IsHealthy(LaneStates.Parse(lane.State))
             || lane.OldestAgeMs > KeepingUpMsMax));
 
-    /// <summary>Only a host that is not expected back, and that left no data behind, retires by itself.</summary>
+    /// <summary>Only a host that is not expected back, and that left no problem behind, retires by itself.</summary>
     private bool IsRetiring(HostRecord record, HostStatus status) =>
         status is HostStatus.Stopped or HostStatus.Missing && record is { BacklogBytes: 0, Remainder: null }
+        && FindStartError(record) is null
         && record.Lifetime switch
         {
             HostLifetime.Ephemeral => true,
@@ -286,6 +302,17 @@ internal sealed class HostInventory : IHostInventory
                 >= MembershipLimits.ShownAfter.TotalMilliseconds,
             _ => false,
         };
+
+    private string? FindStartError(HostRecord record)
+    {
+        var failure = StartFailures.Find(record, _time.GetUtcNow());
+        if (failure is null) return null;
+
+        // A pod without a persistent volume returns under its name, but with a new id.
+        var isReplaced = record.Lifetime != HostLifetime.Permanent
+            && _members?.HasRunning(record.Name, startedAfterMs: record.LastSeenMs) == true;
+        return isReplaced ? null : failure.Error;
+    }
 
     private ClusterDecision Decide(HostRecord record, ClusterDecision before)
     {

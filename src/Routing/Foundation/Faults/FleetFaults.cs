@@ -69,6 +69,17 @@ internal static class FleetFaults
         Runbook = "WeirHostMissing",
     };
 
+    public static readonly FaultKind HostCannotStart = new("fleet.host_cannot_start", FaultLevel.Error)
+    {
+        Meaning = "A host stopped with an invalid configuration file, or failed to start with one, so it collects "
+            + "nothing. The problem ends when the host returns, or an hour after the last report of an ephemeral host.",
+        Cause = "the host stopped[[ with {backlog:bytes} of undelivered data in its spool]]" + Remainder
+            + ", and cannot start with its configuration: {error}",
+        Remedy = "correct the host's configuration and start Weir, or with Helm, correct the values and upgrade the "
+            + "release; if the host is gone for good, run `weir cluster forget {id}`",
+        Runbook = "WeirHostMissing",
+    };
+
     public static readonly FaultKind HostRejected = new("fleet.host_rejected", FaultLevel.Error)
     {
         Meaning = "A running host has an outdated certificate, so the writers accept none of its data.",

@@ -359,6 +359,17 @@ public sealed class HostInventoryTests
                 _members.Leave(new NodeMessage { From = "h", StartedAtMs = HostStartedAt, Goodbye = goodbye });
         }
 
+        public void HearGoodbye(Goodbye goodbye) =>
+            _members.Leave(new NodeMessage { From = "h", StartedAtMs = HostStartedAt, Goodbye = goodbye });
+
+        public void HearNewRun(string id, string name)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            var state = new NodeState { Name = name, Roles = { NodeSelf.Agent } };
+            var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+            _members.Take(new NodeMessage { From = id, StartedAtMs = now, State = state }, 100);
+        }
+
         public void Lose()
         {
             _members.Leave(Members.LossOf("h", HostStartedAt));

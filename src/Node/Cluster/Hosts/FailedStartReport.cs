@@ -1,0 +1,53 @@
+using Grpc.Core;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Hosts;
+
+/// <summary>Tells a writer that this host cannot start. Its last run may have stopped normally, and before the
+/// configuration was changed, so the fleet would otherwise look healthy.</summary>
+internal static class FailedStartReport
+{
+    /// <summary>The exit waits for the report. This is enough to pass over two unreachable writers.</summary>
+    private static readonly TimeSpan SendWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>Best effort. Does nothing unless the storage folder is that of an enrolled host.</summary>
+    public static async Task SendAsync(
+        string storage, string error, ConfiguredProxy? proxy, TimeProvider time, CancellationToken cancel)
+    {
+        var member = FindMembership(storage);
+        if (member is null || member.IsWriter || !member.IsEnrolled) return;
+
+        var report = new FailedStart { Error = StartFailures.Summarize(error) };
+        var certificate = member.CreateCallerContext();
+        var deadline = (time.GetUtcNow() + SendWithin).UtcDateTime;
+        foreach (var address in member.Addresses)
+        {
+            using var channel = new WriterChannel(address, Trust.Of(member.Stored), certificate, proxy);
+            try
+            {
+                var refusal = await new Links.LinksClient(channel.Grpc)
+                    .ReportFailedStartAsync(report, deadline: deadline, cancellationToken: cancel);
+                if (refusal.Reason.Length == 0) return;
+            }
+            catch (RpcException)
+            {
+                // This writer is unreachable, or of release 0.8.0.
+            }
+        }
+    }
+
+    private static Membership? FindMembership(string storage)
+    {
+        try
+        {
+            return storage.Length == 0 ? null : Membership.Read(storage);
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null; // a start with a valid configuration reports this
+        }
+    }
+}

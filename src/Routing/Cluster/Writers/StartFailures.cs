@@ -1,0 +1,69 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
+using StartFailure = Weir.Protocol.Cluster.ClusterDecision.Types.StartFailure;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Decides whether a departed host counts as unable to start with its configuration.</summary>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal static class StartFailures
+{
+    private const int ErrorLengthMax = 300;
+
+    /// <summary>A host that is not permanent may have been removed instead of fixed.</summary>
+    private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
+
+    /// <summary>A whole fleet in a crash loop reports every few seconds. Only this often is a report stored.</summary>
+    private static readonly TimeSpan RenewAfter = TimeSpan.FromMinutes(5);
+
+    /// <summary>Only the first line of an error leaves the host. The others quote its configuration.</summary>
+    public static string Summarize(string error) => FaultText.Cut(error.Split('\n')[0], ErrorLengthMax);
+
+    /// <returns>Null if there is none, if it has expired, or if the host has run or was forgotten since.</returns>
+    public static StartFailure? Find(HostRecord record, DateTimeOffset now)
+    {
+        var failure = record.StartFailure;
+        if (failure is null || failure.LastStartedAtMs != record.StartedAtMs) return null;
+        if (record.Status == HostStatus.Retired) return null;
+        return record.Lifetime == HostLifetime.Permanent || GetAge(failure, now) < ShownFor ? failure : null;
+    }
+
+    /// <param name="state">The host's last report.</param>
+    /// <param name="last">Its second goodbye; null if there was none.</param>
+    /// <returns>The failure for the new record of a host that has departed.</returns>
+    public static StartFailure? FindAtDeparture(HostRecord record, NodeState state, Goodbye? last, DateTimeOffset now)
+    {
+        if (last is null) return Find(record, now);
+        if (last.HasStartError) return Create(record, last.StartError, now);
+
+        // A host of 0.8.0 does not check its file at a stop, but it has reported a failed reload.
+        var reload = state.Faults.FirstOrDefault(fault => fault.Code == ConfigurationFaults.LoadFailed.Code);
+        return reload is null ? null : Create(record, FaultMessages.Read(reload)["error"], now);
+    }
+
+    /// <returns>The record after a failed start; null if it needs no update.</returns>
+    public static HostRecord? Update(HostRecord before, string error, DateTimeOffset now)
+    {
+        var reported = Create(before, error, now);
+        if (reported is null) return null;
+        var stored = Find(before, now);
+        if (stored?.Error == reported.Error && GetAge(stored, now) < RenewAfter) return null;
+
+        var record = new HostRecord(before) { StartFailure = reported };
+        if (record.Status is HostStatus.Retired or HostStatus.Unknown) record.Status = HostStatus.Stopped;
+        return record;
+    }
+
+    private static StartFailure? Create(HostRecord record, string error, DateTimeOffset now)
+    {
+        if (error.Length == 0) return null;
+        return new StartFailure
+        {
+            Error = Summarize(error), ReportedAtMs = now.ToUnixTimeMilliseconds(), LastStartedAtMs = record.StartedAtMs,
+        };
+    }
+
+    private static TimeSpan GetAge(StartFailure failure, DateTimeOffset now) =>
+        now - DateTimeOffset.FromUnixTimeMilliseconds(failure.ReportedAtMs);
+}
