@@ -8,6 +8,11 @@ internal static class KubeletLog
     // A UUID, or the hash of a static pod.
     private static readonly string[] UidFormats = ["D", "N"];
 
+    /// <returns>Null for any other kind of file.</returns>
+    public static string? FindPodUid(string path) =>
+        path.Split('/') is [.., var pod, _, _] && pod.Split('_') is [_, _, var uid]
+        && UidFormats.Any(format => Guid.TryParseExact(uid, format, out _)) ? uid : null;
+
     /// <summary>Whether the container has been restarted, so that nothing more is written to this log.</summary>
     /// <returns>False for any other kind of file.</returns>
     public static bool HasNextRun(string path) =>
@@ -15,7 +20,6 @@ internal static class KubeletLog
         && uint.TryParse(
             Path.GetFileNameWithoutExtension(path.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture,
             out var restarts)
-        && path.Split('/') is [.., var pod, _, _] && pod.Split('_') is [_, _, var uid]
-        && UidFormats.Any(format => Guid.TryParseExact(uid, format, out _))
+        && FindPodUid(path) is not null
         && File.Exists(Path.Join(Path.GetDirectoryName(path), $"{restarts + 1L}.log"));
 }

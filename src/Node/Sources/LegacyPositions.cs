@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Node.Platform.Linux;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -20,6 +21,9 @@ public sealed class LegacyPositions
 
     /// <summary>Why the file, or a line of it, could not be read; null: whole.</summary>
     public string? Damage { get; private set; }
+
+    /// <summary>When the file was last written, in Unix nanoseconds.</summary>
+    internal long SavedAt { get; private set; }
 
     public int Count => _entries.Count;
 
@@ -54,6 +58,9 @@ public sealed class LegacyPositions
         try
         {
             if (!File.Exists(file)) return positions;
+            // Through a handle, because the path may be a symbolic link.
+            using (var handle = File.OpenHandle(file, share: FileShare.ReadWrite))
+                positions.SavedAt = UnixNanoseconds.Of(new DateTimeOffset(File.GetLastWriteTimeUtc(handle)));
             if (new FileInfo(file).Length > BytesMax) positions.Damage = $"it is longer than {BytesMax} bytes";
             else positions.Parse(File.ReadLines(file));
         }

@@ -35,6 +35,12 @@ public sealed class SourceHost(string id) : IComponentHost
     public Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) =>
         Task.FromResult<IReadOnlySet<string>?>(Components);
 
+    /// <summary>The other running components.</summary>
+    public List<IComponent> Others { get; } = [];
+
+    IReadOnlyList<ConfiguredComponent>? IComponentHost.ListConfigured() =>
+        Others.Count == 0 ? null : Others.ConvertAll(component => new ConfiguredComponent("other", component, null));
+
     public void Export(object exports)
     {
         lock (_lock) Exports = exports;

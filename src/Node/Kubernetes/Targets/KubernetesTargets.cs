@@ -10,12 +10,16 @@ namespace Weir.Node.Kubernetes.Targets;
 /// API does not answer, the last targets stay.</summary>
 /// <param name="open">Opens the API that the options name.</param>
 internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
-    : Component<KubernetesTargetsOptions>(host), IDiscovery
+    : Component<KubernetesTargetsOptions>(host), IDiscovery, IPodDiscovery
 {
     private const string NamespaceLabel = "__meta_kubernetes_namespace";
 
     private readonly RunningArguments<KubernetesTargetsOptions> _arguments = new();
     private DiscoveredTargets? _exported;
+    private volatile PodList? _pods;
+
+    /// <inheritdoc/>
+    public PodList? Pods => _pods;
 
     /// <inheritdoc/>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
@@ -30,11 +34,14 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
     {
         // Until the first list there is nothing: what refers to the targets can be evaluated at once.
         if (_exported is null) Publish(DiscoveredTargets.None);
+        // A new list, because the pods that new selectors leave out are not deleted.
+        _pods = options.Role == KubernetesRole.Pod ? new PodList(Time) : null;
         return _arguments.ReplaceAsync(options, goesOn: false);
     }
 
     private Task FollowAsync(KubernetesApi api, KubernetesTargetsOptions options, CancellationToken cancel)
     {
+        var pods = _pods;
         var changed = new Signal();
         var objects = new ClusterObjects(new WatchPool(api, changed.Set, Time), options);
         var targets = new ObjectTargets(objects, options.AttachMetadata);
@@ -48,7 +55,9 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
                 var unlisted = objects.FindUnlisted();
                 var found = targets.Of(options.Role, LabelSelector.All).Select(target => target.Labels);
                 var kept = _exported!.Targets.Where(target => IsIn(unlisted, target));
-                Publish(new([.. found.Where(target => !IsIn(unlisted, target)), .. kept]));
+                var next = new DiscoveredTargets([.. found.Where(target => !IsIn(unlisted, target)), .. kept]);
+                pods?.Update(next.Targets, isComplete: unlisted.Count == 0);
+                Publish(next);
                 if (unlisted.Count == 0) Host.NoteListed();
             }
 

@@ -79,6 +79,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
     private FolderNames Folders => field ??= new FolderNames(Time, FileSystem, _targets.Contains);
 
+    private DeletedPods DeletedPods => field ??= new DeletedPods(Host, _positions, FileSystem);
+
     public bool TryRestart(string path, bool atEnd)
     {
         var tails = _shown.Where(tail => tail.State.Path == path).ToList();
@@ -116,7 +118,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 var matches = await SyncAsync(options, cancel);
                 var hasTargets = _tails.Count > 0 || options.FileMatch.Enabled || !_horizon.AwaitsTargets;
                 _vanished ??= new VanishedFiles(Id, _positions, FileSystem, _wake);
-                StartFormer(hasTargets ? _vanished.Take(_assigned!.Paths) : [], options);
+                StartFormer(
+                    hasTargets ? [.. _vanished.Take(_assigned!.Paths), .. DeletedPods.TakeUnfinished()] : [], options);
                 _shown = [.. _tails.Values];
                 ReportHealth(matches, options);
                 var globs = ListOrigins(matches, options).SelectMany(origin => origin.Globs).Select(one => one.Glob);
@@ -235,7 +238,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 continue;
             }
 
-            tail.Retire();
+            if (!DeletedPods.MayStillWrite(key.Path)) tail.Retire();
             if (!tail.IsDone) continue;
             _tails.Remove(key);
             await tail.DisposeAsync();
@@ -309,7 +312,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         if (_legacy!.Find(path) is { } offset)
         {
             _metrics.LegacyPositions.Increment();
-            return new StartAt(offset);
+            return new StartAt(offset) { SavedAt = _legacy.SavedAt };
         }
 
         var damaged = _legacy.Damage is not null;

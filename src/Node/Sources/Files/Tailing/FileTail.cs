@@ -43,8 +43,8 @@ internal sealed class FileTail : IAsyncDisposable
         _recorder = new PathRecorder(_path, _files, _folder, _stored);
         _original = new CopiedOriginal(_path, _files);
         _copies = new LongerCopies(_path, _watch, _files, _folder, _original);
-        _follower = new PathFollower(
-            _path, _watch, _files, _folder, new StartPoint(_path, _files, startAt), _recorder, _copies, _original);
+        var start = new StartPoint(_path, _files, _folder, startAt);
+        _follower = new PathFollower(_path, _watch, _files, _folder, start, _recorder, _copies, _original);
         _reader = new GenerationReader(_path, _watch, _files, _follower);
         _hints = new FileHints(_path, _files);
     }

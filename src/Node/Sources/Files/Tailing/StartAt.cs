@@ -12,6 +12,9 @@ internal readonly record struct StartAt(long? Offset, long OldBefore = 0, bool I
     /// <summary>Rotated files that were created from this time on are read first. Null: none are.</summary>
     public long? RotatedSince { get; init; }
 
+    /// <summary>When another agent saved <see cref="Offset"/>, in Unix nanoseconds. Null: it is not imported.</summary>
+    public long? SavedAt { get; init; }
+
     public bool IsAtEndOf(in FileFacts file) =>
         OldBefore > 0 && (file.Born != 0 ? file.Born < OldBefore : IsStarting || file.Modified < OldBefore);
 }

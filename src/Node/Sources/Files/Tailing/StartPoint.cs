@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Foundation.Ports;
@@ -5,9 +6,11 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Decides where a file that the path came to name is read from.</summary>
-internal sealed class StartPoint(TailedPath path, Generations files, StartAt first)
+internal sealed class StartPoint(TailedPath path, Generations files, PathFolder folder, StartAt first)
 {
     private StartAt _first = first;
+
+    private bool IsKubeletLog => KubeletLog.FindPodUid(path.Name) is not null;
 
     /// <summary>Decides which rotated files of a path without history are read: only those of a new log.</summary>
     public void BeginHistory(List<Sibling> siblings)
@@ -16,6 +19,17 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
         if (named == default) return;
         var (since, now) = (Math.Max(_first.RotatedSince ?? long.MaxValue, _first.OldBefore), path.UnixNow);
         var rotated = siblings.FindAll(file => file.Kinship is Kinship.Rotated or Kinship.Backup);
+        if (_first is { Offset: { } offset, SavedAt: { } savedAt } && IsCreatedAfter(named, savedAt))
+        {
+            files.BeginHistory(savedAt);
+            // The kubelet never copies a log. Elsewhere, a younger file may be a restored copy of the same lines.
+            if (TryResumeRotated(rotated, offset, savedAt) || IsKubeletLog)
+            {
+                _first = default;
+                return;
+            }
+        }
+
         var isNew = _first.Offset is null && !_first.IsAtEndOf(named) && named.Changed - FilePlace.TimesMargin <= now
             && rotated.Exists(file => file.Kinship == Kinship.Rotated && GetBirth(file) >= since)
             && !path.Setting.Targets.FindMoved(named, path.FileSystem).Any();
@@ -35,7 +49,7 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
         {
             // Under a key of its own all the same: of two in one file, the later key is what it holds.
         }
-        else if (first.Offset is { } offset && offset <= file.File.Content.Length(facts.Size)) cursor.Seek(offset);
+        else if (first.Offset is { } offset && Fits(file.File, offset)) cursor.Seek(offset);
         else if (first.IsAtEndOf(facts)) SetAtEnd(file);
         _first = default; // only what was there at first
         if (cursor.Offset > 0) file.BeginReading();
@@ -63,6 +77,43 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
             new LogField("from", from));
         return true;
     }
+
+    /// <summary>.NET cuts the time of the positions file to 100 ns.</summary>
+    private static bool IsCreatedAfter(in FileFacts file, long savedAt) =>
+        file.Born >= savedAt + TimeSpan.NanosecondsPerTick;
+
+    /// <summary>Applies an imported offset to the file that the path named when the offset was saved.</summary>
+    /// <returns>False if that file is gone or compressed.</returns>
+    private bool TryResumeRotated(List<Sibling> rotated, long offset, long savedAt)
+    {
+        // A rename sets the change time, so a file with an earlier one had already been rotated.
+        var former = rotated.Where(file => file.Kinship == Kinship.Rotated && !file.IsCompressed)
+            .Where(file => !IsCreatedAfter(file.Facts, savedAt) && file.Facts.Changed >= savedAt)
+            .OrderBy(file => file.Facts.Modified).LastOrDefault();
+        if (former.Path is null || path.IsArchive || path.Setting.Targets.Contains(former.Path)) return false;
+        var opened = folder.TryOpen(former, out _);
+        if (opened is null) return false;
+
+        var generation = files.Create(opened);
+        if (IsLineStart(opened, offset)) generation.Cursor.Seek(offset);
+        generation.BeginReading();
+        files.AddReplaced(generation);
+        return true;
+    }
+
+    /// <summary>Whether the first offset can belong to this file. Promtail stores nothing else about a file.</summary>
+    private bool Fits(OpenedFile file, long offset)
+    {
+        if (offset > file.Content.Length(file.Facts.Size)) return false;
+        if (_first.SavedAt is not { } savedAt || file.IsCompressed) return true;
+
+        // Without a creation time, only the content can reveal a rotation.
+        var mayBeOtherFile = file.Facts.Born == 0 || IsCreatedAfter(file.Facts, savedAt);
+        return !mayBeOtherFile || IsLineStart(file, offset);
+    }
+
+    private bool IsLineStart(OpenedFile file, long offset) => offset <= file.Facts.Size
+        && path.Setting.Format.For(file.Content).LastLineStart(file.Content, offset) == offset;
 
     private bool TryGoOn(Generation file, in ReadPart read)
     {
