@@ -5,6 +5,7 @@ using Weir.Node.Alerting.Rules;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
@@ -100,7 +101,7 @@ internal sealed class TryCommand(AdminClient client, string? tenant, long from, 
         var reach = first.Searched;
         if (reach.IsHostAlone) NoteGap("only this host was searched; for the fleet, use an operator token");
         if (reach.Stores == 0)
-            NoteGap("no node keeps delivered lines. To keep a copy, start Weir with --store.copy 3d");
+            NoteGap($"no node keeps delivered lines. To keep a copy, start Weir with {OwnPod.StoreCopySetting}");
         else if (reach.Stores < reach.Nodes)
             Say($"{reach.Nodes - reach.Stores} of {reach.Nodes} nodes keep no copy of delivered lines");
         if (first.Lines is [var oldest, ..]) _from = Math.Max(_from, oldest.ReadTime());

@@ -28,7 +28,8 @@ internal sealed class HostInspection : IHostInspection
         catch (Exception failed) when (failed is SocketException or ArgumentException)
         {
             return failed is SocketException refused && DockerHost.Classify(refused) is { } kind
-                ? kind.Create(path) : DockerFaults.Unreachable.Create(path).With("error", failed.Message);
+                ? OwnPod.Fit(kind.Create(path))
+                : DockerFaults.Unreachable.Create(path).With("error", failed.Message);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Sockets;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
@@ -44,7 +45,7 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         }
         catch (SocketException fault)
         {
-            var known = Classify(fault)?.Create(SocketPath!);
+            var known = Classify(fault) is { } kind ? OwnPod.Fit(kind.Create(SocketPath!)) : null;
             throw new DockerException(known?.Message ?? fault.Message, cause: fault) { SocketFault = known };
         }
         finally

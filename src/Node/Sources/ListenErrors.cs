@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -23,7 +24,7 @@ internal static class ListenErrors
     {
         SocketError.AddressAlreadyInUse => ListenerFaults.AddressInUse.Create(address),
         SocketError.AccessDenied when ListenAddress.TryParse(address, out var parsed)
-            && parsed.Port is > 0 and < UnprivilegedPortMin => ListenerFaults.PortDenied.Create(address),
+            && parsed.Port is > 0 and < UnprivilegedPortMin => OwnPod.Fit(ListenerFaults.PortDenied.Create(address)),
         var error => ListenerFaults.AddressUnavailable.Create(address).With("error", failed.Message)
             .With("denied", error == SocketError.AccessDenied),
     };

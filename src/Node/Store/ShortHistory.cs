@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
 
@@ -25,7 +26,7 @@ internal sealed class ShortHistory
         var last = _last;
         if (last is null) return null;
         var history = UnixNanoseconds.Of(now) - last.Until;
-        return history >= Hour ? null : NodeFaults.StoreHistoryShort.Create(Describe(last.Stream))
+        return history >= Hour ? null : OwnPod.Fit(NodeFaults.StoreHistoryShort.Create(Describe(last.Stream)))
             .With("history", Math.Max(1, history / UnixNanoseconds.PerSecond))
             .With("heaviest", Describe(last.Heaviest));
     }

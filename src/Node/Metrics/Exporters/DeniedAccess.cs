@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Metrics.Exporters;
@@ -9,8 +10,8 @@ internal static class DeniedAccess
         && !Directory.Exists("/run/systemd/system");
 
     public static Fault ToProcesses(string group = "") =>
-        ExporterFaults.ProcessesDenied.Create(group).With("in_container", IsInContainer);
+        OwnPod.Fit(ExporterFaults.ProcessesDenied.Create(group)).With("in_container", IsInContainer);
 
     public static Fault ToFiles(string collector) =>
-        ExporterFaults.CollectorDenied.Create(collector).With("in_container", IsInContainer);
+        OwnPod.Fit(ExporterFaults.CollectorDenied.Create(collector)).With("in_container", IsInContainer);
 }

@@ -1,4 +1,5 @@
 using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
@@ -130,7 +131,7 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
         if (basis.Source == "live")
         {
             Notes.Add($"Estimate from a live sample of {request.SampleSeconds} s. Exact counts and trends need stored "
-                + "lines: choose a longer period, or start the nodes with --store.copy 3d.");
+                + $"lines: choose a longer period, or start the nodes with {OwnPod.StoreCopySetting}.");
         }
         else if (basis.Source == "mixed")
         {
@@ -143,7 +144,10 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
                 + $"`weir {Command} --live` samples everything that is sent.");
         }
         else if (_unstored.Count > 0)
-            Notes.Add($"{unstored} had no matching stored lines in this period. --store.copy 3d keeps them.");
+        {
+            Notes.Add($"{unstored} had no matching stored lines in this period. "
+                + $"To keep them, use {OwnPod.StoreCopySetting}.");
+        }
 
         if (_hasCentralStore && _hasCopies)
             Notes.Add("Lines that are both in a host's copy and in a writer's store are counted twice.");

@@ -1,4 +1,5 @@
 using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Expressions.Grouping;
@@ -40,7 +41,8 @@ internal sealed class FleetPatterns(Participation cluster, GroupingRequest reque
         var previousSeconds = HasAllStores ? GetPreviousSeconds() : 0;
         if (HasStored && previousSeconds == 0 && Order.Group.Expression.Length == 0)
             Notes.Add("Nothing is marked as new or growing, because the preceding period is not available.");
-        if (Misleading.Any()) Notes.Add("Some lines do not reach the store. To keep them, start with --store.copy 3d.");
+        if (Misleading.Any())
+            Notes.Add($"Some lines do not reach the store. To keep them, start with {OwnPod.StoreCopySetting}.");
         return new PatternReport(_table, basis, previousSeconds) { Places = _places };
     }
 

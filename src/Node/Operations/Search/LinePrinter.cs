@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Protocol.Batches;
@@ -111,7 +112,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         if (answer.Lines.Count == 0 && unstored > 0)
         {
             Say($"{unstored} of {reach.Nodes} nodes keep no copy of delivered lines. "
-                + "To keep one, start them with --store.copy 3d.");
+                + $"To keep one, start them with {OwnPod.StoreCopySetting}.");
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         var readable = files.Count;
         if (refused == 0 && readable == 0) return new(false, JournalFaults.Missing.Create(name).With("empty", true));
         if (refused == 0) return new(true, null) { Files = files };
-        var denied = JournalFaults.Denied.Create(name).With("user", Environment.UserName);
+        var denied = OwnPod.Fit(JournalFaults.Denied.Create(name)).With("user", Environment.UserName);
         return readable == 0
             ? new(false, denied) : new(true, denied.With("denied", refused).With("files", readable + refused));
     }

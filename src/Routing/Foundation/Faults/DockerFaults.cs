@@ -22,6 +22,7 @@ internal static class DockerFaults
         Cause = "permission denied for {subject}",
         Remedy = "add the user to the socket's group (usermod -aG docker USER; in a container, use --group-add with "
             + "the group's ID) and restart weir",
+        PodRemedy = "add the ID of the socket's group " + FaultText.AddPodGroup,
         Summary = NoEngine,
     };
 

@@ -19,6 +19,7 @@ internal static class ExporterFaults
         Cause = "collector {subject} may not read its files[[ in {path}]]",
         Remedy = GrantRead + FaultText.InstallDropIn("read-all", "`user: root`"),
         RemedyWithoutRestart = GrantRead + FaultText.InstallDropIn("read-all", restarts: false),
+        PodRemedy = FaultText.AddPodCapabilities("DAC_READ_SEARCH"),
     };
 
     public static readonly FaultKind CollectorFailed = new("exporter.collector_failed", FaultLevel.Warning)
@@ -42,6 +43,7 @@ internal static class ExporterFaults
         Cause = "reading other users' processes[[ in group {subject}]] needs CAP_SYS_PTRACE",
         Remedy = FaultText.InstallDropIn("processes", "`user: root` and `cap_add: [SYS_PTRACE]`"),
         RemedyWithoutRestart = FaultText.InstallDropIn("processes", restarts: false),
+        PodRemedy = FaultText.AddPodCapabilities("SYS_PTRACE, DAC_READ_SEARCH"),
     };
 
     public static readonly FaultKind NoMatcher = new("exporter.no_matcher", FaultLevel.Warning)
@@ -57,6 +59,7 @@ internal static class ExporterFaults
         Cause = "ICMP probes fail without CAP_NET_RAW",
         Remedy = FaultText.InstallDropIn("icmp"),
         RemedyWithoutRestart = FaultText.InstallDropIn("icmp", restarts: false),
+        PodRemedy = FaultText.AddPodCapabilities("NET_RAW"),
     };
 
     public static readonly FaultKind EngineUnavailable = new("exporter.engine_unavailable", FaultLevel.Warning)

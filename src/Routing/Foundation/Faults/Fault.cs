@@ -15,6 +15,9 @@ internal sealed record Fault(FaultKind Kind, string Subject)
     /// <summary>The fact which says that the configuration to change is a Promtail file.</summary>
     public const string Promtail = "is_promtail";
 
+    /// <summary>The fact which says that the affected node runs in a Kubernetes pod.</summary>
+    public const string InPod = "in_pod";
+
     /// <summary>The fact with the component whose <see cref="SettingNames"/> the remedy uses.</summary>
     public const string Owner = "owner_id";
 
@@ -44,7 +47,14 @@ internal sealed record Fault(FaultKind Kind, string Subject)
 
     public RemedyText RemedyParts => RemedyText.Create(RemedyTemplate, this);
 
-    public string RemedyTemplate => this[Promtail].Length > 0 ? Kind.PromtailRemedy ?? Kind.Remedy : Kind.Remedy;
+    public string RemedyTemplate
+    {
+        get
+        {
+            if (Kind.PodRemedy is not null && this[InPod].Length > 0) return Kind.PodRemedy;
+            return this[Promtail].Length > 0 ? Kind.PromtailRemedy ?? Kind.Remedy : Kind.Remedy;
+        }
+    }
 
     /// <summary>For logs and health messages. Nodes of 0.3.0 split it at the first semicolon.</summary>
     public string Message => Remedy is { Length: > 0 } remedy ? $"{Cause}; {remedy}" : Cause;

@@ -46,6 +46,9 @@ internal sealed class FaultKind(string code, FaultLevel level)
     /// </summary>
     public string? RemedyWithoutRestart { get; init; }
 
+    /// <summary>Replaces a remedy that cannot be followed in a Kubernetes pod.</summary>
+    public string? PodRemedy { get; init; }
+
     /// <summary>The remedy depends on the component or on the syntax of its configuration.</summary>
     public bool NamesOwnSettings =>
         PromtailRemedy is not null || Remedy.Contains("{" + SettingNames.Prefix, StringComparison.Ordinal);

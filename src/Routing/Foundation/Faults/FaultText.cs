@@ -18,6 +18,10 @@ internal static partial class FaultText
     /// <summary>Follows a step that grants access, because a process gets its groups when it starts.</summary>
     public const string RestartForGroup = "if you add the user to a group, restart Weir";
 
+    /// <summary>The way to join a group in a Kubernetes pod.</summary>
+    public const string AddPodGroup =
+        "to supplementalGroups in the pod's securityContext (in the Helm chart, agents.podSecurityContext)";
+
     /// <summary>Precedes a setting that a Promtail file cannot have.</summary>
     public const string Convert = "switch to Alloy syntax with `weir convert FILE`, and ";
 
@@ -39,6 +43,12 @@ internal static partial class FaultText
     public static string InstallDropIn(string name, string compose) =>
         $"[[{{in_container:unless}}{InstallDropIn(name)}]]"
         + $"[[{{in_container:if}}if you need these metrics, run Weir's container with {compose}]]";
+
+    /// <summary>Kubernetes gives added capabilities only to root. The chart replaces the whole field, so the remedy
+    /// repeats its default.</summary>
+    public static string AddPodCapabilities(string names) =>
+        $"set `runAsUser: 0` and `capabilities: {{drop: [ALL], add: [{names}]}}` in the container's securityContext "
+        + "(in the Helm chart, agents.securityContext)";
 
     /// <param name="find">Gives the value of a name, or "".</param>
     public static string Render(string template, Func<string, string> find) =>

@@ -40,6 +40,7 @@ internal static class JournalFaults
             + "Weir's user [[{user} ]]lacks read permission",
         Remedy = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; in a container, use "
             + "--group-add with the group's ID) and restart weir",
+        PodRemedy = "add the ID of the node's systemd-journal group " + FaultText.AddPodGroup,
         Summary = Unread,
     };
 

@@ -21,6 +21,8 @@ internal static class ListenerFaults
         Cause = "cannot listen on {subject}: permission denied for a port below 1024",
         Remedy = GrantPort + FaultText.InstallDropIn("low-ports"),
         RemedyWithoutRestart = GrantPort + FaultText.InstallDropIn("low-ports", restarts: false),
+        PodRemedy = "use a port from 1024 up and map the low port to it in a Service, or "
+            + FaultText.AddPodCapabilities("NET_BIND_SERVICE"),
         Summary = NotListening,
     };
 

@@ -104,6 +104,8 @@ internal static class NodeFaults
         Meaning = "The embedded store is full, and has evicted lines of the last hour. Small services keep theirs.",
         Cause = "the store holds only the last {history:time} of {subject}, because {heaviest} fills it",
         Remedy = "find the noisy lines with `weir patterns`, or raise --store.max-bytes",
+        PodRemedy = "find the noisy lines with `weir patterns`, or raise the Helm value store.maxBytes "
+            + "(--store.max-bytes)",
     };
 
     public static readonly FaultKind CopyIncomplete = new("node.store_copy_incomplete", FaultLevel.Note)

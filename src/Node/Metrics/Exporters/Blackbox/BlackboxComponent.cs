@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Weir.Node.Discovery;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -65,7 +66,7 @@ internal sealed class BlackboxComponent(
     {
         lock (_reporting)
         {
-            Host.Report(_icmp!.IsDenied ? [ExporterFaults.IcmpDenied.Create()] : [],
+            Host.Report(_icmp!.IsDenied ? [OwnPod.Fit(ExporterFaults.IcmpDenied.Create())] : [],
                 _targets == 1 ? "1 target" : $"{_targets} targets");
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -19,8 +20,10 @@ namespace Weir.Node.Platform.Http.Server;
 public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool isPublic, TimeProvider time)
 {
     /// <summary>Said where <see cref="IsShut"/>.</summary>
-    public const string ShutText = "this node listens on a public address and has no token, so it answers little but "
-        + $"probes: start it with --server.http.token-file or {AdminToken.Variable}, or let it listen on 127.0.0.1";
+    public static readonly string ShutText =
+        "this node listens on a public address and has no token, so it answers little but probes: " + (OwnPod.Exists
+            ? $"run commands in its pod with kubectl exec, or set {AdminToken.Variable} from a Secret"
+            : $"start it with --server.http.token-file or {AdminToken.Variable}, or let it listen on 127.0.0.1");
 
     /// <summary>Set on a 401 response if no token is configured, so that clients need not read the text.</summary>
     internal const string TokenHeader = "X-Weir-Token-Source";
