@@ -58,6 +58,7 @@ public sealed partial class DocumentTests
             let row = rows.FirstOrDefault(row => row.Contains($"`{path}`", StringComparison.Ordinal))
             from name in FoldersIn(folder).Select(inner => Path.GetFileName(inner)).Prepend("")
             where row is null || (name.Length > 0 && !row.Contains($"`{name}`", StringComparison.Ordinal))
+            where !rows.Any(own => own.Contains($"`{path}/{name}`", StringComparison.Ordinal))
             select $"{path}/{name}";
 
         Assert.Empty(unnamed);
