@@ -42,10 +42,13 @@ nav:
   - Start:
       - Contents: README.md
       - What Weir is: project/README.md
-      - first-hour.md
       - compose.md
+      - systemd.md
+      - kubernetes.md
+      - first-hour.md
       - install.md
       - coming-from/promtail.md
+      - coming-from/promtail-chart.md
       - coming-from/alloy.md
       - coming-from/fluent-bit.md
       - coming-from/vector.md
@@ -53,7 +56,6 @@ nav:
       - project/CHANGELOG.md
   - Logs and alerts:
       - services.md
-      - systemd-units.md
       - search.md
       - levels.md
       - errors.md
@@ -61,7 +63,6 @@ nav:
       - web-ui.md
       - share-the-web-ui.md
       - alerts.md
-      - alert-behaviour.md
       - new-errors.md
       - host-checks.md
       - Telegram, Teams and PagerDuty: alert-webhooks.md
@@ -79,7 +80,6 @@ nav:
       - Deploy:
           - operations.md
           - upgrades.md
-          - kubernetes.md
           - Kustomize: project/deploy/kubernetes/README.md
           - Ansible: project/deploy/ansible/README.md
           - security.md
@@ -107,10 +107,17 @@ nav:
       - reference/commands.md
       - reference/command-line.md
       - reference/api.md
+      - reference/helm.md
       - reference/config-doctor.md
       - reference/pipeline-tests.md
       - reference/rollouts.md
-      - reference/alert-rules.md
+      - Services, errors and alerts:
+          - reference/services.md
+          - systemd-units.md
+          - reference/errors.md
+          - reference/alerts.md
+          - alert-behaviour.md
+          - reference/alert-rules.md
       - Logs:
           - Files: reference/files.md
           - reference/syslog.md

@@ -69,6 +69,7 @@ public sealed partial class FleetFilesTests
     [Theory]
     [InlineData("README.md")]
     [InlineData("docs/first-hour.md")]
+    [InlineData("docs/systemd.md")]
     [InlineData("docs/coming-from/promtail.md")]
     [InlineData("deploy/kubernetes/README.md")]
     [InlineData("deploy/kubernetes/agents/kustomization.yaml")]
