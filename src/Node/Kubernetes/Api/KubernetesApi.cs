@@ -42,7 +42,7 @@ internal sealed class KubernetesApi(
     KubernetesServer server, TimeProvider time, ReadTick? tick = null, HttpClient? http = null) : IDisposable
 {
     /// <summary>Objects of one answer: a large cluster is read in pieces.</summary>
-    private const int PageObjects = 500;
+    public const int PageObjects = 500;
 
     /// <summary>The longest line of a watch: etcd keeps objects of 1.5 MiB.</summary>
     private const int EventCharactersMax = 16 * 1024 * 1024;
@@ -87,12 +87,13 @@ internal sealed class KubernetesApi(
     /// <param name="keep">Takes each object, page after page.</param>
     /// <returns>The version from which on changes can be watched.</returns>
     /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
-    public async Task<string> ListAsync<T>(string path, string query, Action<T> keep, CancellationToken cancel)
+    public async Task<string> ListAsync<T>(
+        string path, string query, Action<T> keep, int pageObjects, CancellationToken cancel)
     {
         for (var next = ""; ;)
         {
             var more = next.Length == 0 ? "" : $"&continue={Uri.EscapeDataString(next)}";
-            var page = await ReadAsync<ObjectList<T>>($"{path}?limit={PageObjects}{more}{query}", cancel);
+            var page = await ReadAsync<ObjectList<T>>($"{path}?limit={pageObjects}{more}{query}", cancel);
             if (page is { Items: null, Metadata: null or { ResourceVersion: null or "" } })
                 throw Unusable(path, "the response is not a list");
             foreach (var one in page.Items ?? []) keep(one);

@@ -99,7 +99,8 @@ internal sealed class EventWatch(
     {
         var events = new List<ClusterEvent>();
         var before = _version == 0 ? readBefore() : 0;
-        var version = ClusterEvent.VersionOf(await api.ListAsync<ClusterEvent>(_path, "", events.Add, cancel));
+        var version = ClusterEvent.VersionOf(
+            await api.ListAsync<ClusterEvent>(_path, "", events.Add, KubernetesApi.PageObjects, cancel));
         if (version < _version)
         {
             host.Events.Log.Write(LogSeverity.Warn, host.Id,
