@@ -1,0 +1,50 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Workloads.Facts;
+
+/// <summary>A pod template, as its images and a hash of everything else.</summary>
+internal sealed record PodTemplate(ulong Hash, string[] Images)
+{
+    public string Image => Images.FirstOrDefault() ?? "";
+
+    public static PodTemplate Read(JsonElement template)
+    {
+        var hash = new XxHash64();
+        var spec = template.Find("spec");
+        if (spec.IsObject()) hash.Append(JsonMarshal.GetRawUtf8Value(spec));
+        // A Deployment adds the label to each ReplicaSet, and `kubectl rollout restart` sets the annotation.
+        Append(hash, template.Find("metadata").Find("labels"), ignored: "pod-template-hash");
+        Append(hash, template.Find("metadata").Find("annotations"), ignored: "kubectl.kubernetes.io/restartedAt");
+        var containers = spec.ListItems("containers").Concat(spec.ListItems("initContainers"));
+        return new PodTemplate(
+            hash.GetCurrentHashAsUInt64(), [.. containers.Select(container => container.ReadText("image"))]);
+    }
+
+    /// <summary>Names the first image that was replaced, which may be that of a sidecar.</summary>
+    public Deploy CreateDeploy(PodTemplate former, ObjectKey workload, long at)
+    {
+        var from = former.Images.Except(Images).FirstOrDefault();
+        var to = Images.Except(former.Images).FirstOrDefault();
+        var isReplaced = from is not null && to is not null;
+        return new Deploy
+        {
+            Project = workload.Namespace, Service = workload.Name, At = at, IsRollout = true,
+            From = new ServiceVersion { Image = isReplaced ? from : former.Image },
+            To = new ServiceVersion { Image = isReplaced ? to : Image },
+        };
+    }
+
+    private static void Append(XxHash64 hash, JsonElement map, string ignored)
+    {
+        if (!map.IsObject()) return;
+        foreach (var entry in map.EnumerateObject())
+        {
+            if (entry.NameEquals(ignored)) continue;
+            hash.Append(JsonMarshal.GetRawUtf8PropertyName(entry));
+            hash.Append(JsonMarshal.GetRawUtf8Value(entry.Value));
+        }
+    }
+}
