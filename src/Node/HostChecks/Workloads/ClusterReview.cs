@@ -1,0 +1,130 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Node.HostChecks.Workloads.Facts;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Workloads;
+
+/// <summary>Which objects of a namespace are up to date.</summary>
+[Flags]
+internal enum Coverage : byte { None = 0, Pods = 1, Apps = 2, Batch = 4, All = Pods | Apps | Batch }
+
+/// <summary>Applies the rules to all workloads of a cluster, and turns their troubles into readings. It does no I/O,
+/// and its owner locks it. Times are milliseconds since the epoch.</summary>
+/// <param name="startedAt">Jobs that have failed before are listed, and not announced.</param>
+internal sealed class ClusterReview(ClusterTable table, long startedAt)
+{
+    /// <summary>20 kB in each state of the node. Beyond it, all open findings are held.</summary>
+    private const int HeldMax = 5000;
+
+    private readonly List<string> _removed = [];
+
+    /// <summary>Of the namespaces whose pods are up to date.</summary>
+    public List<WorkloadState> States { get; private set; } = [];
+
+    /// <summary>Without the cluster's id. The caller must not change it.</summary>
+    public ClusterReport Report { get; private set; } = new();
+
+    /// <summary>When the next trouble becomes a finding; null if none will.</summary>
+    public DateTimeOffset? NextAlertAt { get; private set; }
+
+    /// <param name="coverage">By namespace, or with "" for all.</param>
+    public void Update(Dictionary<string, Coverage> coverage, long now)
+    {
+        var workloads = table.GroupWorkloads();
+        NoteRemovals(workloads);
+        States = [];
+        Report = new ClusterReport { Removed = { _removed } };
+        var outages = new List<Outage>();
+        foreach (var workload in workloads)
+        {
+            var covered = coverage.GetValueOrDefault("") | coverage.GetValueOrDefault(workload.Key.Namespace);
+            var isCurrent = covered.HasFlag(Coverage.Pods | (workload.IsBatch ? Coverage.Batch : Coverage.Apps));
+            workload.History.Review(workload, isCurrent, now);
+            if (!covered.HasFlag(Coverage.Pods)) continue;
+            var state = new WorkloadRules(workload, table.FindNode, now).Decide();
+            workload.History.NoteTroubles(state.Troubles.Select(trouble => trouble.Condition));
+            var isInDoubt = !isCurrent && ServiceJudge.Judge(state.Condition).Trouble == ServiceTrouble.None;
+            if (isInDoubt)
+                state = state with { Condition = ServiceCondition.Unknown, Cause = "its owner is unreadable" };
+            States.Add(state);
+            AddReadings(state, outages, now);
+        }
+
+        NextAlertAt = ServiceJudge.FindNextAlert(outages, DateTimeOffset.FromUnixTimeMilliseconds(now));
+        LimitReadings();
+        foreach (var (space, covered) in coverage) HoldUncovered(space, covered);
+        if (Report.Held.Count <= HeldMax) return;
+        Report.Held.Clear();
+        HoldUncovered("", Coverage.None);
+    }
+
+    private void NoteRemovals(List<Workload> workloads)
+    {
+        var existing = workloads.Select(workload => workload.Key.Service.Path).ToHashSet();
+        _removed.AddRange(States.Where(state => state.Held.Count + state.Troubles.Count > 0)
+            .Select(state => state.Workload.Key.Service.Path));
+        _removed.RemoveAll(existing.Contains);
+        _removed.RemoveRange(0, Math.Max(0, _removed.Count - HostCheckLimits.ReadingsMax));
+    }
+
+    private void AddReadings(WorkloadState state, List<Outage> outages, long now)
+    {
+        var service = state.Workload.Key.Service;
+        var held = state.Held.ToHashSet();
+        foreach (var trouble in state.Troubles)
+        {
+            var outage = new Outage(
+                PlatformKind.Kubernetes, service, trouble.Container?.Name ?? "", trouble.Condition, trouble.Since)
+            {
+                IsAnnounced = trouble.Condition != ServiceCondition.Failed || trouble.Since >= startedAt,
+                Cause = trouble.Cause, FirstAt = trouble.Since, LastAt = trouble.Container?.LastExit?.At ?? 0,
+            };
+            var reading = ServiceJudge.CreateReading(outage, now, isConnected: true);
+            if (reading is null) continue;
+            outages.Add(outage);
+            held.Add(reading.Check);
+            if (reading.IsUnknown) continue;
+            Describe(reading, state.Workload, trouble, now);
+            Report.Readings.Add(reading);
+        }
+
+        Report.Held.Add(held.Select(check => HeldFindings.Hash(check, service)));
+    }
+
+    private static void Describe(HostReading reading, Workload workload, Trouble trouble, long now)
+    {
+        reading.Workload = new WorkloadDetails
+        {
+            Resource = workload.Key.Resource,
+            Pod = trouble.Pod?.Key.Name ?? "",
+            Node = trouble.Pod?.Node ?? "",
+            WantedReplicas = workload.CountWanted(),
+            // A crashing pod without a readiness probe is ready for moments, which must not change the severity.
+            ReadyReplicas = workload.Pods.Count(pod =>
+                pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - PodTrouble.RecentMs)),
+            IsOutOfMemory = trouble.Container?.LastExit?.IsOutOfMemory == true,
+        };
+        var rollout = workload.History.FindRolloutBefore(workload, trouble.Pod, trouble.Condition, trouble.Since);
+        reading.Deploy = rollout?.Clone();
+        reading.Deploy?.FirstPods.Clear();
+    }
+
+    /// <summary>The oldest troubles keep their place. The others are held, and the list of services has all.</summary>
+    private void LimitReadings()
+    {
+        var kept = Report.Readings.DistinctBy(reading => (reading.Check, reading.Project, reading.Subject))
+            .GroupBy(reading => reading.Check)
+            .SelectMany(same => same.OrderBy(reading => reading.FirstAt).Take(HostCheckLimits.ReadingsMax)).ToList();
+        Report.Readings.Clear();
+        Report.Readings.Add(kept);
+    }
+
+    private void HoldUncovered(string space, Coverage covered)
+    {
+        List<HostCheck> checks = [];
+        if (!covered.HasFlag(Coverage.Pods | Coverage.Batch)) checks.Add(HostCheck.JobFailed);
+        if (!covered.HasFlag(Coverage.Pods | Coverage.Apps))
+            checks.AddRange(HostCheck.WorkloadCrashes, HostCheck.WorkloadStuck, HostCheck.WorkloadDown);
+        Report.Held.Add(checks.Select(check => HeldFindings.Hash(check, new ServiceKey(space, ""))));
+    }
+}

@@ -1,0 +1,49 @@
+using Weir.Node.HostChecks.Workloads.Facts;
+
+namespace Weir.Node.HostChecks.Workloads;
+
+/// <summary>A top owner, or a bare pod, with all that belongs to it.</summary>
+/// <param name="Controller">Null for a bare pod, a custom resource, and an owner that is missing or unreadable.</param>
+internal sealed record Workload(ObjectKey Key, ControllerFacts? Controller, WorkloadHistory History)
+{
+    /// <summary>Its ReplicaSets or Jobs.</summary>
+    public List<ControllerFacts> Children { get; } = [];
+
+    public List<PodFacts> Pods { get; } = [];
+
+    /// <summary>The warnings that keep its pods from starting.</summary>
+    public List<WarningFacts> Obstacles { get; } = [];
+
+    public bool IsGone => Controller?.IsDeleted
+        ?? (Children.Count == 0 && Pods.TrueForAll(pod => pod.Phase == PodPhase.Terminating));
+
+    /// <summary>Its pods run to completion, and it has no replicas.</summary>
+    public bool IsBatch
+    {
+        get
+        {
+            if (Controller is not null) return Key.Kind is Kinds.Job or Kinds.CronJob;
+            return !Children.Exists(child => child.Key.Kind == Kinds.ReplicaSet) && !Pods.Exists(pod => pod.IsServer);
+        }
+    }
+
+    public int CountWanted()
+    {
+        if (IsBatch) return 0;
+        if (Controller is not null) return Controller.Wanted;
+        var sets = Children.FindAll(child => child.Key.Kind == Kinds.ReplicaSet);
+        if (sets.Count == 0) return Pods.Count(pod => pod.IsServer && pod.Phase != PodPhase.Terminating);
+        return (int)Math.Min(int.MaxValue, sets.Sum(set => (long)set.Wanted));
+    }
+
+    /// <summary>Whether the pod has an earlier template than its workload.</summary>
+    public bool IsOutdated(PodFacts pod)
+    {
+        if (Controller is null || Controller.Revision.Length == 0) return false;
+        // With the strategy Recreate, the revision changes only after the old pods are gone.
+        if (!Controller.IsObserved || (Key.Kind == Kinds.Deployment && Controller.Updated == 0)) return true;
+        if (Key.Kind is Kinds.StatefulSet or Kinds.DaemonSet) return pod.Revision != Controller.Revision;
+        var set = Children.Find(child => child.Key == pod.Owner);
+        return set is not null && set.Revision != Controller.Revision;
+    }
+}

@@ -1,0 +1,120 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Node.HostChecks.Workloads.Facts;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Workloads;
+
+/// <summary>What the watcher has seen of one workload, and Kubernetes does not keep. A new watcher lacks it, which
+/// can delay a finding, but ends none. Times are milliseconds since the epoch.</summary>
+internal sealed class WorkloadHistory
+{
+    /// <summary>A new error is almost always logged by one of the first pods of a rollout.</summary>
+    private const int FirstPodsMax = 5;
+
+    /// <summary>Between the API server's time of a pod, which has whole seconds, and the watcher's time of its rollout.
+    /// </summary>
+    private const long SkewMsMax = 10_000;
+
+    private readonly List<Deploy> _rollouts = [];
+    private ControllerFacts? _deployed;
+    private ControllerFacts? _failedJob;
+    private long _succeededAt;
+    private bool _hasEarlierRollouts;
+    private bool _isReadinessKnown;
+    private ServiceCondition[] _troubles = [];
+    private ServiceCondition[] _troublesBeforeRollout = [];
+
+    /// <summary>The oldest first. They are never changed, so other threads may keep them.</summary>
+    public IReadOnlyList<Deploy> Rollouts => _rollouts;
+
+    /// <summary>Its latest Job that has failed, unless a run has succeeded since. The Job may be deleted.</summary>
+    public ControllerFacts? FailedJob => _failedJob?.FailedAt > _succeededAt ? _failedJob : null;
+
+    public long SucceededAt => _succeededAt;
+
+    /// <summary>0 unless it wants replicas and has none that is ready.</summary>
+    public long NoneReadySince { get; private set; }
+
+    /// <param name="controller">The workload itself, or one of its Jobs.</param>
+    public void Note(ControllerFacts controller, long now)
+    {
+        _succeededAt = Math.Max(_succeededAt, controller.SucceededAt);
+        if (controller.Key.Kind == Kinds.Job)
+        {
+            if (controller.FailedAt > (_failedJob?.FailedAt ?? 0)) _failedJob = controller;
+            return;
+        }
+
+        // A paused Deployment rolls its changes out when it is resumed.
+        if (_deployed is not null && controller.IsPaused && controller.Key.Kind == Kinds.Deployment) return;
+        var former = _deployed;
+        _deployed = controller;
+        if (former is null || former.Template.Hash == controller.Template.Hash) return;
+        // An upgraded API server adds new defaults to a template, but keeps its generation.
+        if (former.Uid == controller.Uid && former.Generation == controller.Generation) return;
+        _rollouts.Add(controller.Template.CreateDeploy(former.Template, controller.Key, now));
+        _troublesBeforeRollout = _troubles;
+    }
+
+    /// <param name="isCurrent">The workload's objects are up to date.</param>
+    public void Review(Workload workload, bool isCurrent, long now)
+    {
+        var live = workload.Pods.FindAll(pod => pod.IsLive);
+        var isDown = isCurrent && workload.CountWanted() > 0 && !live.Exists(pod => pod.IsReady || pod.IsResting);
+        if (!isDown) NoneReadySince = 0;
+        else if (NoneReadySince == 0)
+            NoneReadySince = _isReadinessKnown || live.Count == 0 ? now : live.Max(pod => pod.ReadinessSince);
+        _isReadinessKnown = isCurrent;
+
+        if (isCurrent && !_hasEarlierRollouts) AddEarlierRollouts(workload);
+        _rollouts.RemoveAll(rollout => now - rollout.At > Deploys.KeptMs);
+        _rollouts.RemoveRange(0, Math.Max(0, _rollouts.Count - Deploys.CountMax));
+        if (_rollouts.Count > 0) AddFirstPods(workload);
+    }
+
+    public void NoteTroubles(IEnumerable<ServiceCondition> troubles) => _troubles = [.. troubles];
+
+    /// <param name="pod">Null if the trouble is that of the rollout itself.</param>
+    /// <returns>The latest rollout, if the trouble began shortly after it, in one of its pods.</returns>
+    public Deploy? FindRolloutBefore(Workload workload, PodFacts? pod, ServiceCondition trouble, long beganAt)
+    {
+        var rollout = _rollouts.LastOrDefault();
+        if (rollout is null || _troublesBeforeRollout.Contains(trouble)) return null;
+        if (pod is not null && !IsOfRollout(workload, pod, rollout)) return null;
+        return beganAt - rollout.At is >= -SkewMsMax and <= Deploys.MentionedMs ? rollout : null;
+    }
+
+    private static bool IsOfRollout(Workload workload, PodFacts pod, Deploy rollout) =>
+        pod.CreatedAt >= rollout.At - SkewMsMax && !workload.IsOutdated(pod);
+
+    /// <summary>The ReplicaSets of a Deployment show its rollouts from before the watcher's start.</summary>
+    private void AddEarlierRollouts(Workload workload)
+    {
+        _hasEarlierRollouts = true;
+        if (_rollouts.Count > 0) return;
+        var sets = new SortedList<long, ControllerFacts>();
+        foreach (var child in workload.Children)
+        {
+            if (long.TryParse(child.Revision, out var revision)) sets[revision] = child;
+        }
+
+        foreach (var (revision, set) in sets)
+        {
+            // The time of a rollback is not recorded, and an earlier rollout must not be taken for the latest.
+            if (set.IsReused || !sets.TryGetValue(revision - 1, out var former)) _rollouts.Clear();
+            else if (former.Template.Hash != set.Template.Hash)
+                _rollouts.Add(set.Template.CreateDeploy(former.Template, workload.Key, set.CreatedAt));
+        }
+    }
+
+    private void AddFirstPods(Workload workload)
+    {
+        var rollout = _rollouts[^1];
+        var added = workload.Pods.Where(pod => pod.CreatedAt - rollout.At <= Deploys.MentionedMs)
+            .Where(pod => IsOfRollout(workload, pod, rollout) && !rollout.FirstPods.ContainsKey(pod.Key.Name))
+            .OrderBy(pod => pod.CreatedAt).Take(FirstPodsMax - rollout.FirstPods.Count).ToList();
+        if (added.Count == 0) return;
+        _rollouts[^1] = rollout.Clone();
+        foreach (var pod in added) _rollouts[^1].FirstPods[pod.Key.Name] = pod.CreatedAt;
+    }
+}
