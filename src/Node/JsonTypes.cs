@@ -183,6 +183,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ObjectList<ClusterNode>))]
 [JsonSerializable(typeof(ObjectList<Endpoints>))]
 [JsonSerializable(typeof(ObjectList<EndpointSlice>))]
+[JsonSerializable(typeof(ObjectList<System.Text.Json.JsonElement>))]
 [JsonSerializable(typeof(ObjectList<Ingress>))]
 [JsonSerializable(typeof(ObjectList<MonitorObject>))]
 [JsonSerializable(typeof(ObjectList<Kubernetes.Api.Namespace>))]

@@ -1,7 +1,9 @@
+using Google.Protobuf;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 
 namespace Weir.Node.HostChecks;
@@ -11,7 +13,7 @@ namespace Weir.Node.HostChecks;
 /// <param name="store">Null if there is none, or if it can have containers of the same name from other hosts.</param>
 /// <param name="coverage">Null without a store.</param>
 internal sealed class ContainerTraces(
-    NodeDelivery delivery, ILineStore? store, StoreCoverage? coverage, TimeProvider time)
+    NodeDelivery delivery, ILineStore? store, StoreCoverage? coverage, TimeProvider time) : INodeService
 {
     /// <summary>For one incident. Its lines can be late, as in a multiline stage.</summary>
     private const int SearchesMax = 3;
@@ -19,9 +21,34 @@ internal sealed class ContainerTraces(
     /// <summary>A report waits at most this long for all its searches.</summary>
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>The node's other requests wait meanwhile.</summary>
+    private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(2);
+
     private Dictionary<string, Known> _known = [];
 
     public RecentFragments Recent { get; } = new();
+
+    /// <summary>Answers <see cref="Request.FindLastError"/>. It may run beside <see cref="AddToAsync"/>.</summary>
+    public async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
+    {
+        HostReading reading;
+        try
+        {
+            reading = HostReading.Parser.ParseFrom(request.FindLastError);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return new NodeAnswer("the request is malformed", default);
+        }
+
+        using var late = new CancellationTokenSource(AnswerTimeMax, time);
+        var found = await Task.Factory.StartNew(
+            () => Search(reading, new Known(0, 1, null), late.Token), cancel, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
+        var trace = found.Trace ?? new ContainerTrace();
+        trace.IsStored = store is not null && coverage?.Read() is { IsIdle: false, IsBypassed: false };
+        return new NodeAnswer("", trace.ToByteArray());
+    }
 
     public async Task AddToAsync(HostReport report)
     {

@@ -84,7 +84,8 @@ internal sealed class HostChecker
                 var components = listComponents();
                 await FollowPlatformsAsync(supervisor, components);
                 _knowsPlatforms = components.Any(component => component.Options is not null) || _published is not null;
-                Traces?.Recent.SetEnabled(_running.Count > 0);
+                // An agent on Kubernetes has no platform, but is asked for the last errors of its pods.
+                Traces?.Recent.SetEnabled(_running.Count > 0 || OwnPod.Exists);
                 HostReport[] look =
                 [
                     _memory.Look(FindLastKill()), ProbeCheck.Look(components, _time.GetUtcNow(), Uptime),
@@ -204,6 +205,7 @@ internal sealed class HostChecker
 
         report.RemovedServices.Add(
             parts.SelectMany(part => part.RemovedServices).Distinct().TakeLast(HostCheckLimits.ReadingsMax));
+        report.Clusters.Add(parts.SelectMany(part => part.Clusters));
         report.KnowsContainerKills = parts.Exists(part => part.KnowsContainerKills);
         if (Uptime < HostCheckLimits.KillWindow) report.Unsettled.Add(HostCheck.Memory);
         foreach (var readings in parts.SelectMany(part => part.Readings).GroupBy(reading => reading.Check))
@@ -231,7 +233,9 @@ internal sealed class HostChecker
             var all = _watches.SelectMany(watch => watch.ListDeploys()).OrderByDescending(deploy => deploy.At).ToList();
             _published.LastDeployAt = all.FirstOrDefault()?.At ?? 0;
             _published.Deploys.Clear();
-            _published.Deploys.Add(all.Where(deploy => deploy.At > from).Take(HostCheckLimits.ReadingsMax));
+            // The evaluator matches them with the errors of this node, which has no lines of a rollout's pods.
+            _published.Deploys.Add(
+                all.Where(deploy => deploy.At > from && !deploy.IsRollout).Take(HostCheckLimits.ReadingsMax));
             if (_knowsPlatforms) _published.Services = OwnServices.CreateDigest(_watches, ListOrigins());
             _report = _published.ToByteString();
             if (_published.LastDeployAt == (before ?? 0) && Equals(_published.Services, servicesBefore)) return;

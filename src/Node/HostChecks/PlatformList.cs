@@ -2,6 +2,8 @@ using Weir.Node.Docker;
 using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Units;
+using Weir.Node.HostChecks.Workloads;
+using Weir.Node.Kubernetes.Events;
 using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Sources.Journal;
 using Weir.Routing.Configuration.Http;
@@ -9,7 +11,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>The platforms whose services a node can watch. They need no configuration of their own.</summary>
+/// <summary>The platforms whose services a node can watch. Each follows from a component.</summary>
 internal static class PlatformList
 {
     /// <returns>Null if the component implies none.</returns>
@@ -21,6 +23,7 @@ internal static class PlatformList
         DockerDiscoveryOptions discovery => FindEngine(discovery.Host, discovery.Http),
         ContainerExporterOptions exporter => FindEngine(exporter.DockerHost, exporter.DockerClient),
         JournalSourceOptions journal when journal.IsLocal => new PlatformSource("systemd", Options: null, WatchUnits),
+        EventSourceOptions { Workloads: not null } events => FindCluster(component.Id, events),
         _ => null,
     };
 
@@ -28,6 +31,16 @@ internal static class PlatformList
     /// the configuration.</summary>
     public static bool IsUnused(IServicePlatform platform, IEnumerable<IServicePlatform> all) =>
         all.Any(other => other.Kind == platform.Kind && other.HasConnected) && !platform.HasConnected;
+
+    /// <summary>A reload that changes only the lines of the events does not restart the watcher.</summary>
+    private static PlatformSource FindCluster(string component, EventSourceOptions events)
+    {
+        var options = new EventSourceOptions
+        {
+            Client = events.Client, Namespaces = events.Namespaces, Workloads = events.Workloads,
+        };
+        return new PlatformSource(component, options, context => new WorkloadWatch(options, context));
+    }
 
     private static UnitWatch WatchUnits(PlatformContext context) => new(FindBus(), context);
 

@@ -31,6 +31,8 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
 
     private bool IsOfUnit => FindingKind.IsOfUnit(reading.Check);
 
+    private bool IsOfPod => reading.Workload is not null;
+
     /// <returns>Null if no line of the container was found.</returns>
     public ContainerTrace? Find(RecentFragments recent, ILineStore? store)
     {
@@ -43,7 +45,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         if (FindFilter(counts) is not { } filter) return null;
 
         var query = _window with { Filter = LogFilter.ParseSearch(filter) };
-        if (reading.Check == HostCheck.Down || IsOfUnit)
+        if (reading.Check == HostCheck.Down || IsOfUnit || IsOfPod)
         {
             var scan = new PushScan(query, labelSets, cancel) { Visit = TakeLine };
             foreach (var push in pushes) scan.Read(push);
@@ -61,6 +63,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
     /// <summary>The labels are the user's choice, so the container's name is preferred to its service.</summary>
     private string? FindFilter(LineCounts counts)
     {
+        if (IsOfPod) return $"{CreateTerm("namespace", reading.Project)} {CreateTerm("pod", reading.Workload.Pod)}";
         string? filter = null;
         foreach (var ((name, value), _) in counts.Labels)
         {
@@ -87,7 +90,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
     /// <summary>Another Compose project can have a service of the same name.</summary>
     private bool IsOther(LabelSet stream) =>
         reading.Container.Length > 0 && stream.TryGet("container", out var container)
-        && container.TrimStart('/') != reading.Container && container != reading.Subject;
+        && container.TrimStart('/') != reading.Container && (IsOfPod || container != reading.Subject);
 
     private void TakeLine(
         LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
@@ -107,7 +110,7 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
         var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
         if (IsOfUnit && ManagerLines.IsAboutJob(text)) return;
         // If the last line is wanted, an error replaces it only where that line ends the error's stack trace.
-        if (!IsOfUnit && !text.EndsWith(_lastLine, StringComparison.Ordinal)) return;
+        if (!IsOfUnit && !IsOfPod && !text.EndsWith(_lastLine, StringComparison.Ordinal)) return;
         var exception = StackSummary.FindException(plain.Bytes).Trim();
         _error = exception.Length > 0 ? exception : text;
         _errorAt = error.Timestamp;

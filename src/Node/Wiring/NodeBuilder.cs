@@ -94,7 +94,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var alerting = alerts = Ties.IsTrial ? null : new AlertService(
             new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff)
             {
-                Traces = FollowContainers(delivery, search.Coverage, isWriter: links.HasSingleton is not null),
+                Traces = FollowContainers(delivery, search.Coverage, cluster, isWriter: links.HasSingleton is not null),
                 ListOrigins = services.ListOrigins, ClusterFolder = links.ClusterFolder, Copies = links.Copies,
             }, Ties.Machine);
         services.AddTo(cluster.Service);
@@ -158,11 +158,13 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
     private StoreSearch? OpenStore() => Store is null ? null : new StoreSearch(Store, Labels);
 
-    private ContainerTraces? FollowContainers(NodeDelivery delivery, StoreCoverage? coverage, bool isWriter)
+    private ContainerTraces? FollowContainers(
+        NodeDelivery delivery, StoreCoverage? coverage, ClusterPart cluster, bool isWriter)
     {
         if (Ties.Machine is null) return null;
         var traces = new ContainerTraces(delivery, isWriter ? null : OpenStore(), coverage, Time);
         delivery.Stored += traces.Recent.Add;
+        cluster.Service.Extensions[Protocol.Cluster.Request.WhatOneofCase.FindLastError] = traces;
         return traces;
     }
 

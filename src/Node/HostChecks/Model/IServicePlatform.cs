@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks.Model;
 
@@ -36,6 +37,9 @@ internal interface IServicePlatform
 
     /// <inheritdoc cref="ListDeploys"/>
     List<ServiceEvent> ListEvents() => [];
+
+    /// <summary>The problems of Weir itself that it has found, as of the last <see cref="Read"/>.</summary>
+    List<Fault> ListFaults() => [];
 
     /// <summary>Names its instances, without I/O, for the checks that run while this node is away.</summary>
     /// <returns>Null if it may run any.</returns>

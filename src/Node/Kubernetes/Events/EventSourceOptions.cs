@@ -42,6 +42,10 @@ public sealed record EventSourceOptions : IClusteredOptions, IValidated
     [Block("clustering")]
     public EventClusteringOptions? Clustering { get; init; }
 
+    /// <summary>Also watches the workloads of these namespaces, for <c>weir services</c> and its findings.</summary>
+    [Block("workloads")]
+    public WorkloadOptions? Workloads { get; init; }
+
     /// <inheritdoc/>
     public bool IsClustered => Clustering is { Enabled: true };
 
@@ -50,6 +54,26 @@ public sealed record EventSourceOptions : IClusteredOptions, IValidated
     {
         if (JobName.Length == 0)
             problems.Add("job_name", "must not be empty", "to remove the label, send the lines through a loki.relabel");
+        var agentNamespace = Workloads?.Agents.Split('/')[0] ?? "";
+        if (agentNamespace.Length > 0 && Namespaces.Count > 0 && !Namespaces.Contains(agentNamespace))
+            problems.Add("namespaces", "must include the namespace of the agents", "add it, or remove agents");
+    }
+}
+
+/// <summary><c>workloads</c> reports crash loops, stuck pods, failed Jobs and rollouts. Use it on one node for each
+/// cluster.</summary>
+public sealed record WorkloadOptions : IValidated
+{
+    /// <summary>The DaemonSet that collects pod logs, as <c>NAMESPACE/NAME</c>. If it is set, a ready node without a
+    /// working pod of it is a problem.</summary>
+    [Argument("agents")]
+    public string Agents { get; init; } = "";
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Agents.Length > 0 && Agents.Split('/') is not [{ Length: > 0 }, { Length: > 0 }])
+            problems.Add("agents", "must be NAMESPACE/NAME", "for example, write \"weir/weir-agent\"");
     }
 }
 

@@ -74,6 +74,38 @@ internal static class KubernetesFaults
         Runbook = "WeirEntriesLost",
     };
 
+    public static readonly FaultKind NodeWithoutAgent = new("kubernetes.node_without_agent", FaultLevel.Error)
+    {
+        Meaning = "A Kubernetes node is ready, but its agent has not been ready for five minutes, or is in a crash "
+            + "loop. The logs of its pods are not being collected.",
+        Cause = "Kubernetes node {subject} has no working agent[[: {error}]]",
+        Remedy = "[[read the agent's error with `kubectl -n {namespace} logs {crashed_pod} --tail 20`; ]]"
+            + "read its state and events with `kubectl -n {namespace} describe {resource}`",
+        Summary = "{count:Kubernetes node} without a working agent",
+        Effect = HealthEffect.None,
+    };
+
+    public static readonly FaultKind WorkloadsUnchecked = new("kubernetes.workloads_unchecked", FaultLevel.Warning)
+    {
+        Meaning = "The workload watcher cannot read some objects. Open findings stay open, and events still flow.",
+        Cause = "Kubernetes workloads are not fully checked: {error}",
+        Remedy = "grant Weir's service account permission to list and watch this resource; or remove the workloads "
+            + "block (Helm: events.workloads.enabled=false)",
+        Summary = "Kubernetes workloads are not fully checked",
+        Effect = HealthEffect.None,
+    };
+
+    public static readonly FaultKind TooManyObjects = new("kubernetes.too_many_objects", FaultLevel.Warning)
+    {
+        Meaning = "The cluster is too large for the workload watcher, which has stopped and tries again every hour. "
+            + "Open findings stay open, and events still flow.",
+        Cause = "Kubernetes workloads are not checked: the cluster has more than {limit} pods, nodes and controllers",
+        Remedy = "delete finished Jobs and old ReplicaSets; or remove the workloads block (Helm: "
+            + "events.workloads.enabled=false)",
+        Summary = "Kubernetes workloads are not checked",
+        Effect = HealthEffect.None,
+    };
+
     public static readonly FaultKind PodLogsInvalid = new("kubernetes.podlogs_invalid", FaultLevel.Error)
     {
         Meaning = "A PodLogs object has an invalid selector or relabeling rule. The other objects still apply.",

@@ -1,0 +1,53 @@
+using Weir.Node.HostChecks.Workloads.Facts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.HostChecks.Workloads;
+
+/// <summary>Finds the ready nodes whose logs no agent collects.</summary>
+/// <param name="daemonSet">That of the agents.</param>
+internal sealed class AgentRules(ObjectKey daemonSet)
+{
+    private const long UnreadyMsMax = 5 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>By node. It outlasts a pod that is evicted and created again.</summary>
+    private Dictionary<string, long> _lackingSince = [];
+
+    public ObjectKey DaemonSet => daemonSet;
+
+    /// <param name="agents">Null if neither the DaemonSet nor a pod of it exists.</param>
+    public List<Fault> Review(Workload? agents, IEnumerable<NodeFacts> nodes, long now)
+    {
+        var pods = (agents?.Pods ?? []).ToLookup(pod => pod.Node);
+        // The DaemonSet's selector and tolerations can leave nodes out. It tells only how many pods it lacks.
+        var lacksPods = agents?.Controller is null || agents.Controller.Wanted > pods.Count;
+        var before = _lackingSince;
+        _lackingSince = [];
+        var faults = new List<Fault>();
+        foreach (var node in nodes.Where(node => node.IsReady).OrderBy(node => node.Name, StringComparer.Ordinal))
+        {
+            var pod = pods[node.Name].OrderByDescending(pod => pod.IsLive && pod.IsReady)
+                .ThenByDescending(pod => pod.CreatedAt).FirstOrDefault();
+            if (pod is null && !lacksPods) continue;
+            var trouble = pod is null ? null : PodTrouble.Find(pod, agents!.Obstacles, now);
+            var isReady = pod is { IsLive: true, IsReady: true };
+            var isLooping = trouble?.Condition == ServiceCondition.Crashing
+                && (!isReady || now - pod!.ReadinessSince < PodTrouble.RecentMs);
+            if (isReady && !isLooping) continue;
+
+            var seenSince = before.GetValueOrDefault(node.Name, now);
+            var since = Math.Max(node.ReadySince, Math.Min(seenSince, pod?.IsLive == true ? pod.ReadinessSince : now));
+            _lackingSince[node.Name] = since;
+            if (isLooping || now - since >= UnreadyMsMax) faults.Add(Describe(node, pod, trouble));
+        }
+
+        return faults;
+    }
+
+    private Fault Describe(NodeFacts node, PodFacts? pod, Trouble? trouble) =>
+        KubernetesFaults.NodeWithoutAgent.Create(node.Name)
+            .With("namespace", daemonSet.Namespace)
+            .With("resource", (pod?.Key ?? daemonSet).Resource)
+            .With("crashed_pod", trouble?.Container is null ? null : pod!.Key.Name)
+            .With("error", trouble?.Cause ?? pod?.Message);
+}
