@@ -36,6 +36,12 @@ internal sealed record AlertsAnswer(
     /// <summary>At least one node watches systemd. Null from a node before 0.9.0.</summary>
     public bool? ChecksUnits { get; init; }
 
+    /// <summary>At least one node watches Kubernetes workloads. Null from a node before 0.9.0.</summary>
+    public bool? ChecksWorkloads { get; init; }
+
+    /// <summary>Workloads are checked, but their findings are not sent.</summary>
+    public bool WithholdsWorkloadFindings { get; init; }
+
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 

@@ -78,6 +78,9 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             WithholdsUnitFindings = !state.SendsUnitFindings && platforms.Contains(PlatformKind.Systemd),
             ChecksContainers = platforms.Contains(PlatformKind.Containers),
             ChecksUnits = platforms.Contains(PlatformKind.Systemd),
+            ChecksWorkloads = platforms.Contains(PlatformKind.Kubernetes),
+            WithholdsWorkloadFindings = platforms.Contains(PlatformKind.Kubernetes)
+                && !settings.Receivers.Exists(receiver => receiver.TakesWorkloads),
             SendsHostFindings = settings is { HostChecks: not null, Receivers.Count: > 0 } && !node.IsHost,
             Unchecked = [.. gaps.Take(UncheckedMax)],
             UncheckedCount = gaps.Count,

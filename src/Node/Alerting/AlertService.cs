@@ -97,8 +97,7 @@ internal sealed class AlertService : IAsyncDisposable
     public AlertSettings Settings => State.Settings;
 
     /// <summary>Shown beside the components while there is a fault.</summary>
-    public IEnumerable<ComponentState> Shown =>
-        _health.Current is { Faults.Count: > 0 } health ? [new(Id, Id, health, [], null, null, null)] : [];
+    public IEnumerable<ComponentState> Shown => [.. Show(Id, _health.Current), .. Show(HostCoverage.Id, Hosts.Health)];
 
     /// <param name="block">Null if the configuration has none.</param>
     /// <param name="pins">It comes from the local file of a managed host, so revisions must not replace it.</param>
@@ -142,6 +141,9 @@ internal sealed class AlertService : IAsyncDisposable
         _metric.Dispose();
         if (_stop.IsCancellationRequested) await _reporter.ReportAsync(isLast: true);
     }
+
+    private static ComponentState[] Show(string id, Health health) =>
+        health.Faults.Count > 0 ? [new(id, id, health, [], null, null, null)] : [];
 
     private void ReadSettings()
     {
@@ -198,7 +200,7 @@ internal sealed class AlertService : IAsyncDisposable
     /// because the next start finds them again.</summary>
     private bool HasOnlyUnsentFindings()
     {
-        if (Settings.HostChecks is not null || Settings.Rules.Count > 0) return false;
+        if (Settings.HostChecks is not null || Settings.SendsWorkloads || Settings.Rules.Count > 0) return false;
         var listing = State.List();
         return listing.Silences.Count == 0 && listing.Active.All(HostCheckKind.IsFinding);
     }

@@ -146,9 +146,7 @@ internal static class AlertsCommand
         else if (answer is { IsConfigured: true, Role: not "host" })
             screen.WriteWrapped("No alert is firing or pending.");
         else if (answer.Unchecked is not null && (answer.Role == "standalone" || answer.Evaluator.Length > 0))
-            screen.WriteWrapped(answer.ChecksContainers == false
-                ? "The host checks have found no full disk or lack of memory."
-                : "The host checks have found no full disk, lack of memory or failing container.");
+            screen.WriteWrapped(DescribeAllClear(answer));
         if (isUnconfigured && !IsPiped(screen) && answer.Alerts.Count == 0)
             screen.WriteWrapped($"No notifications are sent. {SetupHint}");
         NewErrorText.Print(answer, screen);
@@ -176,6 +174,14 @@ internal static class AlertsCommand
         screen.WriteWrapped($"Counts are missing from {Amount.Of(answer.MissingNodes.Count, "node")}: "
             + $"{string.Join(", ", names)}. Alerts that rest on them do not resolve.", Tone.Warning);
     }
+
+    private static string DescribeAllClear(AlertsAnswer answer) => answer switch
+    {
+        { ChecksContainers: not false } =>
+            "The host checks have found no full disk, lack of memory or failing container.",
+        { ChecksWorkloads: true } => "The host checks have found no full disk, lack of memory or failing workload.",
+        _ => "The host checks have found no full disk or lack of memory.",
+    };
 
     /// <summary>A terminal gets a block for each alert, because labels and summaries fit no table.</summary>
     private static void PrintAlerts(IReadOnlyList<AlertView> alerts, AdminClient client)
@@ -208,7 +214,9 @@ internal static class AlertsCommand
 
     private static void PrintHostNotes(AlertsAnswer answer, Screen screen)
     {
-        if (!answer.SendsHostFindings && answer.Alerts.Any(alert => alert.Check is not null))
+        var hasHostFinding = answer.Alerts.Any(alert => alert.Check is not null
+            && !FindingKind.IsOfWorkload(FindingKind.Find(alert.Check, isCritical: false)?.Check));
+        if (!answer.SendsHostFindings && hasHostFinding)
         {
             screen.WriteWrapped(
                 "The findings of host checks are not sent. To be notified, configure a receiver, and add "
@@ -224,7 +232,16 @@ internal static class AlertsCommand
                 + $"units to {NotifyOn.Variable} and restart Weir, or add units = true to the host_checks block.");
         }
 
-        if (answer is { SendsHostFindings: true, ChecksContainers: false, ChecksUnits: false, Evaluator.Length: > 0 })
+        if (answer.WithholdsWorkloadFindings)
+        {
+            screen.WriteWrapped(
+                "The findings about Kubernetes workloads are not sent. To be notified, configure a receiver, and add "
+                + $"workloads to {NotifyOn.Variable} (Helm: {(answer.Role == "writer" ? "writers" : "events")}"
+                + ".alerting.notifyOn).");
+        }
+
+        var checksNothing = answer is { ChecksContainers: false, ChecksUnits: false, ChecksWorkloads: false };
+        if (checksNothing && answer is { SendsHostFindings: true, Evaluator.Length: > 0 })
         {
             screen.WriteWrapped(
                 "No containers or systemd units are being checked. A node checks units only if it reads its host's "

@@ -13,12 +13,17 @@ namespace Weir.Node.Alerting;
 /// <summary>The host checks that a node answers for: those of the fleet on a writer, and otherwise its own.</summary>
 internal sealed class HostCoverage
 {
+    /// <summary>Under which the faults of the platforms are shown.</summary>
+    public const string Id = "workloads";
+
     /// <summary>A writer judges once a second, and every 11 s with 5,000 hosts.</summary>
     private const long PauseMsMin = 900, PauseMsPerNode = 2;
 
     private readonly AlertContext _node;
     private readonly AlertState _state;
     private readonly HostChecker? _checker;
+    private readonly PodErrors _podErrors;
+    private readonly ComponentHealth _health;
     private long _judgedAt, _pauseMs;
 
     /// <param name="machine">Null if the node does not look at its host.</param>
@@ -26,8 +31,10 @@ internal sealed class HostCoverage
     {
         _node = node;
         _state = state;
+        _podErrors = new PodErrors(AskAsync, state.Wake.Set, node.Time);
+        _health = new ComponentHealth(Id, node.Time, node.Events);
         if (machine is null) return;
-        _checker = new HostChecker(machine, node.Time, WakeIfAlone)
+        _checker = new HostChecker(machine, node.Time, NoteReport)
         {
             Traces = node.Traces, Deployed = () => node.Cluster.Presence.Changed(),
             ListOrigins = node.ListOrigins,
@@ -38,6 +45,8 @@ internal sealed class HostCoverage
     public ByteString Report => _node.IsHost || _node.IsWriter ? OwnReport : ByteString.Empty;
 
     public IReadOnlyList<IServicePlatform> Platforms => _checker?.Platforms ?? [];
+
+    public Health Health => _health.Current;
 
     private ByteString OwnReport => _checker?.Report ?? ByteString.Empty;
 
@@ -59,6 +68,7 @@ internal sealed class HostCoverage
         _judgedAt = _node.Now;
         _pauseMs = PauseMsMin + PauseMsPerNode * nodes.Count;
         var inventory = _node.IsWriter ? _node.Cluster.Members.Inventory : null;
+        _podErrors.AddTo(nodes);
         _state.JudgeHosts(nodes.ToDictionary(one => one.Id), id => inventory?.IsRetired(id) == false);
     }
 
@@ -94,10 +104,19 @@ internal sealed class HostCoverage
         return CheckedNode.Read(self.Id, self.Name, isWriter: false, OwnReport) is { } own ? [own] : [];
     }
 
-    /// <summary>In a fleet, the report travels with the node's next state, and writers have rounds of their own.
-    /// </summary>
-    private void WakeIfAlone()
+    private async Task<ContainerTrace?> AskAsync(string node, Request request, CancellationToken cancel)
     {
+        var answer = await _node.Cluster.Requests.AskAsync(node, request, cancel);
+        return answer.IsError ? null : ContainerTrace.Parser.ParseFrom(answer.Json.Span);
+    }
+
+    private void NoteReport()
+    {
+        var before = Health.Faults;
+        var faults = Platforms.SelectMany(platform => platform.ListFaults()).ToList();
+        if (faults.Count + before.Count > 0) _health.Report(faults, "");
+        if (!Health.Faults.SequenceEqual(before)) _node.Cluster.Presence.Changed();
+        // In a fleet, the report travels with the node's next state, and writers have rounds of their own.
         if (!_node.IsHost && !_node.IsWriter) _state.Wake.Set();
     }
 }

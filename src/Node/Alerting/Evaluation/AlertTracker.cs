@@ -71,6 +71,15 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         End(alert);
     }
 
+    /// <summary>Records since when nobody has reported on a finding.</summary>
+    public void NoteAway(AlertRecord alert, bool isAway)
+    {
+        var wasAway = alert.AwayAt > 0;
+        if (isAway == wasAway) return;
+        alert.AwayAt = isAway ? now : 0;
+        memory.NoteChange();
+    }
+
     /// <summary>Keeps the history and the notification queue within their limits.</summary>
     public void Trim()
     {

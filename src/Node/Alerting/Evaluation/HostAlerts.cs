@@ -40,7 +40,16 @@ internal sealed class HostAlerts(
                     KeepsExample = settings.Options.ExampleLines, HasCentralStore = hasCentralStore,
                 })))
             .ToLookup(one => one.Check == HostCheck.Absent ? HostCheck.Down : one.Check, one => one.Finding);
-        foreach (var kind in HostCheckKind.All) Update(kind, findings[kind.Check]);
+        var workloads = new WorkloadAlerts(memory, settings, _tracker, nodes.Values, now)
+        {
+            HasCentralStore = hasCentralStore,
+        };
+        foreach (var kind in HostCheckKind.All)
+        {
+            if (FindingKind.IsOfWorkload(kind.Check)) workloads.Update(kind);
+            else Update(kind, findings[kind.Check]);
+        }
+
         var sendsUnits = options.Units || memory.Snapshot.SendsUnitFindings;
         foreach (var alert in memory.Snapshot.Active.Values.Where(HostCheckKind.IsOfUnit))
             alert.IsUnrequested = !sendsUnits;
@@ -108,7 +117,7 @@ internal sealed class HostAlerts(
         foreach (var alert in active.Values.Where(alert => !IsHeld(alert)))
         {
             alert.Annotations.Remove("note");
-            NoteAway(alert, isAway: false);
+            _tracker.NoteAway(alert, isAway: false);
         }
 
         bool IsHeld(AlertRecord alert)
@@ -155,16 +164,8 @@ internal sealed class HostAlerts(
         alert.Annotations["note"] = isAway
             ? "The node is not reporting, so this is its last known state."
             : "This is the last known state: the node cannot confirm a recovery yet.";
-        NoteAway(alert, isAway);
+        _tracker.NoteAway(alert, isAway);
         if (isAway && now - alert.AwayAt >= (isExpected(alert.HostId) ? AwayMsMax : RetiredMsMax))
             _tracker.Remove(alert);
-    }
-
-    private void NoteAway(AlertRecord alert, bool isAway)
-    {
-        var wasAway = alert.AwayAt > 0;
-        if (isAway == wasAway) return;
-        alert.AwayAt = isAway ? now : 0;
-        memory.NoteChange();
     }
 }

@@ -5,7 +5,7 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>On disk and between writers, the findings of host checks are in a field of their own. Release 0.4.0 keeps
 /// that field unread. Among the other alerts, it would send them to receivers that have not asked for them.
-/// Findings about units have another field, which releases up to 0.8.0 keep unread.</summary>
+/// Findings about units and workloads have another field, which releases up to 0.8.0 keep unread.</summary>
 internal static class StoredFindings
 {
     public static void Pack(AlertSnapshot snapshot)
@@ -14,7 +14,8 @@ internal static class StoredFindings
         if (findings.Count == 0) return;
         foreach (var finding in findings)
         {
-            var field = HostCheckKind.IsOfUnit(finding) ? snapshot.UnitFindings : snapshot.Findings;
+            var isNewer = HostCheckKind.IsOfUnit(finding) || HostCheckKind.IsOfWorkload(finding);
+            var field = isNewer ? snapshot.PlatformFindings : snapshot.Findings;
             field.Add(finding);
             snapshot.Active.Remove(finding.Key);
         }
@@ -24,8 +25,8 @@ internal static class StoredFindings
 
     public static void Unpack(AlertSnapshot snapshot)
     {
-        snapshot.Findings.Add(snapshot.UnitFindings);
-        snapshot.UnitFindings.Clear();
+        snapshot.Findings.Add(snapshot.PlatformFindings);
+        snapshot.PlatformFindings.Clear();
         if (snapshot.Findings.Count == 0) return;
         foreach (var finding in snapshot.Findings.Where(one => one.ResolvedAt == 0))
             snapshot.Active[finding.Key] = finding;

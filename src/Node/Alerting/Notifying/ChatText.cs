@@ -82,7 +82,8 @@ internal static class ChatText
     {
         var service = ServiceLabels.Select(label => alert.Labels.GetValueOrDefault(label, "").TrimStart('/'))
             .FirstOrDefault(IsName);
-        var project = alert.Labels.GetValueOrDefault("project", "");
+        var scope = HostCheckKind.IsOfWorkload(alert) ? WorkloadFinding.NamespaceLabel : "project";
+        var project = alert.Labels.GetValueOrDefault(scope, "");
         return service is not null && IsName(project) ? $"{project}/{service}" : service;
 
         static bool IsName(string text) => text.Length is > 0 and <= TitleNameLengthMax && text[0] != '@'
@@ -101,6 +102,8 @@ internal static class ChatText
         var isFinding = HostCheckKind.IsFinding(alert);
         var gone = isFinding ? "The node is gone" : "The rule was removed";
         if (alert.AwayAt == 0 && HostCheckKind.Find(alert)?.Check == HostCheck.Down) gone = "The container was removed";
+        if (HostCheckKind.IsOfWorkload(alert))
+            gone = alert.AwayAt == 0 ? "The workload was deleted" : "No node is watching the cluster";
         if (alert.IsRemoved) yield return $"{gone}, so this alert is no longer checked.";
         var isResolved = alert.ResolvedAt > 0 && !alert.IsRemoved;
         if (alert.Annotations.TryGetValue("summary", out var summary))

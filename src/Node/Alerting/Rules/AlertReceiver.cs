@@ -36,6 +36,9 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     /// <summary>Whether it gets the findings of host checks. Its settings decide that before they use it.</summary>
     public bool TakesFindings { get; set; }
 
+    /// <summary>The same for the findings about Kubernetes workloads.</summary>
+    public bool TakesWorkloads { get; set; }
+
     /// <summary>People read its messages.</summary>
     public bool IsChat => type is not (ReceiverType.Alertmanager or ReceiverType.Webhook) || Body is not null;
 
@@ -57,7 +60,8 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     }
 
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
-        && (TakesFindings || !HostCheckKind.IsFinding(alert)) && !alert.IsUnrequested
+        && (!HostCheckKind.IsFinding(alert) || (HostCheckKind.IsOfWorkload(alert) ? TakesWorkloads : TakesFindings))
+        && !alert.IsUnrequested
         && _match.All(label => label.Value?.IsMatch(alert.Labels.GetValueOrDefault(label.Key, "")) == true);
 
     /// <summary>Whether it accepts at least some alerts of a rule.</summary>

@@ -51,7 +51,7 @@ internal sealed class AlertSettings
         if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
         Digest = AlertRule.Hash([
-            $"{Options.Problems} {Options.ProblemsFor}{HostChecks?.Digest}",
+            $"{Options.Problems} {Options.ProblemsFor}{HostChecks?.Digest}{(SendsWorkloads ? " workloads" : "")}",
             .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.Type} {one.Url} {string.Join(',', one.Options.Match)} "
                 + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}"
@@ -65,6 +65,9 @@ internal sealed class AlertSettings
 
     /// <summary>Null unless the findings of host checks are to be sent.</summary>
     public HostCheckOptions? HostChecks { get; }
+
+    /// <summary>The findings about Kubernetes workloads are sent only on a request of their own.</summary>
+    public bool SendsWorkloads => Topics.HasFlag(NotifyTopics.Workloads) || HostChecks?.Workloads == true;
 
     /// <summary>Writers compare it. "" if alerting is not configured.</summary>
     public string Digest { get; } = "";
@@ -121,6 +124,7 @@ internal sealed class AlertSettings
         else if (AlertReceiver.Create(options, Faults) is { } receiver)
         {
             receiver.TakesFindings = HostChecks is not null;
+            receiver.TakesWorkloads = SendsWorkloads;
             Receivers.Add(receiver);
         }
     }

@@ -29,6 +29,9 @@ internal sealed record HostCheckKind(HostCheck Check, string Id, string Name, st
 
     public static bool IsOfUnit(AlertRecord alert) => IsFinding(alert) && FindingKind.IsOfUnit(Find(alert)?.Check);
 
+    public static bool IsOfWorkload(AlertRecord alert) =>
+        IsFinding(alert) && FindingKind.IsOfWorkload(Find(alert)?.Check);
+
     /// <returns>Null unless the alert is a finding.</returns>
     public static HostCheckKind? Find(AlertRecord alert) => All.FirstOrDefault(kind => kind.Rule == alert.Rule);
 }

@@ -32,6 +32,10 @@ public sealed record HostCheckOptions
     [Argument("units")]
     public bool Units { get; init; }
 
+    /// <summary>Also sends the findings about Kubernetes workloads.</summary>
+    [Argument("workloads")]
+    public bool Workloads { get; init; }
+
     /// <summary>Writers compare this text, so a new option appears in it only if it is set.</summary>
     internal string Digest => $"HostCheckOptions {{ DiskPercent = {DiskPercent}, InodePercent = {InodePercent}, "
         + $"ContainerCrashes = {ContainerCrashes}, ProbeFor = {ProbeFor}, CertificateDays = {CertificateDays} }}"

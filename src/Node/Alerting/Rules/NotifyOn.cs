@@ -5,14 +5,14 @@ namespace Weir.Node.Alerting.Rules;
 
 /// <summary>The kinds of messages that <c>WEIR_NOTIFY_ON</c> asks for.</summary>
 [Flags]
-internal enum NotifyTopics : byte { None = 0, Problems = 1, Errors = 2, Host = 4, Units = 8 }
+internal enum NotifyTopics : byte { None = 0, Problems = 1, Errors = 2, Host = 4, Units = 8, Workloads = 16 }
 
 /// <summary>Reads <c>WEIR_NOTIFY_ON</c>, which turns on alerts without an <c>alerting</c> block.</summary>
 internal static class NotifyOn
 {
     public const string Variable = "WEIR_NOTIFY_ON";
 
-    private static readonly string[] Words = ["problems", "errors", "host", "units"];
+    private static readonly string[] Words = ["problems", "errors", "host", "units", "workloads"];
     private static readonly char[] Separators = [',', ' ', '\t'];
 
     /// <summary>The rule that <c>errors</c> stands for.</summary>

@@ -32,7 +32,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     {
         null => "Example",
         "down" => "Last line",
-        "unit_failed" or "unit_crashes" => "Its log",
+        "unit_failed" or "unit_crashes" or "workload_crashes" or "job_failed" => "Its log",
         _ => "Last error",
     };
 

@@ -1,0 +1,103 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
+using WorkloadKey = Weir.Node.HostChecks.Model.ServiceKey;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Describes one reading about a Kubernetes workload.</summary>
+/// <param name="watcher">The id of the node that has reported it.</param>
+internal sealed class WorkloadFinding(string watcher, string cluster, HostReading reading)
+{
+    public const string NamespaceLabel = "namespace", ClusterLabel = "cluster_id";
+
+    /// <summary>The link to the lines begins this long before the last crash.</summary>
+    private const long LeadMs = 5 * TimeSpan.MillisecondsPerMinute;
+
+    private readonly WorkloadDetails _details = reading.Workload ?? new WorkloadDetails();
+    private readonly WorkloadKey _service = new(Cut(reading.Project), Cut(reading.Subject));
+
+    /// <summary><c>example_lines</c> is on.</summary>
+    public bool KeepsExample { get; init; }
+
+    /// <summary>A writer stores the lines of the hosts.</summary>
+    public bool HasCentralStore { get; init; }
+
+    /// <summary>Among the findings of its check.</summary>
+    public string Key => $"{Cut(cluster)}/{_service.Path}";
+
+    public string Summary
+    {
+        get
+        {
+            var symptom = reading.Check switch
+            {
+                HostCheck.WorkloadCrashes => "is crashing",
+                HostCheck.WorkloadStuck => "is stuck",
+                HostCheck.WorkloadDown => "is down",
+                _ => "has failed",
+            };
+            var rollout = FollowsRollout ? $" since it {Deploys.DescribeChange(reading.Deploy)}" : "";
+            var replicas = _details.WantedReplicas > 0
+                ? $" Ready replicas: {_details.ReadyReplicas} of {_details.WantedReplicas}." : "";
+            var cause = FaultText.Cut(reading.StartError, 2 * HostCheckLimits.TextLengthMax).TrimEnd('.');
+            return $"{_service.Path} {symptom}{rollout}: {cause}.{replicas}";
+        }
+    }
+
+    private bool FollowsRollout => reading.Deploy is not null && Deploys.IsValid(reading.Deploy);
+
+    private string Remedy
+    {
+        get
+        {
+            var kubectl = $"kubectl -n {Quote(_service.Scope)}";
+            var resource = Quote(_details.Resource);
+            var inspected = _details.Pod.Length > 0 ? Quote($"pod/{_details.Pod}") : resource;
+            // During a back-off, the kubelet serves the log of the last run without --previous, and often only so.
+            var remedy = reading.Container.Length > 0
+                ? $"Read its last lines with `{kubectl} logs {inspected} -c {Quote(reading.Container)} --tail 50`."
+                : $"Read its state and events with `{kubectl} describe {inspected}`.";
+            if (_details.IsOutOfMemory) remedy += " Raise the container's memory limit, or reduce what it uses.";
+            if (reading.Check == HostCheck.JobFailed)
+                return $"{remedy} This ends when a later run succeeds, or when {resource} is deleted.";
+            var canUndo = FollowsRollout && _details.WantedReplicas > 0;
+            return canUndo ? $"{remedy} To go back, run `{kubectl} rollout undo {resource}`." : remedy;
+        }
+    }
+
+    /// <param name="before">Its alert, if it has one. The severity never falls, so a recovery is one message.</param>
+    public Condition CreateCondition(AlertRecord? before)
+    {
+        var isCritical = (_details.WantedReplicas > 0 && _details.ReadyReplicas == 0)
+            || (before is not null && AlertTracker.GetSeverity(before) == "critical");
+        return new Condition(Key, alert =>
+        {
+            alert.Labels[AlertTracker.SeverityLabel] = isCritical ? "critical" : "warning";
+            alert.Labels[ClusterLabel] = Cut(cluster);
+            alert.Labels[NamespaceLabel] = _service.Scope;
+            alert.Labels["service"] = _service.Name;
+            alert.Annotations["summary"] = Summary;
+            alert.Annotations["remedy"] = Remedy;
+        }) { Annotate = Annotate };
+    }
+
+    private static string Cut(string text) => FaultText.Cut(text, HostCheckLimits.TextLengthMax);
+
+    private static string Quote(string text) => ShellWord.Quote(Cut(text));
+
+    /// <summary>A node may no longer have the lines, so an alert keeps the error that it has.</summary>
+    private void Annotate(AlertRecord alert)
+    {
+        alert.HostId = watcher;
+        var error = reading.Trace?.Error ?? "";
+        if (!KeepsExample) alert.Example = "";
+        else if (error.Length > 0) alert.Example = FaultText.Cut(error, CountLimits.ExampleBytesMax);
+        if (!HasCentralStore && reading.Trace?.IsStored != true) return;
+        alert.Filter = PodNames.CreateFilter(_service.Scope, _service.Name);
+        alert.WindowMs = LeadMs;
+    }
+}

@@ -1,0 +1,59 @@
+using Google.Protobuf;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting;
+
+/// <summary>Gives the readings about crashed pods their last error. The watcher has no lines of pods, so the evaluator
+/// asks the agent of each pod's node, once for each crash. One caller at a time.</summary>
+/// <param name="ask">Sends a request to the node with that id, and returns its answer or null.</param>
+/// <param name="answered">Is called when a reading has become complete.</param>
+internal sealed class PodErrors(
+    Func<string, Request, CancellationToken, Task<ContainerTrace?>> ask, Action answered, TimeProvider time)
+{
+    /// <summary>A new finding waits at most this long for its error.</summary>
+    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(5);
+
+    private Dictionary<string, Search> _searches = [];
+
+    /// <summary>A reading is unknown until its first search has ended.</summary>
+    public void AddTo(List<CheckedNode> nodes)
+    {
+        var before = _searches;
+        _searches = [];
+        foreach (var watcher in nodes.Where(node => node.Report.Clusters.Count > 0))
+        {
+            var readings = watcher.Report.Clusters.SelectMany(cluster => cluster.Readings);
+            foreach (var reading in readings.Where(reading => reading.LastAt > 0 && reading.Workload is not null))
+            {
+                var key = $"{watcher.Id}/{reading.Check}/{reading.Project}/{reading.Subject}";
+                var search = before.GetValueOrDefault(key);
+                if (search is null || (search.CrashedAt != reading.LastAt && search.Trace.IsCompleted))
+                {
+                    var reader = nodes.Find(node => node.Name == reading.Workload.Node) ?? watcher;
+                    search = new Search(reading.LastAt, SearchAsync(reader, reading), IsFirst: search is null);
+                    _ = search.Trace.ContinueWith(_ => answered(), TaskScheduler.Default);
+                }
+
+                _searches[key] = search;
+                if (search.Trace.IsCompletedSuccessfully) reading.Trace = search.Trace.Result;
+                else reading.IsUnknown = search.IsFirst && !search.Trace.IsCompleted;
+            }
+        }
+    }
+
+    private async Task<ContainerTrace?> SearchAsync(CheckedNode reader, HostReading reading)
+    {
+        using var late = new CancellationTokenSource(TimeMax, time);
+        try
+        {
+            return await ask(reader.Id, new Request { FindLastError = reading.ToByteString() }, late.Token);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or InvalidProtocolBufferException)
+        {
+            return null; // the finding matters more than its error
+        }
+    }
+
+    private sealed record Search(long CrashedAt, Task<ContainerTrace?> Trace, bool IsFirst);
+}
