@@ -49,21 +49,47 @@ internal static class CheckRun
 
     private static string Conclude(ServiceCheck check, Screen screen)
     {
-        if (check.ExitCode == ExitCodes.Done && check.HasOnlyUnits)
-            return check.Running > 0 ? $"OK: {Amount.Of(check.Running, "unit is", "units are")} up." : "OK: finished.";
+        var noun = check.Platform switch
+        {
+            PlatformKind.Systemd => "unit",
+            PlatformKind.Kubernetes => "workload",
+            _ => "container",
+        };
+        if (check is { ExitCode: ExitCodes.Done, Running: 0, Platform: not PlatformKind.Containers })
+            return "OK: finished.";
         if (check.ExitCode == ExitCodes.Done)
-            return $"OK: {Amount.Of(check.Running, "container is", "containers are")} up.";
+            return $"OK: {Amount.Of(check.Running, $"{noun} is", $"{noun}s are")} up.";
         if (check.Failures.Count > 0)
             return $"See {screen.Suggest("weir services", check.Failures[0].Service.GetId())}.";
-        if (check.Judged == 0) return "Cannot tell: there is no container to check, or the node runs an older release.";
+        if (check.Judged == 0)
+            return "Cannot tell: there is no container, unit or workload to check, or the node runs an older release.";
         var isStarting = check.Doubts.Exists(doubt => doubt.Container.Judge().Check == CheckResult.Pending);
         return isStarting ? "Cannot tell yet. A longer --wait gives containers time to start." : "Cannot tell.";
     }
 
     private static bool IsFinal(Objection failure) => failure.Container.Judge().Check == CheckResult.Failed;
 
+    /// <summary>A workload is on no host, and its source has worded the cause.</summary>
+    private static string DescribeWorkload(Objection objection)
+    {
+        var workload = objection.Container;
+        var text = workload.Judge().Condition switch
+        {
+            ServiceCondition.Crashed => "has crashed",
+            ServiceCondition.OldPodsCrashing => "still has crashing pods of an earlier version",
+            ServiceCondition.Failed => "has failed",
+            ServiceCondition.Starting or ServiceCondition.Created => "is not ready yet",
+            ServiceCondition.Stopped => "is scaled to zero or suspended",
+            ServiceCondition.Unknown => "cannot be checked",
+            _ => $"is {workload.Condition}",
+        };
+        var cause = string.IsNullOrEmpty(workload.Cause) ? "" : $": {workload.Cause}";
+        return $"{objection.Service.Project}/{objection.Service.Name} {text}{cause}";
+    }
+
     private static string Describe(Objection objection)
     {
+        if (objection.IsOn(PlatformKind.Kubernetes)) return DescribeWorkload(objection);
         var container = objection.Container;
         var age = container.ExitAgeSeconds is { } seconds ? $" {Readable.Duration(Math.Max(1, seconds))} ago" : "";
         var text = container.Judge().Condition switch

@@ -11,6 +11,7 @@ internal sealed class CheckScope
     private readonly HashSet<string> _rows;
     private readonly HashSet<uint> _names;
     private readonly HashSet<PlatformKind> _platforms;
+    private readonly bool _hasWatcher;
 
     /// <param name="rows">Those that the name has selected on the nodes that answered.</param>
     public CheckScope(string wanted, List<ServiceRow> rows, IEnumerable<NodeServices> answers)
@@ -21,11 +22,17 @@ internal sealed class CheckScope
         var instances = answers.SelectMany(node => node.Report.Services)
             .Where(part => keys.Contains(new ServiceKey(part.Project, part.Name)))
             .SelectMany(part => part.Containers).ToList();
+        _hasWatcher = instances.Exists(instance => instance.Platform == PlatformKind.Kubernetes);
         // The name of one container selects its whole service.
         var paths = instances.Select(instance => new ServiceKey(instance.Project, instance.Owner).Path);
         _names = [.. paths.Append(wanted).Select(ServiceDigests.Hash)];
         _platforms = [PlatformKind.Containers];
-        if (wanted.Length == 0) return;
+        if (wanted.Length == 0)
+        {
+            _platforms.Add(PlatformKind.Kubernetes);
+            return;
+        }
+
         _platforms.UnionWith(
             instances.Count > 0 ? instances.Select(instance => instance.Platform) : Enum.GetValues<PlatformKind>());
     }
@@ -35,15 +42,22 @@ internal sealed class CheckScope
     {
         if (node.Absence is null || node.Absence.Status == HostStatus.Retired) return false;
         var digest = node.Absence.Services ?? ServiceDigests.Find(node);
-        if (digest is null || _platforms.Overlaps(digest.UnnamedPlatforms)) return true;
+        if (digest is null) return true;
+        // The pod of a watcher is often replaced, and its successor answers for the same cluster.
+        var unnamed = digest.UnnamedPlatforms.Where(kind => kind != PlatformKind.Kubernetes || !_hasWatcher);
+        if (_platforms.Overlaps(unnamed)) return true;
         return _wanted.Length == 0 ? digest.Names.Count > 0 : _names.Overlaps(digest.Names);
     }
 
-    /// <returns>The platforms that have not answered on a node which reads the lines of a selected service.</returns>
+    /// <returns>The platforms that have not answered on this node, and may run a selected service.</returns>
     public IEnumerable<PlatformKind> ListUnchecked(ServiceReport report)
     {
-        if (!report.Services.Any(part => part.IsRead && _rows.Contains(part.Name))) return [];
-        // A silent engine is a gap in every list.
-        return report.UncheckedPlatforms.Intersect(_platforms).Where(kind => kind != PlatformKind.Containers);
+        var readsSelected = report.Services.Any(part => part.IsRead && _rows.Contains(part.Name));
+        return report.UncheckedPlatforms.Intersect(_platforms).Where(kind => kind switch
+        {
+            PlatformKind.Containers => false, // a silent engine is a gap in every list
+            PlatformKind.Kubernetes => true, // other nodes read the lines of its pods
+            _ => readsSelected,
+        });
     }
 }

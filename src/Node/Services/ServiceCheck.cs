@@ -7,7 +7,9 @@ namespace Weir.Node.Services;
 /// <summary>A container that keeps a check from passing.</summary>
 internal sealed record Objection(ServiceRow Service, ContainerRow Container)
 {
-    public bool IsUnit => Container.Platform == PlatformRow.GetName(PlatformKind.Systemd);
+    public bool IsUnit => IsOn(PlatformKind.Systemd);
+
+    public bool IsOn(PlatformKind platform) => Container.Platform == PlatformRow.GetName(platform);
 }
 
 /// <summary>The verdict of <c>weir services --check</c>. It is pure.</summary>
@@ -20,7 +22,8 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
 
     public int Running { get; init; }
 
-    public bool HasOnlyUnits { get; init; }
+    /// <summary>That of all judged instances, or that of containers if they differ.</summary>
+    public PlatformKind Platform { get; init; }
 
     public int ExitCode
     {
@@ -38,7 +41,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
             .SelectMany(service => service.Containers ?? [], (service, container) => new Objection(service, container))
             .ToList();
         var judged = all.FindAll(known => !known.Container.IsOptional);
-        if (isNamed && judged.Count == 0) judged = all;
+        if (isNamed && judged.Count == 0) judged = all.FindAll(known => !known.IsOn(PlatformKind.Kubernetes));
         var running = Select(CheckResult.Up);
         var stopped = Select(CheckResult.Stopped);
         var failures = Select(CheckResult.Failed, CheckResult.Failing);
@@ -48,7 +51,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
         return new ServiceCheck(isAllStopped ? stopped : failures, doubts, judged.Count, isPartial)
         {
             Stopped = isAllStopped ? [] : stopped, Running = running.Count,
-            HasOnlyUnits = judged.TrueForAll(known => known.IsUnit),
+            Platform = Array.Find(Enum.GetValues<PlatformKind>(), kind => judged.TrueForAll(known => known.IsOn(kind))),
         };
 
         List<Objection> Select(params CheckResult[] results) =>

@@ -10,7 +10,8 @@ internal sealed class ServicesCommand
 {
     private readonly Argument<string?> _name = new("NAME")
     {
-        Description = "A service, PROJECT/NAME or a container to show in detail, or a Compose project to list.",
+        Description = "A service, PROJECT/NAME, NAMESPACE/NAME or a container to show in detail, or a Compose project "
+            + "or a namespace to list.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -24,8 +25,8 @@ internal sealed class ServicesCommand
 
     private readonly Option<bool> _check = new("--check")
     {
-        Description = "Judge the current containers. Exits with 0 if all are up, 1 if one is in trouble, or 2 if Weir "
-            + "cannot tell.",
+        Description = "Judge the current containers, units or workloads. Exits with 0 if all are up, 1 if one is in "
+            + "trouble, or 2 if Weir cannot tell.",
     };
 
     private readonly Option<string?> _wait = new("--wait")
