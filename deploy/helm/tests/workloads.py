@@ -1,0 +1,199 @@
+#!/usr/bin/python3 -u
+"""workloads.py [STEP...]: each kind of trouble sends one message and one resolution, and routine sends none.
+
+With WEIR_RECORDING=NAME, it also writes the changes of the shop's objects to that file in the cluster's folder.
+RecordedClusterTests replays such a file.
+"""
+import atexit
+import json
+import os
+import subprocess
+import threading
+import time
+
+from cluster import (CLUSTER, TIMEOUT_SECONDS, WEBHOOK, WRITER, eventually, expect_output, install, list_pods,
+                     prepare_cluster, read_notifications, run, run_steps, tag_image, wait_for_rollout)
+
+SHOP = 'kubectl -n shop'
+CANARY = 'canary-in-the-environment'
+SERVE = 'echo listening; exec sleep inf'
+TRACE = r'java.lang.IllegalStateException: no price list\n\tat shop.Cart.load(Cart.java:17)\n'
+FINDINGS = {
+    'cart': 'WorkloadCrashing', 'hog': 'WorkloadCrashing', 'pull': 'WorkloadStuck', 'secret': 'WorkloadStuck',
+    'mount': 'WorkloadStuck', 'overdue': 'WorkloadStuck', 'search': 'WorkloadDown', 'backup': 'JobFailed',
+}
+
+
+def template(name, script=SERVE, pod=(), **container):
+    app = {'name': 'app', 'image': 'busybox:1', 'command': ['sh', '-c', script],
+           'env': [{'name': 'PASSWORD', 'value': CANARY}], **container}
+    return {'metadata': {'labels': {'app': name}}, 'spec': {'terminationGracePeriodSeconds': 1, 'containers': [app], **dict(pod)}}
+
+
+def create(kind, name, **spec):
+    group = 'batch/v1' if kind.endswith('Job') else 'apps/v1'
+    run(f'{SHOP} apply -f -', json.dumps({'apiVersion': group, 'kind': kind, 'metadata': {'name': name}, 'spec': spec}))
+
+
+def deploy(name, script=SERVE, kind='Deployment', spec=(), **settings):
+    create(kind, name, selector={'matchLabels': {'app': name}}, template=template(name, script, **settings), **dict(spec))
+
+
+def deploy_server(name, before='', **settings):
+    """Its pods are ready while they listen."""
+    probe = {'tcpSocket': {'port': 80}, 'periodSeconds': 3, 'timeoutSeconds': 3}
+    deploy(name, f'{before}httpd; {SERVE}', readinessProbe=probe, **settings)
+
+
+def run_backup(name, script):
+    job = {'backoffLimit': 0, 'template': template('backup', script, pod={'restartPolicy': 'Never'})}
+    create('CronJob', 'backup', schedule='0 0 29 2 *', jobTemplate={'spec': job})
+    run(f'{SHOP} create job {name} --from cronjob/backup')
+
+
+def list_announced(status):
+    """A message repeats the other open alerts of its name, so each alert counts once."""
+    alerts = {(alert['labels'].get('service', ''), alert['labels']['alertname'], alert['startsAt'], alert['labels'].get('severity'))
+              for message in read_notifications() for alert in json.loads(message['body'])['alerts'] if alert['status'] == status}
+    return sorted(alert[:2] for alert in alerts)
+
+
+def expect_announced(status, findings):
+    assert list_announced(status) == sorted(findings.items()), f'{status}: {list_announced(status)}'
+
+
+def expect_check(arguments, code):
+    expect_output(f'{WRITER} weir services {arguments} --check 2>&1; echo "exit $?"', f'exit {code}')
+
+
+def record_changes(path, output):
+    while True:
+        watch = subprocess.Popen(['kubectl', 'get', '--raw', f'{path}watch=true'], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        atexit.register(watch.kill)
+        for line in watch.stdout:
+            change = json.loads(line)
+            change['object']['metadata'].pop('managedFields', None)
+            output.write((json.dumps({'at': int(time.time() * 1000), **change}) + '\n').encode())
+        time.sleep(3)
+
+
+def start_recording():
+    if 'WEIR_RECORDING' not in os.environ:
+        return
+    output = open(os.environ['WEIR_RECORDING'], 'wb', buffering=0)
+    paths = ['/api/v1/nodes?', '/api/v1/namespaces/shop/pods?', '/api/v1/namespaces/shop/events?fieldSelector=type%3DWarning&']
+    paths += [f'/apis/apps/v1/namespaces/shop/{name}?' for name in ('deployments', 'replicasets', 'statefulsets', 'daemonsets')]
+    paths += [f'/apis/batch/v1/namespaces/shop/{name}?' for name in ('jobs', 'cronjobs')]
+    for path in paths:
+        threading.Thread(target=record_changes, args=(path, output), daemon=True).start()
+
+
+def install_with_a_receiver():
+    tag_image('busybox:test', 'cart:41', 'cart:42')
+    receiver = f'receiver {{\n name = "trial"\n type = "webhook"\n url = "{WEBHOOK}"\n group_interval = "1s"\n}}'
+    alerting = {'notifyOn': ['problems', 'workloads'], 'extraConfig': receiver}
+    install({'store': {'copy': '1d'}, 'events': {'workloads': {'enabled': True}},
+             'writers': {'replicas': 1, 'dnsCacheSeconds': 0, 'alerting': alerting}})
+
+
+def start_the_shop():
+    deploy_server('web', spec={'replicas': 2})
+    deploy_server('cart', image='cart:41')
+    deploy_server('search')
+    deploy_server('overdue')
+    deploy('idle')
+    deploy('db', kind='StatefulSet')
+    deploy('exporter', kind='DaemonSet')
+    wait_for_rollout('shop')
+    eventually(expect_check, 'shop', 0)
+    deploy('huge', resources={'requests': {'cpu': '1000'}})
+
+
+def do_routine():
+    deploy_server('slow', 'sleep 150; ')
+    deploy('worker', 'sleep 65')
+    attempts = {'restartPolicy': 'OnFailure', 'volumes': [{'name': 'attempts', 'emptyDir': {}}]}
+    create('Job', 'retried', template=template('retried', 'echo >> /a/n; [ $(wc -l < /a/n) -gt 3 ]', pod=attempts,
+                                               volumeMounts=[{'name': 'attempts', 'mountPath': '/a'}]))
+    run(f'{SHOP} scale deployment/idle --replicas 0')
+    run(f'{SHOP} rollout restart daemonset/exporter')
+    run(f'{SHOP} set image deployment/web statefulset/db app=busybox:2')
+    expect_check('shop/web --wait 45s', 0)
+    expect_check('shop/slow', 2)
+
+
+def break_workloads():
+    deploy_server('cart', f'printf "{TRACE}"; exit 1; ', image='cart:42')
+    expect_check('shop/cart --wait 2m', 1)
+    deploy('hog', 'exec dd if=/dev/zero of=/dev/null bs=200M', resources={'limits': {'memory': '32Mi'}})
+    deploy('pull', image='127.0.0.1:9/pull:1')
+    deploy('secret', envFrom=[{'secretRef': {'name': 'late'}}])
+    deploy('mount', pod={'volumes': [{'name': 'late', 'secret': {'secretName': 'late'}}]}, volumeMounts=[{'name': 'late', 'mountPath': '/a'}])
+    deploy_server('overdue', 'sleep inf; ', spec={'progressDeadlineSeconds': 30})
+    run(f'{SHOP} exec deployment/search -- killall httpd')
+    run_backup('backup-first', 'echo "ERROR the bucket is full"; exit 3')
+    eventually(expect_announced, 'firing', FINDINGS)
+    messages = str(read_notifications())
+    for text in 'from cart:41 to cart:42', 'no price list', 'OOMKilled', 'the bucket is full':
+        assert text in messages, f'no message has {text!r}'
+
+
+def disturb_the_watcher():
+    messages = len(read_notifications())
+    run(f'{SHOP} delete job backup-first')
+    run(f'{SHOP} delete pods -l app=hog')
+    run(f'{CLUSTER} restart-api 10')
+    eventually(expect_check, 'shop/web', 0)
+    run('kubectl delete pods -l app.kubernetes.io/component=events')
+    wait_for_rollout()
+    eventually(expect_check, 'shop/web', 0)
+    time.sleep(70)  # the watcher reviews every minute
+    assert len(read_notifications()) == messages, read_notifications()[messages:]
+
+
+def look_for_the_canary():
+    for command in 'services --json', 'services shop/cart --json', 'alerts --json', 'status --json', f'logs {CANARY} 2> /dev/null':
+        assert CANARY not in run(f'{WRITER} weir {command} || true'), command
+    run(f'grep -rl {CANARY} notifications.jsonl received.jsonl shared/volumes node*/var/lib/weir-helm node*/var/log/pods/weir_* '
+        'node*/var/lib/kubelet/pods/*/volumes/*empty-dir; [ $? = 1 ]')
+
+
+def repair_workloads():
+    run(f'{SHOP} create secret generic late')
+    run(f'{SHOP} rollout undo deployment/cart deployment/overdue')
+    expect_check('shop/cart --wait 20s', 0)
+    deploy('hog')
+    deploy('pull')
+    run(f'{SHOP} exec deployment/search -- httpd')
+    run_backup('backup-second', 'true')
+    eventually(expect_announced, 'resolved', FINDINGS)
+    expect_check('shop/retried', 0)
+
+
+def drain_a_node():
+    node = next(pod['spec']['nodeName'] for pod in list_pods() if pod['metadata']['name'].startswith('weir-events'))
+    run(f'kubectl drain {node} --ignore-daemonsets --delete-emptydir-data --timeout {TIMEOUT_SECONDS}s')
+    wait_for_rollout()
+    run(f'kubectl uncordon {node}')
+
+
+def delete_the_unschedulable_workload():
+    findings = {**FINDINGS, 'huge': 'WorkloadStuck'}
+    eventually(expect_announced, 'firing', findings, seconds=15 * 60)
+    run(f'{SHOP} delete deployment huge')
+    eventually(expect_announced, 'resolved', findings)
+    expect_announced('firing', findings)
+
+
+def break_an_agent():
+    eventually(run, f'{WRITER} weir status --check')
+    run('''kubectl patch daemonset weir-agent -p '{"spec": {"template": {"spec": {"containers": [{"name": "weir", "args": ["x"]}]}}}}' ''')
+    eventually(expect_output, f'{WRITER} weir status --json', 'kubernetes.node_without_agent')
+    print(run(f'{WRITER} weir status --check', fails=True))
+    run('kubectl rollout undo daemonset/weir-agent')
+    eventually(run, f'{WRITER} weir status --check')
+
+
+run_steps(prepare_cluster, install_with_a_receiver, start_recording, start_the_shop, do_routine, break_workloads,
+          disturb_the_watcher, look_for_the_canary, repair_workloads, drain_a_node, delete_the_unschedulable_workload,
+          break_an_agent)
