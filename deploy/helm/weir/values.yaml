@@ -112,7 +112,7 @@ events:
   enabled: true
   workloads:
     # Reports crash loops, stuck rollouts and failed Jobs. It may list and watch pods, nodes and workloads.
-    enabled: false
+    enabled: true
   # Notifications from this pod when there are no writers. It has the keys of writers.alerting.
   alerting: {}
   persistence:
