@@ -8,6 +8,15 @@ internal static class KubeletLog
     // A UUID, or the hash of a static pod.
     private static readonly string[] UidFormats = ["D", "N"];
 
+    /// <summary>A pod's host name is its name, unless it uses the node's network. The chart sets the variable.
+    /// </summary>
+    public static string OwnPodName { get; } =
+        Environment.GetEnvironmentVariable("POD_NAME") ?? Environment.MachineName;
+
+    /// <summary>Whether the log belongs to the pod in which this process runs.</summary>
+    public static bool IsOfOwnPod(string path) =>
+        FindPodUid(path) is { } uid && path.Contains($"_{OwnPodName}_{uid}/", StringComparison.Ordinal);
+
     /// <returns>Null for any other kind of file.</returns>
     public static string? FindPodUid(string path) =>
         path.Split('/') is [.., var pod, _, _] && pod.Split('_') is [_, _, var uid]

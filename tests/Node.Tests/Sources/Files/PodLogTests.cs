@@ -1,5 +1,6 @@
 using Weir.Node.Sources;
 using Weir.Node.Sources.Files;
+using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 using Weir.Support.Sources;
@@ -155,6 +156,38 @@ public sealed class PodLogTests
         await files.UntilDurableAsync(Log, 8);
 
         Assert.Equal(["bye"], files.Receiver.Texts);
+    }
+
+    [Theory]
+    [InlineData(true, 100, 0)]
+    [InlineData(true, 20_000, 1)]
+    [InlineData(false, 100, 1)]
+    public async Task Only_the_last_lines_of_the_own_pod_are_no_loss(bool isOwn, int unreadBytes, int losses)
+    {
+        await using var files = Create();
+        var log = isOwn ? $"weir_{KubeletLog.OwnPodName}_{Uid}/weir/0.log" : Log;
+        var folder = Directory.CreateDirectory(Path.GetDirectoryName(files.PathOf(log))!);
+        files.Write(log, "one\n");
+        await files.StartAsync(log);
+        await files.UntilDurableAsync(log, 4);
+        files.Receiver.Close();
+        files.Write(log, new string('x', unreadBytes) + "\n");
+        await files.Receiver.UntilAsync(() => files.Receiver.WaitingCount > 0, "the blocked line");
+        await files.StopAsync();
+        await files.KillAsync();
+
+        folder.Parent!.Delete(recursive: true);
+        await files.StartAsync("other.log");
+
+        var notes = new List<LedgerNote>();
+        await Signals.PollAsync("a loss or a gap", () =>
+        {
+            files.Host.Events.Ledger.TakeTo(notes);
+            return CountLosses() > 0 || files.ReadProgress().Faults.Any(fault => fault.Code == "source.gap");
+        });
+        Assert.Equal(losses, CountLosses());
+
+        int CountLosses() => notes.Count(note => note.Outcome == "missed: file_removed");
     }
 
     private static FileSourceFixture Create()

@@ -9,6 +9,9 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="stored">The record of an earlier run.</param>
 internal sealed class PathRecorder(TailedPath path, Generations files, PathFolder folder, PathRecord? stored)
 {
+    /// <summary>What Weir logs while it stops is a few lines. More than this is a backlog.</summary>
+    private const int StopLogBytesMax = 16 * 1024;
+
     /// <summary>Every busy file waits for the pipeline now and then. Only a longer wait is a backlog.</summary>
     public static readonly TimeSpan BacklogAfter = TimeSpan.FromSeconds(1);
 
@@ -93,6 +96,10 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     public void Save()
     {
         if (_isForgotten) return;
+
+        // Weir cannot read its own last lines, and the kubelet deletes them with the pod. Without this allowance, a
+        // rollout would report a loss. The next start still notes the gap.
+        var allowedBytes = KubeletLog.IsOfOwnPod(path.Name) ? StopLogBytesMax : 0;
         var ends = new Dictionary<long, long>();
         foreach (var file in files)
         {
@@ -102,7 +109,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
             var end = file.File.IsWatched ? MeasureIntactEnd(file, facts.Size)
                 : file.IsBegun && file.IsAtEnd ? file.Cursor.Offset
                 : Math.Max(file.MeasureEnd(facts.Size), _ends.GetValueOrDefault(file.Sequence));
-            if (end > durable) ends[file.Sequence] = end;
+            if (end > durable + allowedBytes) ends[file.Sequence] = end;
             if (facts.Links > 0) continue;
             if (end > file.Cursor.Offset || (end > durable && path.DeletedBytes > 0))
                 path.Warn("a deleted file is closed with unread lines", new LogField("bytes", end - durable));
