@@ -56,6 +56,7 @@ nav:
       - project/CHANGELOG.md
   - Logs and alerts:
       - services.md
+      - workloads.md
       - search.md
       - levels.md
       - errors.md
@@ -114,6 +115,7 @@ nav:
       - Services, errors and alerts:
           - reference/services.md
           - systemd-units.md
+          - reference/workloads.md
           - reference/errors.md
           - reference/alerts.md
           - alert-behaviour.md
