@@ -26,6 +26,8 @@ internal sealed class EmptySourceCheck : IConfigurationCheck
             if (component.Body.AttributeOf(list)?.Value is not ArraySyntax { Elements.Count: 0 }) continue;
             // The host checks read the results of probes, which run only when they are scraped.
             if (list == "forward_to" && ListUsersOfProbes(configuration).Contains(component)) continue;
+            // The source of Kubernetes events may run only for its workload watcher.
+            if (list == "forward_to" && component.Body.Blocks.Any(block => block.Name == "workloads")) continue;
             var isOfSamples = component.Name.StartsWith("prometheus.", StringComparison.Ordinal) && remedy == Receivers;
             findings.Add(DeadEndCheck.Code, component.Body.PlaceOf(list), message,
                 isOfSamples ? SampleReceivers : remedy);
