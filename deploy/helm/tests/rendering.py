@@ -145,10 +145,14 @@ class ChartTests(unittest.TestCase):
 
     def test_the_watcher_and_its_permissions_come_and_go_together(self):
         for value, is_on in ('image.tag=0.10.0', True), ('events.workloads.enabled=false', False), ('image.tag=0.8.0', False):
-            objects = render(f'--set events.workloads.enabled=true,{value}')
+            objects = render(f'--set {value}')
             self.assertEqual(is_on, 'agents = "default/weir-agent"' in str(objects))
             self.assertEqual(is_on, len(objects['ClusterRole', 'weir-events.default']['rules']) > 1)
             self.assertEqual(is_on, ('ConfigMap', 'weir-events-standalone') not in objects)
+
+    def test_the_watcher_has_the_same_permissions_with_kustomize(self):
+        _, role, _ = yaml.safe_load_all((CHART / '../../kubernetes/agents/workloads/roles.yaml').read_text())
+        self.assertEqual(role['rules'], render('')['ClusterRole', 'weir-events.default']['rules'])
 
     def test_a_configuration_is_renamed_only_if_running_pods_could_not_use_it(self):
         for value, is_renamed in [

@@ -4,6 +4,8 @@ namespace: weir
 resources:
   - namespace.yaml
   - agents.yaml
+  # Remove this line to omit the workload watcher and its permissions.
+  - workloads
 # A changed configuration gets a new name: the agents restart one after the other.
 configMapGenerator:
   - name: weir-agent

@@ -5,6 +5,7 @@ namespace: weir
 resources:
   - ../agents
   - writers.yaml
+  - watcher-volume.yaml
 configMapGenerator:
   - name: weir-agent
     behavior: replace
@@ -41,3 +42,5 @@ patches:
       - op: add
         path: /spec/template/spec/volumes/-
         value: {name: token, secret: {secretName: weir-agent-token, defaultMode: 0400}}
+  - target: {kind: Deployment, name: weir-workloads}
+    path: watcher-patch.yaml

@@ -63,6 +63,7 @@ spec:
             - --server.http.metrics-public
             - --cluster.token-file=/etc/weir-tokens/token
             - --cluster.advertise-addr=$(POD_NAME).weir-cluster.$(POD_NAMESPACE).svc
+          envFrom: [{secretRef: {name: weir-notify, optional: true}}]
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
