@@ -4,6 +4,7 @@
 # Needs root, Debian 12, cgroups v1 and micromamba; exits with 77 otherwise. Other tools go into ~/.cache/weir.
 #   WEIR_BUILD         a folder from publish.sh or `dotnet build`, instead of compiling in the Dockerfile
 #   WEIR_WRITER_BUILD  a folder from `publish.sh --portable`; required if WEIR_BUILD is the native build
+#   WEIR_OLD           the last release's binary, instead of building it from the git history for the trial upgrade
 #   WEIR_IMAGES        a folder from tests/images.sh, instead of building images
 #   WEIR_ALLOY_CHART   Grafana's Alloy chart; without it, that step is skipped
 set -euo pipefail
@@ -22,6 +23,14 @@ skip() { echo "skipped: the kubelet test needs $1"; exit 77; }
 grep -q :memory: /proc/self/cgroup || skip "cgroups v1"
 for program in micromamba apt-get ip openssl pgrep /usr/bin/python3; do command -v "$program" > /dev/null || skip "$program"; done
 install_tools
+
+build_last_release() {
+  local root=$tests/../../..
+  mkdir "$work/release"
+  git -C "$root" archive "$(cat "$root/tests/Cluster.Tests/Releases/last/commit")" | tar -C "$work/release" -x
+  dotnet publish "$work/release/src/Node" -c Release -v q --disable-build-servers -p:RunAnalyzers=false -o "$work/old"
+  export WEIR_OLD=$work/old/weir
+}
 
 # The things that a kubelet outside its namespaces would change.
 describe_machine() {
@@ -45,6 +54,7 @@ work=$(mktemp -d /tmp/weir-kubelet.XXXXXX)
 describe_machine > "$work/machine"
 trap finish EXIT
 trap 'exit 1' INT TERM
+if [[ -z ${WEIR_IMAGES:-}${WEIR_OLD:-} && " ${trials[*]} " = *" upgrade "* ]]; then build_last_release; fi
 [ -n "${WEIR_IMAGES:-}" ] || "$tests/images.sh" "$work/images"
 WEIR_IMAGES=$(realpath "${WEIR_IMAGES:-$work/images}")
 WEIR_ALLOY_CHART=${WEIR_ALLOY_CHART:+$(realpath "$WEIR_ALLOY_CHART")}

@@ -1,6 +1,7 @@
 """Commands and checks for the trials, which run under `cluster.sh FOLDER run`."""
 import collections
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -38,12 +39,14 @@ def run_steps(*steps):
 
 def eventually(check, *arguments, seconds=TIMEOUT_SECONDS):
     deadline = time.monotonic() + seconds
-    while True:
+    for attempt in itertools.count(1):
         try:
             return check(*arguments)
-        except AssertionError:
+        except AssertionError as failure:
             if time.monotonic() > deadline:
                 raise
+            if attempt == 15:
+                print(f'  still waiting: {str(failure)[:500]}')
             time.sleep(3)
 
 
@@ -191,9 +194,18 @@ def expect_delivery():
     print(f'  {len(lines)} lines, each once; peak memory: {", ".join(map(check_limits, list_pods()))}')
 
 
-def expect_healthy(node):
+def expect_healthy(tolerated=()):
+    """Checks delivery, and the status of a writer, which answers for the fleet, or else of every pod."""
     expect_delivery()
-    eventually(run, f'{node} weir status --check')
+    pods = [pod['metadata']['name'] for pod in list_pods() if 'deletionTimestamp' not in pod['metadata']]
+    for pod in ['weir-writer-0'] if 'weir-writer-0' in pods else pods:
+        eventually(expect_no_problem, pod, tolerated)
+
+
+def expect_no_problem(pod, tolerated):
+    result = subprocess.run(f'kubectl exec {pod} -- weir status --check', shell=True, capture_output=True, text=True)
+    codes = set(re.findall(r'\[(\w+\.\w+)\]$', result.stdout, re.MULTILINE))
+    assert result.returncode == 0 or (codes and codes <= set(tolerated)), f'{pod}: {result.stdout}{result.stderr}'
 
 
 def check_limits(pod):

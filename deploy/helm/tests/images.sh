@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # images.sh FOLDER: builds the Dockerfile without a registry, and saves the images in FOLDER. Needs root.
 # The base images are made from Debian packages. The .NET SDK and the NuGet settings are those of this machine.
-# With WEIR_BUILD (see ../test.sh), a script that copies the binaries replaces publish.sh.
+# With WEIR_BUILD (see ../test.sh), a script that copies the binaries replaces publish.sh. WEIR_OLD adds an image of that binary.
 set -euo pipefail
 [ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 context=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -72,3 +72,16 @@ for target in weir alloy writer; do
   build --layers --build-arg RUNTIME=runtime "${options[@]}" --target "$target" -t "built-$target" -f "$dockerfile" "$context"
   save "built-$target"
 done
+
+if [ -n "${WEIR_OLD:-}" ]; then
+  cat > "$work/Dockerfile" << 'END'
+FROM runtime
+RUN mkdir -p /usr/share/dotnet && cp -rn /dotnet/host /dotnet/shared /usr/share/dotnet
+COPY --chmod=755 . /usr/lib/weir
+ENV PATH=$PATH:/usr/lib/weir
+USER 1654:1654
+ENTRYPOINT ["/usr/lib/weir/weir"]
+END
+  build -q -t released-weir -f "$work/Dockerfile" -v "$dotnet:/dotnet:ro" "$(dirname "$WEIR_OLD")"
+  save released-weir
+fi

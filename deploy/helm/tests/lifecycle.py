@@ -8,9 +8,9 @@ import shutil
 import time
 from pathlib import Path
 
-from cluster import (AGENT, CHART, COUNTS, LOKI, ROOT, TESTS, WRITER, apply, eventually, expect_each_once, expect_healthy,
-                     expect_output, expect_stream, install, list_pods, prepare_cluster, read_counts, read_streams, run,
-                     run_steps, start_workload, uninstall, upgrade, wait_for_rollout)
+from cluster import (AGENT, CHART, COUNTS, LOKI, ROOT, TESTS, WRITER, apply, eventually, expect_each_once,
+                     expect_healthy, expect_output, expect_stream, install, list_pods, prepare_cluster, read_counts,
+                     read_streams, run, run_steps, start_workload, uninstall, upgrade, wait_for_rollout)
 
 READ_KEY = 'kubectl get secret weir-writer-tokens -o jsonpath={.data}'
 VALUES = {
@@ -43,7 +43,7 @@ def install_standalone():
     start_workload()
     run(f'kubectl apply -f {TESTS}/busy-pod.yaml')
     eventually(run, f'grep steady {COUNTS}')
-    expect_healthy(AGENT)
+    expect_healthy()
     expect_stream({'namespace': 'shop', 'pod': 'app', 'container': 'steady', 'node': 'node1', 'stream': 'stdout'}, 'shop')
 
 
@@ -52,7 +52,7 @@ def change_values_and_password_without_a_restart():
     set_password('second')
     upgrade('loki.externalLabels.cluster=changed')
     eventually(expect_stream, {'cluster': 'changed'}, 'shop')
-    expect_healthy(AGENT)
+    expect_healthy()
     assert before == [pod['metadata']['uid'] for pod in list_pods()]
 
 
@@ -60,7 +60,7 @@ def add_writers():
     upgrade('writers.replicas=2')
     Path('shared/written/burst').touch()
     eventually(run, f'grep burst {COUNTS}')
-    expect_healthy(WRITER)
+    expect_healthy()
     expect_output(f'{WRITER} weir cluster hosts', 'node1')
     assert 'No such file' in run(f'{AGENT} ls /etc/weir-credentials', fails=True)
 
@@ -68,7 +68,7 @@ def add_writers():
 def roll_writers_with_cached_dns():
     key, began = run(READ_KEY), time.time()
     upgrade('writers.podAnnotations.rolled=once')
-    expect_healthy(WRITER)
+    expect_healthy()
     assert run(READ_KEY) == key
     assert 'accessible to other users' not in run('kubectl logs --tail -1 -l app.kubernetes.io/component=writer')
     times = [began] + [stream['at'] for stream in read_streams('shop') if stream['at'] > began]
@@ -80,22 +80,22 @@ def reinstall():
     uninstall()
     Path('dns-cache').write_text('0')  # shortens the remaining steps
     install(VALUES, 'writers.replicas=2,writers.dnsCacheSeconds=0')
-    expect_healthy(WRITER)
+    expect_healthy()
     assert run(READ_KEY) == key
 
 
 def upgrade_images():
     upgrade('image.tag=next')
-    expect_healthy(WRITER)
+    expect_healthy()
 
 
 def scale_writers():
     upgrade('writers.replicas=3')
     eventually(expect_output, f'{WRITER} weir nodes', 'weir-writer-2')
-    expect_healthy(WRITER)
+    expect_healthy()
     upgrade('writers.replicas=2')
     eventually(run, f'{WRITER} weir cluster forget weir-writer-2')
-    expect_healthy(WRITER)
+    expect_healthy()
 
 
 def refuse_to_replace_a_lost_key():
@@ -114,7 +114,7 @@ def reinstall_with_another_key_in_existing_secrets():
         eventually(expect_output, f'{WRITER} weir nodes', host)
     eventually(expect_output, f'{WRITER} weir status', 'weir lanes move')
     eventually(move_backlog, WRITER)
-    expect_healthy(WRITER)
+    expect_healthy()
 
 
 def move_backlog(node):
@@ -127,7 +127,7 @@ def move_backlog(node):
 def remove_writers():
     upgrade('fleet.bypass=true')
     upgrade('writers.replicas=0')
-    expect_healthy(AGENT)
+    expect_healthy()
     assert all(stream['tenant'] == stream['labels'].get('namespace', 'cluster') for stream in read_streams())
     assert list(Path('node1/var/log/pods').glob('shop_app_*/steady/*.gz')), 'the log was not rotated'
     assert sum(series.startswith('crash') for series in read_counts()) > 3, 'there was no crash loop'

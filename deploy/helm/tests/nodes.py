@@ -2,7 +2,7 @@
 """nodes.py [STEP...]: nodes are drained, rebooted, added and removed, first without writers and then with them."""
 import time
 
-from cluster import (AGENT, CLUSTER, COUNTS, TIMEOUT_SECONDS, WRITER, eventually, expect_healthy, expect_output, install,
+from cluster import (CLUSTER, COUNTS, TIMEOUT_SECONDS, WRITER, eventually, expect_healthy, expect_output, install,
                      list_pods, loki_outage, prepare_cluster, run, run_steps, start_workload, upgrade, wait_for_rollout)
 
 
@@ -36,40 +36,40 @@ def expect_ready_since(node, since):
 def install_standalone():
     start_workload()
     install({'events': {'persistence': {'enabled': True}}})
-    expect_healthy(AGENT)
+    expect_healthy()
 
 
 def drain_the_events_pod():
     node = find_node('weir-events')
     drain(node)
-    expect_healthy(AGENT)
+    expect_healthy()
     run(f'kubectl uncordon {node}')
 
 
 def reboot_the_events_pod():
     reboot(find_node('weir-events'))
-    expect_healthy(AGENT)
+    expect_healthy()
 
 
 def restart_the_api_server():
     run(f'{CLUSTER} restart-api 10')
-    expect_healthy('kubectl exec deployment/weir-events --')
+    expect_healthy()
 
 
 def add_writers():
     upgrade('writers.replicas=2,writers.dnsCacheSeconds=0')
-    expect_healthy(WRITER)
+    expect_healthy()
 
 
 def reboot_a_writer():
     reboot(find_node('weir-writer-0'))
-    expect_healthy(WRITER)
+    expect_healthy()
 
 
 def drain_a_writer():
     node = find_node('weir-writer-1')
     drain(node)
-    expect_healthy(WRITER)
+    expect_healthy()
     run(f'kubectl uncordon {node}')
 
 
@@ -77,7 +77,7 @@ def add_a_node():
     run(f'{CLUSTER} boot node3')
     eventually(run, f'grep ticker_node3 {COUNTS}')
     wait_for_rollout()
-    expect_healthy(WRITER)
+    expect_healthy()
     expect_output(f'{WRITER} weir cluster hosts', 'node3')
 
 
@@ -86,12 +86,12 @@ def remove_the_node():
     drain('node3')
     run('kubectl taint node node3 removed=true:NoExecute')
     run(f'kubectl -n shop wait --for delete pods --field-selector spec.nodeName=node3 --timeout {TIMEOUT_SECONDS}s')
-    expect_healthy(WRITER)
+    expect_healthy()
     # The agent tolerates every taint, so it ends without a goodbye.
     run(f'{CLUSTER} power-off node3')
     run('kubectl delete node node3')
     run(f'kubectl wait --for delete pods --field-selector spec.nodeName=node3 --timeout {TIMEOUT_SECONDS}s')
-    expect_healthy(WRITER)
+    expect_healthy()
 
 
 run_steps(prepare_cluster, install_standalone, drain_the_events_pod, reboot_the_events_pod, restart_the_api_server,
