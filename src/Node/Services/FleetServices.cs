@@ -3,6 +3,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
@@ -95,7 +96,10 @@ internal sealed class FleetServices(
         // A store does not list a service whose lines are all older, so the remedy would not help there.
         var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
         if (!wanted.OnlyNames && recent.Any(row => row.Errors is null && row.BytesPerDay is not null))
-            yield return "Counting errors needs a level label or stored lines: start Weir with `--store.copy 3d`.";
+        {
+            yield return "Counting errors needs a level label or stored lines: start Weir with "
+                + $"{OwnPod.StoreCopySetting}.";
+        }
     }
 
     private async ValueTask AskAsync(Member node, CancellationToken late)

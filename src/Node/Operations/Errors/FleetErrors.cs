@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
@@ -217,7 +218,7 @@ internal sealed class FleetErrors(
         if (nodes.Count == 0) return basis;
         var others = nodes.Count > 1 ? $" (and {nodes.Count - 1} more)" : "";
         var reason = $"the store of node {nodes[0]}{others} does not get all lines, because they are delivered "
-            + "elsewhere: start the nodes that read them with --store.copy 3d";
+            + $"elsewhere: start the nodes that read them with {OwnPod.StoreCopySetting}";
         return basis with { Searched = basis.Searched! with { Missing = [.. basis.Searched.Missing, reason] } };
     }
 
@@ -228,12 +229,12 @@ internal sealed class FleetErrors(
             Notes.Add(Oldest > Order.Errors.HistoryFrom
                 ? $"The oldest stored line is from {Format(Oldest)}, so an error can be older than its first time."
                 : $"Lines before {Format(Order.Errors.HistoryFrom)} were not read. "
-                    + "`weir errors ID` finds the first time in all stored lines.");
+                    + $"{NoteCommands.ShowError} finds the first time in all stored lines.");
             if (_latestStart - Math.Max(Oldest, Order.From) > ErrorGrouping.GetStep(Order.From, Order.To))
                 Notes.Add($"The stored lines of some nodes begin as late as {Format(_latestStart)}.");
         }
         else if (basis.Source == "store" && basis.Searched?.History is not [_, ..])
-            Notes.Add("No lines are stored. To keep a copy, start with --store.copy 3d.");
+            Notes.Add($"No lines are stored. To keep a copy, start with {OwnPod.StoreCopySetting}.");
 
         if (_unlisted > 0)
         {
