@@ -114,6 +114,25 @@ public sealed class ErrorKindAlertTests
     }
 
     [Fact]
+    public void A_workload_keeps_the_known_errors_and_silences_of_its_container()
+    {
+        _fleet.Hosts[0].Read(["ERROR deadlock detected"], "", "", 0, "container", "app");
+        _fleet.Run(60);
+        Skip(hours: 1.1);
+        var end = _fleet.Clock.NowMs + 600_000;
+        var id = ErrorKindId.Format(ErrorKindId.Of("app", ErrorFingerprint.Of("ERROR too slow"u8, [])));
+        _fleet.State.TryAddSilence("a", new() { EndsAt = end, KeptUntil = end, Matchers = { ["error_kind"] = id } });
+
+        string[] lines = ["ERROR deadlock detected", "ERROR too slow", "ERROR disk is full"];
+        _fleet.Hosts[0].Read(lines, "", "", 0, "container", "app", "namespace", "shop", "pod", "cart-x7k2p");
+        _fleet.Run(60);
+
+        var alert = Assert.Single(Assert.Single(_fleet.Sent).Alerts);
+        Assert.Equal("cart", alert.Labels["service"]);
+        Assert.Contains("disk", alert.Annotations["summary"]);
+    }
+
+    [Fact]
     public void Free_text_is_announced_once_also_after_a_failover()
     {
         string Search(int number) => Trace($"no product named{string.Concat(
