@@ -3,6 +3,7 @@ import { showControls } from './ansi.js';
 import { Refusal, follow } from './api.js';
 import { createJoiner } from './entries.js';
 import { moment } from './format.js';
+import { workloadOf } from './pods.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
 export { Message } from './message.js';
@@ -21,7 +22,8 @@ export const moodOfLevel = level => levels[level] ?? 'plain';
 export const unitOf = ({ service, labels }) => (service === (labels.job ?? 'unknown_service') ? labels.unit : null);
 
 /** The service, as the node tells it; where there is none, the file or any label says more. */
-export const nameOf = ({ service, labels }) => showControls(unitOf({ service, labels })
+export const nameOf = ({ service, labels, fields = {} }) => showControls(unitOf({ service, labels })
+  ?? workloadOf({ service, labels, fields })
   ?? (service !== 'unknown_service' ? service
     : labels.filename?.split('/').at(-1) ?? Object.values(labels).find(value => value !== service) ?? ''));
 

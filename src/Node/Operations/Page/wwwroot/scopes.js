@@ -1,6 +1,7 @@
-// Tells services of the same name apart by their scope, such as a Compose project.
+// Tells services of the same name apart by their scope, a Compose project or a namespace.
 import { showControls } from './ansi.js';
 import { useAnswer } from './api.js';
+import { namespaceOf, projectOf, workloadOf } from './pods.js';
 import { useMemo } from './preact.js';
 
 /** @typedef {{ service: string, scope?: string, labels?: Record<string, string> }} Scoped a line or a kind of error */
@@ -14,7 +15,7 @@ const composeContainer = /^\/?(\w[\w.-]*?)-(?:\d+|run-[0-9a-f]+)$/;
  * @returns {string} empty for none
  */
 export function scopeOf({ service, scope, labels = {} }) {
-  const named = scope ?? labels.compose_project ?? labels.com_docker_compose_project ?? labels.project;
+  const named = scope ?? namespaceOf(labels) ?? projectOf(labels);
   if (named) return named;
   const stem = composeContainer.exec(labels.container ?? '')?.[1] ?? '';
   return stem.endsWith(`-${service}`) ? stem.slice(0, -service.length - 1) : '';
@@ -28,11 +29,12 @@ export function scopeOf({ service, scope, labels = {} }) {
 export function createPrefixes(items, services) {
   /** @type {Map<string, Set<string>>} */
   const scopes = new Map();
+  const nameOf = (/** @type {Scoped} */ item) => workloadOf(item) ?? item.service;
   for (const item of [...items, ...services.map(({ name, project }) => ({ service: name, scope: project }))]) {
     const scope = scopeOf(item);
-    if (scope) scopes.set(item.service, (scopes.get(item.service) ?? new Set()).add(scope));
+    if (scope) scopes.set(nameOf(item), (scopes.get(nameOf(item)) ?? new Set()).add(scope));
   }
-  return item => (scopes.get(item.service)?.size > 1 && scopeOf(item) ? `${showControls(scopeOf(item))}/` : '');
+  return item => (scopes.get(nameOf(item))?.size > 1 && scopeOf(item) ? `${showControls(scopeOf(item))}/` : '');
 }
 
 /**

@@ -46,9 +46,17 @@ const withoutNoTenant = (labels, hidden) => Object.fromEntries(Object.entries(la
  * @param {Alert} alert
  * @returns {string} the link to its lines, from when it began
  */
-export const linkToLines = ({ search, since, labels: { node } }) => search || `${href('logs')}?${new URLSearchParams({
-  ...node && { node }, since: new Date(Date.parse(since) - lead).toISOString(), order: 'oldest',
-})}`;
+export function linkToLines(alert) {
+  const { search, since, labels: { node, namespace, service } } = alert;
+  const page = isOfWorkload(alert) ? href('services', `${namespace}/${service}`) : href('logs');
+  return search || `${page}?${new URLSearchParams({
+    ...node && { node }, since: new Date(Date.parse(since) - lead).toISOString(), order: 'oldest',
+  })}`;
+}
+
+/** @param {Alert} alert */
+export const isOfWorkload = ({ check }) =>
+  ['workload_crashes', 'workload_stuck', 'workload_down', 'job_failed'].includes(check);
 
 /** @param {Alert} alert */
 const showDetails = alert => html`
@@ -147,15 +155,19 @@ function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer },
   const section = useRef();
   useEffect(() => { if (isWanted) section.current.scrollIntoView(); }, [isWanted]);
   return html`
-    <section class="hosts" ref=${section}><h2>Hosts</h2>
+    <section class="hosts" ref=${section}><h2>Hosts${answer.checks_workloads && ' and workloads'}</h2>
       ${findings.length > 0 && html`<${AlertTable} label="Host findings" alerts=${findings} columns=${columns} />`}
       ${role !== 'host' && html`
-        <p class="why">${findings.length === 0 && 'No findings about disks, memory, containers or probes. '}
+        <p class="why">${findings.length === 0
+          && `No findings about disks, memory, ${answer.checks_workloads ? 'workloads' : 'containers'} or probes. `}
           ${!answer.sends_host_findings && html`Findings are only shown here. To be notified, add <code>host</code> to
             ${' '}<code>WEIR_NOTIFY_ON</code>, or <code>host_checks { }</code> to the <code>alerting</code> block.`}
           ${answer.sends_host_findings && answer.withholds_unit_findings && html`Findings about systemd units are only
             ${' '}shown here. To be notified, add <code>units</code> to <code>WEIR_NOTIFY_ON</code>, or
             ${' '}<code>units = true</code> to the <code>host_checks</code> block.`}
+          ${answer.withholds_workload_findings && html`${' '}To be notified about Kubernetes workloads, add
+            ${' '}<code>workloads</code> to the chart's <code>notifyOn</code> or to <code>WEIR_NOTIFY_ON</code>, or
+            ${' '}<code>workloads = true</code> to the <code>host_checks</code> block.`}
         </p>`}
       ${unchecked.length > 0 && html`
         <details class="why"><summary>Not checked: ${count(total)}</summary>

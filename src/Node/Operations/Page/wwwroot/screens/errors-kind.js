@@ -32,7 +32,7 @@ const listFields = (value, path) => (isNested(value)
  * A trace in a JSON field, a logfmt value or metadata is printed with its line breaks, below the other fields.
  * @param {import('./logs-model.js').Line} entry
  */
-function unfold(entry) {
+export function unfold(entry) {
   const text = removeSequences(entry.line);
   const isTrace = (/** @type {string[]} */ [, value]) => value.includes('\n');
   const fields = listFields(parseJson({ ...entry, line: text }) ?? parseLogfmt(text) ?? {}, []);

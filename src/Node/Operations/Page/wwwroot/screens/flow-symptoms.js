@@ -4,7 +4,7 @@ import { termOf } from '../filter.js';
 import { ago, count, many, moment } from '../format.js';
 import { href } from '../parts.js';
 import { html } from '../preact.js';
-import { linkToLines } from './alerts.js';
+import { isOfWorkload, linkToLines } from './alerts.js';
 import { linkToKind, withinScope } from './errors-model.js';
 import { AfterDeploy, Change, Place } from './errors.js';
 import { errorRange, isCritical } from './flow-verdict.js';
@@ -39,7 +39,7 @@ function describeAlert({ annotations: { summary = '' }, labels, check }) {
 
 /** @type {(alert: Alert, services: ListedService[]) => unknown} a finding links to the log of its service */
 function showSummary(alert, services) {
-  const { service: name, project = '' } = alert.labels;
+  const { service: name, namespace = '', project = namespace } = alert.labels;
   const service = services.find(({ findings }) =>
     findings.some(finding => finding.service === name && finding.project === project));
   const text = describeAlert(alert);
@@ -112,7 +112,8 @@ const ServiceLinks = ({ text, services }) => services.length > 0 && html`
 /** @param {import('./flow-verdict.js').Symptoms & { services?: ListedService[] }} props */
 export const Symptoms = ({ alerts, findings, failing, others, services }) => html`
   <${AlertRows} title="Firing alerts" alerts=${alerts} link=${href('alerts')} />
-  <${AlertRows} title="Host findings" alerts=${findings} link=${href('alerts', 'hosts')} services=${services} />
+  <${AlertRows} title=${findings.some(isOfWorkload) ? 'Findings' : 'Host findings'}
+    alerts=${findings} link=${href('alerts', 'hosts')} services=${services} />
   ${failing.length > 0 && html`
     <section class="symptoms" aria-label="Failing services">
       <h2>Errors in the last hour<a href=${linkToErrors()}>All errors</a></h2>

@@ -30,6 +30,10 @@ const phrases = {
   down: ['is down', 'services are down'],
   absent: ['has not come back', 'services have not come back'],
   crashes: ['keeps crashing', 'containers keep crashing'],
+  workload_down: ['is down', 'workloads are down'],
+  workload_crashes: ['is crashing', 'workloads are crashing'],
+  workload_stuck: ['is stuck', 'workloads are stuck'],
+  job_failed: ['has failed', 'Jobs have failed'],
   unit_crashes: ['keeps crashing', 'units keep crashing'],
   unit_failed: ['has failed', 'units have failed'],
   memory: ['ran out of memory', 'processes ran out of memory'],
@@ -120,7 +124,8 @@ function describeChecked(alerts, errors) {
     isHost && 'Alerts and host findings are in the web UI of a writer.',
     gaps > 0 && `The host checks cannot see ${many(gaps, 'part')}: see Alerts.`,
     (unstored ?? Number(!hasLines)) > 0 && `Errors${hasLines ? ` on ${many(unstored, 'node')}` : ''} are unknown${
-      unstored <= sampledNodesMax ? ' between live samples' : ''}: to keep the lines, start with --store.copy 3d.`,
+      unstored <= sampledNodesMax ? ' between live samples' : ''}: to keep the lines, start with --store.copy 3d`
+      + ' (Helm: store.copy=3d).',
   ].filter(Boolean).join(' ');
 }
 
@@ -193,8 +198,8 @@ export function useSymptoms(problems, listing) {
 }
 
 /** @type {(finding: Alert, prefixOf: Symptoms['prefixOf']) => string | undefined} */
-const nameService = ({ labels: { service, project } }, prefixOf) =>
-  service && prefixOf({ service, scope: project }) + service;
+const nameService = ({ labels: { service, project, namespace } }, prefixOf) =>
+  service && (namespace ? `${namespace}/` : prefixOf({ service, scope: project })) + service;
 
 /** @param {Symptoms} symptoms */
 function describeFindings({ findings, absent, prefixOf }) {
@@ -216,7 +221,8 @@ function describeFindings({ findings, absent, prefixOf }) {
 /** @param {Symptoms} symptoms */
 function describeSymptoms(symptoms) {
   const { alerts, findings, failing, prefixOf } = symptoms;
-  const isNamed = failing.length === 1 && findings.length > 0 && nameService(findings[0], prefixOf) === failing[0].name;
+  const names = failing.flatMap(({ name, kinds: [{ scope, service }] }) => [name, `${scope}/${service}`]);
+  const isNamed = failing.length === 1 && findings.length > 0 && names.includes(nameService(findings[0], prefixOf));
   const isNew = failing.every(({ kinds }) => kinds.some(kind => kind.change === 'new'));
   const services = failing.length === 1 ? `${showControls(failing[0].name)} has` : `${failing.length} services have`;
   const others = [

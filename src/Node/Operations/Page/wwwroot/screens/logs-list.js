@@ -3,6 +3,7 @@ import { showControls } from '../ansi.js';
 import { nanoseconds } from '../format.js';
 import { fileAndHostOf, moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
+import { podOf } from '../pods.js';
 import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { scopeOf, usePrefixes } from '../scopes.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
@@ -30,6 +31,9 @@ function timeOf(line) {
 /** @param {Line} line */
 const fullNameOf = line => `${scopeOf(line)}/${nameOf(line)}`;
 
+/** @type {(line: Line) => string} the replicas of a workload differ in the end of their pod's name */
+const sourceOf = line => [podOf(line)?.split('-').at(-1), line.source].filter(Boolean).join(' ');
+
 /**
  * @param {Line[]} lines
  * @returns {Set<string>} the names that are only a job, or have more than one container or file among the lines
@@ -38,8 +42,9 @@ function findAmbiguous(lines) {
   const [sources, ambiguous] = [new Map(), new Set()];
   for (const line of lines.filter(one => one.source)) {
     const name = fullNameOf(line);
-    if ((sources.get(name) ?? line.source) !== line.source || fileAndHostOf(line).length > 0) ambiguous.add(name);
-    sources.set(name, line.source);
+    const source = sourceOf(line);
+    if ((sources.get(name) ?? source) !== source || fileAndHostOf(line).length > 0) ambiguous.add(name);
+    sources.set(name, source);
   }
   return ambiguous;
 }
@@ -63,10 +68,12 @@ export function Cells({ line, showsNode, showsSource, prefix = '', columns = [],
   const [file, host] = fileAndHostOf(line);
   const name = file ? showControls(file) : nameOf(line);
   const node = host ?? (showsNode && (line.node_name ?? line.labels.host));
-  const details = [showsSource && shortenSource(line.source ?? '', name), node].filter(one => one && one !== name);
+  const source = podOf(line) ? sourceOf(line) : shortenSource(line.source ?? '', name);
+  const details = [showsSource && source, node].filter(one => one && one !== name);
   return html`
     <time>${timeOf(line)}</time>
-    <span class="origin" title=${[prefix + nameOf(line), line.source, line.node_name].filter(Boolean).join(' · ')}>
+    <span class="origin"
+      title=${[prefix + nameOf(line), podOf(line), line.source, line.node_name].filter(Boolean).join(' · ')}>
       <b>${!file && prefix}${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
     <${ColumnCells} line=${line} names=${columns} />

@@ -1,9 +1,9 @@
-// The Details tab of a service: its findings, charts, instances and deploys.
+// The Details tab of a service: its findings, charts, instances, deploys and Warning events.
 import { showControls } from '../ansi.js';
 import { ago, bytes, count, duration, many, moment } from '../format.js';
 import { Remedy, Table, capital } from '../parts.js';
 import { html, useMemo, useRef } from '../preact.js';
-import { ServiceState, ServiceTable, isUnit, notBack, showKnown } from './services-table.js';
+import { ServiceState, ServiceTable, isOfKubernetes, isUnit, notBack, showKnown } from './services-table.js';
 
 /**
  * @typedef {import('./services-table.js').Container} Container
@@ -60,16 +60,50 @@ function advise({ name, host, trouble, cause, remedy, start_error: error, logs_c
     <p class="why">Weir has no recent lines of it. Run <code>${showControls(command)}</code>.</p>`;
 }
 
-/** @param {{ deploys: import('./services-table.js').Deploy[] }} props */
-const Deploys = ({ deploys }) => html`
+/** @param {{ deploys: import('./services-table.js').Deploy[], hasHosts: boolean }} props */
+const Deploys = ({ deploys, hasHosts }) => html`
   <section aria-labelledby="deploys"><h2 id="deploys">Deploys</h2>
     <ol class="deploys">${deploys.map(({ first_ms: time, change, hosts, host_count: hostCount }) => html`
       <li key=${time}><span>${showControls(capital(change))}</span>
-        <small title=${hosts.join(', ')}>
-          ${hostCount === 1 ? hosts[0] : many(hostCount, 'host')} · ${moment(time)}, ${ago(time)}</small></li>`)}</ol>
+        <small title=${hasHosts ? hosts.join(', ') : undefined}>
+          ${hasHosts && `${hostCount === 1 ? hosts[0] : many(hostCount, 'host')} · `}
+          ${moment(time)}, ${ago(time)}</small></li>`)}</ol>
   </section>`;
 
-/** @param {Service} props */
+/** @param {{ events: import('./services-table.js').ServiceEvent[] }} props */
+const Warnings = ({ events }) => events.length > 0 && html`
+  <section aria-labelledby="warnings"><h2 id="warnings">Warning events</h2>
+    <ol class="deploys">${events.map(({ at_ms: time, instance, reason, message, count: times }) => html`
+      <li key=${`${time} ${instance} ${message}`}><span><b>${showControls(reason)}</b> ${showControls(message)}</span>
+        <small>${showControls(instance)}${times > 1 && ` · ${count(times)} times`} · ${ago(time)}</small></li>`)}</ol>
+  </section>`;
+
+/** @param {{ instances: Container[] }} props a workload and its pods */
+function Pods({ instances }) {
+  const pods = instances.filter(instance => !instance.workload_kind);
+  /** @type {[string, (row: Container) => unknown, string?][]} */
+  const columns = [
+    ['Pod', row => html`<b>${showControls(row.name)}</b><small>${showControls(row.image)}</small>`, 'name'],
+    ['State', row => html`<${ServiceState} ...${row} />`, 'condition'],
+    ['Node', row => showControls(row.host) || '–'],
+    ['Uptime', row => (row.uptime_seconds ? duration(row.uptime_seconds) : '–'), 'number'],
+    ['Restarts', row => showKnown(row.restarts, count), 'number'],
+    ['Last exit', describeExit, 'exit'],
+  ];
+  return html`
+    <section class="service-table" aria-labelledby="pods"><h2 id="pods">Pods</h2>
+      ${instances.filter(instance => instance.workload_kind).map(workload => html`
+        <p class="why" key=${keyOf(workload)}>
+          <code>${showControls(workload.name)}</code> <${ServiceState} ...${workload} /></p>
+        ${advise(workload, [])}`)}
+      ${pods.length > 0 && html`
+        <${Table} label="Pods" columns=${columns} rows=${pods.slice(0, partsShown)} keyOf=${keyOf} isShort
+          below=${(/** @type {Container} */ row) => advise(row, [])} />`}
+      <${Rest} all=${pods} />
+    </section>`;
+}
+
+/** @param {{ containers: Container[], findings: Service['findings'] }} props */
 function Instances({ containers, findings }) {
   const loads = useLoads(containers);
   const areUnits = containers.every(isUnit);
@@ -97,7 +131,9 @@ function Instances({ containers, findings }) {
 
 /** @param {{ service: Service }} props */
 export function ServiceDetails({ service }) {
-  const { findings, by_host: hosts, containers, deploys } = service;
+  const { findings, by_host: hosts, deploys, events } = service;
+  const containers = service.containers.filter(instance => !isOfKubernetes(instance));
+  const ofCluster = service.containers.filter(isOfKubernetes);
   // Only the total has the errors in a writer's store.
   const rows = hosts.length === 1 ? [{ ...service, name: hosts[0].name }]
     : [{ ...service, name: 'All hosts' }, ...hosts.slice(0, partsShown)];
@@ -109,6 +145,8 @@ export function ServiceDetails({ service }) {
           <p class="remedy"><${Remedy} text=${showControls(finding.remedy)} /></p></li>`)}</ol>`}
     <${ServiceTable} rows=${rows} service=${service} />
     <${Rest} all=${hosts} />
-    ${containers.length > 0 && html`<${Instances} ...${service} />`}
-    ${deploys?.length > 0 && html`<${Deploys} deploys=${deploys} />`}`;
+    ${containers.length > 0 && html`<${Instances} containers=${containers} findings=${findings} />`}
+    ${ofCluster.length > 0 && html`<${Pods} instances=${ofCluster} />`}
+    ${deploys?.length > 0 && html`<${Deploys} deploys=${deploys} hasHosts=${!isOfKubernetes(service)} />`}
+    <${Warnings} events=${(events ?? []).filter(event => event.kind === 'warning')} />`;
 }

@@ -1,4 +1,4 @@
-// Puts the crashes, restarts and deploys of a service between its lines.
+// Puts the crashes, restarts, warnings and deploys of a service between its lines.
 import { eventOf } from '../container-events.js';
 import { many } from '../format.js';
 import { useMemo, useRef } from '../preact.js';
@@ -45,13 +45,16 @@ function findStart(reported, lineTimes, events) {
 }
 
 /** @type {(service: Service, rows: Line[]) => Line[]} without the events that are among the rows already */
-function listMarkers({ events, deploys, host_count: hostCount }, rows) {
+function listMarkers({ events, deploys, platform, host_count: hostCount }, rows) {
   const logged = rows.filter(eventOf).map(line => ({ ...eventOf(line), time: timeOf(line) }));
   const isLogged = (/** @type {ServiceEvent} */ event) => logged.some(line => line.container === event.instance
     && line.kind === kinds.get(event.kind)?.logged && Math.abs(line.time - event.at_ms) < sameEventWithin);
-  const on = (/** @type {string} */ place) => (hostCount > 1 ? ` on ${place}` : '');
+  // The host of a workload's event is only the node that watches the cluster.
+  const on = (/** @type {string} */ place) => (hostCount > 1 && platform !== 'kubernetes' ? ` on ${place}` : '');
   const lineTimes = rows.map(timeOf);
   const ofEvents = (events ?? []).filter(event => !isLogged(event)).map(event => {
+    if (event.kind === 'warning')
+      return createMarker(event.at_ms, `${event.instance} ${event.reason}: ${event.message}`, { mood: 'late' });
     const { verb, mood } = kinds.get(event.kind) ?? { verb: event.kind, mood: 'plain' };
     const code = event.exit_code ? ` with exit code ${event.exit_code}` : '';
     const time = event.kind === 'restart' ? findStart(event.at_ms, lineTimes, events) : event.at_ms;
@@ -97,7 +100,7 @@ function foldAdjacent(rows) {
       folded.push(row);
       continue;
     }
-    const text = `${adjacent - adjacentMax + 1} more exits and restarts from this time on`;
+    const text = `${adjacent - adjacentMax + 1} more events from this time on`;
     folded[folded.length - 1] = { ...row, line: text, marker: { mood: 'plain' } };
   }
   return folded;

@@ -10,8 +10,9 @@ import { html, useState } from '../preact.js';
  * @typedef {{ name: string, host: string, image: string, state: string, trouble: string, uptime_seconds: number | null,
  *   restarts: number | null, exit_code: string, exit_reason: string, exit_age_seconds: number | null,
  *   cpu_seconds: number | null, memory_bytes: number | null, start_error?: string, logs_command?: string,
- *   platform?: string, cause?: string, remedy?: string }} Container an instance on any platform
- * @typedef {{ kind: string, at_ms: number, host: string, instance: string, exit_code: string }} ServiceEvent
+ *   platform?: string, cause?: string, remedy?: string, workload_kind?: string }} Container an instance on any platform
+ * @typedef {{ kind: string, at_ms: number, host: string, instance: string, exit_code: string, reason?: string,
+ *   message?: string, count?: number }} ServiceEvent
  * @typedef {{ name: string, checked_count: number, unchecked_hosts: string[] }} Platform
  * @typedef {{ first_ms: number, change: string, host_count: number, hosts: string[] }} Deploy
  * @typedef {{ check: string, host: string, severity?: string, summary: string, remedy: string, example: string,
@@ -22,7 +23,7 @@ import { html, useState } from '../preact.js';
  *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
  *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id?: string, project?: string,
  *   filter?: string[], deploys?: Deploy[], is_finished_run?: boolean, events?: ServiceEvent[],
- *   failed_run?: ServiceEvent }} Service
+ *   failed_run?: ServiceEvent, platform?: string, ready_replicas?: number, wanted_replicas?: number }} Service
  * @typedef {{ services: Service[], more: number, missing: string[], notes: string[], platforms?: Platform[] }}
  *   ServiceList
  */
@@ -37,7 +38,10 @@ const hour = 3_600_000;
 
 export const notBack = 'has_not_come_back';
 
-const platformNames = new Map([['containers', 'containers'], ['systemd', 'systemd units']]);
+const platformNames = new Map([['systemd', 'systemd units'], ['kubernetes', 'Kubernetes workloads']]);
+
+/** @param {Service | Container} row */
+export const isOfKubernetes = row => row.platform === 'kubernetes';
 
 /** @param {Container} instance */
 export const isUnit = instance => instance.platform === 'systemd';
@@ -54,7 +58,8 @@ export function describePlatforms(list) {
   if (!list?.platforms) return '';
   const checked = [];
   const unchecked = [];
-  for (const id of new Set([...platformNames.keys(), ...list.platforms.map(platform => platform.name)])) {
+  const expected = [list.services.some(isOfKubernetes) ? 'kubernetes' : 'containers', 'systemd'];
+  for (const id of new Set([...expected, ...list.platforms.map(platform => platform.name)])) {
     const name = platformNames.get(id) ?? id;
     const platform = list.platforms.find(known => known.name === id);
     if (!platform?.checked_count) {
@@ -73,7 +78,8 @@ export function describePlatforms(list) {
 }
 
 /** @type {(service: Service) => string} a writer of 0.7.0 has only names */
-export const idOfService = service => service.id ?? service.name;
+export const idOfService = service =>
+  (isOfKubernetes(service) ? `${service.project}/${service.name}` : service.id ?? service.name);
 
 /** @type {(service: Service) => string} */
 export const filterOf = service => service.filter?.join(' ') ?? termOf('service', service.name);
@@ -83,12 +89,16 @@ export const findName = (service, text) =>
   [service.name, `${service.project ?? ''}/${service.name}`, ...service.container_names]
     .find(name => name.toLowerCase().includes(text.trim().toLowerCase()));
 
-/** @param {{ state: string, trouble: string, running_count?: number, container_count?: number }} props */
-export function ServiceState({ state, trouble, running_count: running, container_count: all }) {
+/** @param {Partial<Service>} props */
+export function ServiceState({
+  state, trouble, running_count: running, container_count: all, ready_replicas: ready, wanted_replicas: wanted,
+}) {
   const calm = ['running', 'active', 'logging'].includes(state) ? 'well' : 'plain';
   const part = running > 0 && running < all ? ` ${running}/${all}` : '';
-  return html`<${State} mood=${trouble ? 'wrong' : calm}>
-    ${state}${part}${trouble && trouble !== state && `, ${trouble.replaceAll('_', ' ')}`}<//>`;
+  const text = wanted > 0 ? `${ready}/${wanted} ready` : state + part;
+  const mood = ready < wanted ? 'plain' : calm;
+  return html`<${State} mood=${trouble ? 'wrong' : mood}>
+    ${text}${trouble && trouble !== text && `, ${trouble.replaceAll('_', ' ')}`}<//>`;
 }
 
 /**
@@ -170,8 +180,9 @@ export function ProjectTable({ services, limit }) {
   const projects = [...new Set(shown.map(service => service.project))];
   const groups = projects.map(project => shown.filter(service => service.project === project));
   const rows = groups.flat();
+  const unscoped = rows.some(isOfKubernetes) ? 'No namespace' : 'No project';
   const above = (/** @type {Service} */ row) => projects.some(Boolean) && groups.some(([first]) => first === row)
-    && (row.project ? `Project ${showControls(row.project)}` : 'No project');
+    && (row.project ? `${isOfKubernetes(row) ? 'Namespace' : 'Project'} ${showControls(row.project)}` : unscoped);
   return html`
     <${ServiceTable} rows=${rows} above=${above} />
     ${canFold && html`

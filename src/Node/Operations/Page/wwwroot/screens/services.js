@@ -9,9 +9,11 @@ import { errorsPathOf } from './errors-model.js';
 import { Kinds } from './errors.js';
 import { parametersOf } from './logs-model.js';
 import { ServiceDetails } from './service-details.js';
+import { LastError, showsLastError } from './service-error.js';
 import { ServiceLog } from './service-log.js';
 import {
-  Coverage, ProjectTable, ServiceState, describeFailedRun, filterOf, findName, idOfService, listEvery, servicesPath,
+  Coverage, ProjectTable, ServiceState, describeFailedRun, filterOf, findName, idOfService, isOfKubernetes,
+  listEvery, servicesPath,
 } from './services-table.js';
 
 /**
@@ -46,7 +48,8 @@ function summarize({ findings, containers, deploys, failed_run: run, host_count:
   // A crash loop that has ended in a dead container still has its finding.
   const finding = findings.find(({ check }) => check === 'down') ?? findings[0];
   if (finding) return finding.summary + (findings.length > 1 ? ` (${many(findings.length - 1, 'more finding')})` : '');
-  const failing = containers.find(instance => instance.trouble);
+  const failing = containers.find(instance => (isOfKubernetes(instance) ? instance.workload_kind && instance.cause
+    : instance.trouble));
   const cause = failing?.start_error || failing?.cause || (failing?.exit_code && `exit code ${failing.exit_code}`);
   const uptimes = containers.map(instance => instance.uptime_seconds).filter(Boolean);
   return capital([
@@ -101,6 +104,7 @@ function ServicePage({ name, query }) {
     <div class="services service-page">
       <${ServiceHead} name=${name} service=${service} view=${view} query=${query} note=${note} />
       ${isAnswered ? html`<${Failure} failure=${!data && failure} />` : html`<${Waiting} />`}
+      ${view === '' && service && showsLastError(service) && html`<${LastError} service=${service} />`}
       ${isAnswered && view === '' && html`
         <${ServiceLog} name=${name} service=${service} selector=${selector} query=${query} />`}
       ${isAnswered && view === 'errors' && html`<${ServiceErrors} filter=${selector} />`}
@@ -115,15 +119,17 @@ function AllServices() {
   const [text, setText] = useState('');
   const rows = data?.services.filter(service => findName(service, text)) ?? [];
   const hidden = Math.max(0, rows.filter(row => !row.is_finished_run).length - rowsShown) + (data?.more ?? 0);
+  const scope = data?.services.some(isOfKubernetes) ? 'namespace' : 'project';
   return html`
     <div class="services">
       <${Title} note="Those in trouble come first. The charts show the last hour's lines, errors and deploys.">
         Services<//>
-      <div class="tools"><${Search} value=${text} set=${setText} label="Filter by name or project" /></div>
+      <div class="tools"><${Search} value=${text} set=${setText} label=${`Filter by name or ${scope}`} /></div>
       ${rows.length > 0 && html`<${ProjectTable} services=${rows} limit=${rowsShown} />`}
       ${hidden > 0 && html`<p class="why">and ${count(hidden)} more</p>`}
       ${data && rows.length === 0 && html`<${Empty} title="No services found">
-        A service is listed while it has a container or a failed unit, and for 24 hours after its last line.<//>`}
+        A service is listed while it has a container, a workload or a failed unit, and for 24 hours after its last
+        ${' '}line.<//>`}
       ${data ? html`<${Coverage} list=${data} />` : html`<${Waiting} failure=${failure} />`}
     </div>`;
 }
