@@ -5,6 +5,9 @@ namespace Weir.Node.Sources;
 /// <summary>The kubelet names container logs <c>NAMESPACE_POD_UID/CONTAINER/RESTARTS.log</c>.</summary>
 internal static class KubeletLog
 {
+    /// <summary>What Weir logs while it stops is a few lines. More than this is a backlog.</summary>
+    public const int StopLogBytesMax = 16 * 1024;
+
     // A UUID, or the hash of a static pod.
     private static readonly string[] UidFormats = ["D", "N"];
 
@@ -16,6 +19,11 @@ internal static class KubeletLog
     /// <summary>Whether the log belongs to the pod in which this process runs.</summary>
     public static bool IsOfOwnPod(string path) =>
         FindPodUid(path) is { } uid && path.Contains($"_{OwnPodName}_{uid}/", StringComparison.Ordinal);
+
+    /// <summary>Whether the log is that of an agent, a writer or a watcher. The chart and the Kustomize files give all
+    /// their containers this name.</summary>
+    public static bool IsOfWeir(string path) =>
+        FindPodUid(path) is not null && Path.GetFileName(Path.GetDirectoryName(path)) == "weir";
 
     /// <returns>Null for any other kind of file.</returns>
     public static string? FindPodUid(string path) =>

@@ -159,13 +159,16 @@ public sealed class PodLogTests
     }
 
     [Theory]
-    [InlineData(true, 100, 0)]
-    [InlineData(true, 20_000, 1)]
-    [InlineData(false, 100, 1)]
-    public async Task Only_the_last_lines_of_the_own_pod_are_no_loss(bool isOwn, int unreadBytes, int losses)
+    [InlineData(null, "alloy", 100, 0)]
+    [InlineData(null, "weir", 20_000, 1)]
+    [InlineData("weir-writer-0", "weir", 100, 0)]
+    [InlineData("weir-writer-0", "weir", 20_000, 1)]
+    [InlineData("cart", "web", 100, 1)]
+    public async Task Only_the_last_lines_of_Weirs_pods_are_no_loss(
+        string? otherPod, string container, int unreadBytes, int losses)
     {
         await using var files = Create();
-        var log = isOwn ? $"weir_{KubeletLog.OwnPodName}_{Uid}/weir/0.log" : Log;
+        var log = $"weir_{otherPod ?? KubeletLog.OwnPodName}_{Uid}/{container}/0.log";
         var folder = Directory.CreateDirectory(Path.GetDirectoryName(files.PathOf(log))!);
         files.Write(log, "one\n");
         await files.StartAsync(log);

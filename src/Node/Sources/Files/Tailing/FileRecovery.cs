@@ -235,7 +235,9 @@ internal sealed class FileRecovery(
 
     private LossEvidence Describe(Known known, FileFate fate) => new(fate, WasStopped: true)
     {
-        HadUnread = GetEnd(known) > known.Read.Offset,
+        // A rollout stops Weir's other pods together with the agent, and the kubelet deletes their last lines.
+        HadUnread = GetEnd(known) - known.Read.Offset
+            > (KubeletLog.IsOfWeir(path.Name) ? KubeletLog.StopLogBytesMax : 0),
         HasBegunSuccessor = _known.Exists(later => later.Sequence > known.Sequence && later.Read.Offset > 0),
     };
 

@@ -9,9 +9,6 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="stored">The record of an earlier run.</param>
 internal sealed class PathRecorder(TailedPath path, Generations files, PathFolder folder, PathRecord? stored)
 {
-    /// <summary>What Weir logs while it stops is a few lines. More than this is a backlog.</summary>
-    private const int StopLogBytesMax = 16 * 1024;
-
     /// <summary>Every busy file waits for the pipeline now and then. Only a longer wait is a backlog.</summary>
     public static readonly TimeSpan BacklogAfter = TimeSpan.FromSeconds(1);
 
@@ -99,7 +96,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
 
         // Weir cannot read its own last lines, and the kubelet deletes them with the pod. Without this allowance, a
         // rollout would report a loss. The next start still notes the gap.
-        var allowedBytes = KubeletLog.IsOfOwnPod(path.Name) ? StopLogBytesMax : 0;
+        var allowedBytes = KubeletLog.IsOfOwnPod(path.Name) ? KubeletLog.StopLogBytesMax : 0;
         var ends = new Dictionary<long, long>();
         foreach (var file in files)
         {
