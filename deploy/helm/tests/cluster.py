@@ -69,7 +69,7 @@ def prepare_cluster():
     tag_image('busybox:test', 'busybox:1', 'busybox:2')
     # Unlike hostPath volumes, local volumes are subject to fsGroup. All nodes see these, as they would a network disk.
     node = {'matchExpressions': [{'key': 'kubernetes.io/hostname', 'operator': 'Exists'}]}
-    for number in range(8):
+    for number in range(12):
         os.makedirs(f'shared/volumes/{number}', exist_ok=True)
         apply('PersistentVolume', f'local-{number}', spec={
             'capacity': {'storage': '100Gi'}, 'accessModes': ['ReadWriteOnce'],

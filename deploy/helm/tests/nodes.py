@@ -91,6 +91,7 @@ def remove_the_node():
     run(f'{CLUSTER} power-off node3')
     run('kubectl delete node node3')
     run(f'kubectl wait --for delete pods --field-selector spec.nodeName=node3 --timeout {TIMEOUT_SECONDS}s')
+    eventually(run, f"{WRITER} weir cluster hosts | grep 'node3 .* retired'")
     expect_healthy()
 
 
