@@ -41,7 +41,7 @@ internal sealed partial record ExampleCommand(string Text, bool IsInline = false
     // "weir" also names a user, a folder, a namespace, a container and a Helm release, and begins a file header.
     [GeneratedRegex("""
         (?<=^|[\s(]|bin/|\./)
-        (?<!(\s-[a-zA-Z] | exec | install | upgrade | add_?user | rolebinding | systemctl\s.* | \#.*)\s)
+        (?<!(\s-[a-zA-Z] | exec | install | upgrade | add_?user | namespace | rolebinding | systemctl\s.* | \#.*)\s)
         weir\ +(?=[a-z-])(?!revision-consent)
         (?<text>('[^']*' | "[^"]*" | [^'"|&;<>\#)])+)
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
