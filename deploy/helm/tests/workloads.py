@@ -68,11 +68,16 @@ def expect_check(arguments, code):
 
 def record_changes(path, output):
     while True:
-        watch = subprocess.Popen(['kubectl', 'get', '--raw', f'{path}watch=true'], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        watch = subprocess.Popen(['kubectl', 'get', '--raw', f'{path}watch=true&resourceVersion=0'],
+                                 stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         atexit.register(watch.kill)
         for line in watch.stdout:
             change = json.loads(line)
+            if change['type'] == 'ERROR':
+                break
             change['object']['metadata'].pop('managedFields', None)
+            if change['object']['kind'] == 'Node':  # the rest describes the machine
+                change['object']['status'] = {'conditions': change['object']['status']['conditions']}
             output.write((json.dumps({'at': int(time.time() * 1000), **change}) + '\n').encode())
         time.sleep(3)
 
@@ -92,8 +97,7 @@ def install_with_a_receiver():
     tag_image('busybox:test', 'cart:41', 'cart:42')
     receiver = f'receiver {{\n name = "trial"\n type = "webhook"\n url = "{WEBHOOK}"\n group_interval = "1s"\n}}'
     alerting = {'notifyOn': ['problems', 'workloads'], 'extraConfig': receiver}
-    install({'store': {'copy': '1d'}, 'events': {'workloads': {'enabled': True}},
-             'writers': {'replicas': 1, 'dnsCacheSeconds': 0, 'alerting': alerting}})
+    install({'store': {'copy': '1d'}, 'writers': {'replicas': 1, 'dnsCacheSeconds': 0, 'alerting': alerting}})
 
 
 def start_the_shop():
@@ -106,7 +110,7 @@ def start_the_shop():
     deploy('exporter', kind='DaemonSet')
     wait_for_rollout('shop')
     eventually(expect_check, 'shop', 0)
-    deploy('huge', resources={'requests': {'cpu': '1000'}})
+    deploy('huge', spec={'progressDeadlineSeconds': 3600}, resources={'requests': {'cpu': '1000'}})
 
 
 def do_routine():
@@ -188,7 +192,7 @@ def delete_the_unschedulable_workload():
 def break_an_agent():
     eventually(run, f'{WRITER} weir status --check')
     run('''kubectl patch daemonset weir-agent -p '{"spec": {"template": {"spec": {"containers": [{"name": "weir", "args": ["x"]}]}}}}' ''')
-    eventually(expect_output, f'{WRITER} weir status --json', 'kubernetes.node_without_agent')
+    eventually(expect_output, f'{WRITER} weir status', 'kubernetes.node_without_agent')
     print(run(f'{WRITER} weir status --check', fails=True))
     run('kubectl rollout undo daemonset/weir-agent')
     eventually(run, f'{WRITER} weir status --check')

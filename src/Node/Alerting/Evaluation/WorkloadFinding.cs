@@ -56,9 +56,10 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
         {
             var kubectl = $"kubectl -n {Quote(_service.Scope)}";
             var resource = Quote(_details.Resource);
-            var inspected = _details.Pod.Length > 0 ? Quote($"pod/{_details.Pod}") : resource;
+            var hasPod = _details.Pod.Length > 0 && !reading.IsPruned;
+            var inspected = hasPod ? Quote($"pod/{_details.Pod}") : resource;
             // During a back-off, the kubelet serves the log of the last run without --previous, and often only so.
-            var remedy = reading.Container.Length > 0
+            var remedy = hasPod && reading.Container.Length > 0
                 ? $"Read its last lines with `{kubectl} logs {inspected} -c {Quote(reading.Container)} --tail 50`."
                 : $"Read its state and events with `{kubectl} describe {inspected}`.";
             if (_details.IsOutOfMemory) remedy += " Raise the container's memory limit, or reduce what it uses.";

@@ -104,6 +104,8 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
                 pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - PodTrouble.RecentMs)),
             IsOutOfMemory = trouble.Container?.LastExit?.IsOutOfMemory == true,
         };
+        reading.IsPruned =
+            !workload.Pods.Exists(pod => pod.Key == trouble.Pod?.Key && pod.Phase != PodPhase.Terminating);
         var rollout = workload.History.FindRolloutBefore(workload, trouble.Pod, trouble.Condition, trouble.Since);
         reading.Deploy = rollout?.Clone();
         reading.Deploy?.FirstPods.Clear();

@@ -30,6 +30,9 @@ internal sealed class WorkloadHistory
     /// <summary>Its latest Job that has failed, unless a run has succeeded since. The Job may be deleted.</summary>
     public ControllerFacts? FailedJob => _failedJob?.FailedAt > _succeededAt ? _failedJob : null;
 
+    /// <summary>A Job with the restart policy OnFailure deletes its pod before it fails.</summary>
+    public PodFacts? LastFailedPod { get; private set; }
+
     public long SucceededAt => _succeededAt;
 
     /// <summary>0 unless it wants replicas and has none that is ready.</summary>
@@ -65,6 +68,7 @@ internal sealed class WorkloadHistory
         else if (NoneReadySince == 0)
             NoneReadySince = _isReadinessKnown || live.Count == 0 ? now : live.Max(pod => pod.ReadinessSince);
         _isReadinessKnown = isCurrent;
+        if (workload.IsBatch) LastFailedPod = live.FindLast(pod => pod.HasCrashedSince(0)) ?? LastFailedPod;
 
         if (isCurrent && !_hasEarlierRollouts) AddEarlierRollouts(workload);
         _rollouts.RemoveAll(rollout => now - rollout.At > Deploys.KeptMs);

@@ -78,7 +78,8 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
 
     private Trouble DescribeFailure(ControllerFacts job)
     {
-        var pod = workload.Pods.Where(pod => pod.Owner == job.Key).MaxBy(pod => pod.CreatedAt);
+        var pod = workload.Pods.Append(workload.History.LastFailedPod).Where(pod => pod?.Owner == job.Key)
+            .MaxBy(pod => pod!.CreatedAt);
         var container = pod?.Containers.LastOrDefault(container => container.LastExit?.IsCrash == true);
         var exit = container is null ? "" : $"; {PodTrouble.DescribeExit(container, container.LastExit)}";
         return new Trouble(ServiceCondition.Failed, Math.Min(job.FailedAt, now), job.Message + exit, pod, container);
@@ -91,8 +92,11 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
             || _live.Exists(pod => !pod.IsReady && pod.Containers.Any(container => container.HasLooped(now)));
         if (IsOverdue && _controller!.IsObserved && !isInLoop)
         {
-            var cause = $"its rollout has passed its deadline (ProgressDeadlineExceeded): {_controller.Message}";
-            troubles.Add(new Trouble(ServiceCondition.RolloutOverdue, _controller.FailedAt, cause.TrimEnd(':', ' ')));
+            // The default deadline passes before an unschedulable pod is a finding of its own.
+            var reason = troubles.FirstOrDefault()?.Cause ?? _controller.Message;
+            var cause = $"its rollout has passed its deadline (ProgressDeadlineExceeded): {reason}".TrimEnd(':', ' ');
+            var unready = _live.Where(pod => !pod.IsReady).MaxBy(pod => pod.CreatedAt);
+            troubles.Add(new Trouble(ServiceCondition.RolloutOverdue, _controller.FailedAt, cause, unready));
         }
 
         var isExplained = isInLoop || troubles.Exists(trouble => trouble.Condition

@@ -28,7 +28,7 @@ internal static class JsonFields
         var message = json.ReadText("message").Trim();
         if (message.Length <= HostCheckLimits.TextLengthMax) return message;
         var tail = message[^TailLength..];
-        return FaultText.Cut(message, HeadLength) + (char.IsLowSurrogate(tail[0]) ? tail[1..] : tail);
+        return FaultText.Cut(message, HeadLength) + "…" + (char.IsLowSurrogate(tail[0]) ? tail[1..] : tail);
     }
 
     public static int ReadNumber(this JsonElement json, string name)
