@@ -10,10 +10,12 @@ public sealed class Signals
 
     /// <summary>Polls a condition that nothing signals.</summary>
     /// <exception cref="TimeoutException">It is still false after <see cref="Patience"/>.</exception>
-    public static async Task PollAsync(string what, Func<bool> holds)
+    public static Task PollAsync(string what, Func<bool> holds) => PollAsync(what, () => Task.FromResult(holds()));
+
+    public static async Task PollAsync(string what, Func<Task<bool>> holds)
     {
         using var patience = new CancellationTokenSource(Patience);
-        for (; !holds(); await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System))
+        for (; !await holds(); await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System))
         {
             if (patience.IsCancellationRequested)
                 throw new TimeoutException($"not seen within {Patience.TotalSeconds} s: {what}");
