@@ -1,4 +1,5 @@
 using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks;
@@ -73,7 +74,7 @@ internal sealed class MountSelection
         foreach (var pool in tops.Select(GetPool))
             AddGap($"the ZFS pool {pool}", "snapshots from before Weir's first start do not count: see `zpool list`");
         if (root.Length == 0 && own.Any(mount => mount is { MountPoint: "/", Type: "overlay" }))
-            AddGap("/", "in a container, only its volumes are visible: mount the host's root with -v /:/rootfs:ro");
+            AddGap("/", ExplainMissingRoot());
     }
 
     public List<CheckedMount> Mounts { get; } = [];
@@ -93,8 +94,14 @@ internal sealed class MountSelection
             .DistinctBy(GetPool),
     ];
 
+    private static string ExplainMissingRoot() => OwnPod.Exists
+        ? "a pod sees only its volumes: to check all disks, mount the node's root read-only at /rootfs (Helm: "
+            + "agents.extraVolumes and agents.extraVolumeMounts)"
+        : "in a container, only its volumes are visible: mount the host's root with -v /:/rootfs:ro";
+
     private static string ExplainHidden(string point, string root) =>
-        root.Length > 0 ? $"it is missing below {root}: restart Weir's container, or mount the root with rslave"
+        root.Length > 0 ? $"it is missing below {root}: restart Weir's container, or mount the root with "
+            + (OwnPod.Exists ? "mountPropagation: HostToContainer" : "rslave")
         : IsBelow(point, "/tmp") || IsBelow(point, "/var/tmp")
             ? "PrivateTmp hides it from the service: the drop-in /usr/share/weir/systemd/host-tmp.conf shows it"
         : "it is not mounted in Weir's mount namespace";
