@@ -70,6 +70,7 @@ public sealed partial class RemedySettingsTests
         ["journal.", "loki.source.journal"],
         ["kafka.", "loki.source.kafka"],
         ["docker.", "loki.source.docker discovery.docker"],
+        ["kubernetes.workloads kubernetes.too_many", "loki.source.kubernetes_events"],
         ["kubernetes.", "discovery.kubernetes loki.source.kubernetes loki.source.kubernetes_events "
             + "loki.source.podlogs remote.kubernetes.secret prometheus.operator.podmonitors "
             + "otelcol.processor.k8sattributes otelcol.exporter.loadbalancing"],

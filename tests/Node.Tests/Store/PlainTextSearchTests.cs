@@ -90,7 +90,8 @@ public sealed class PlainTextSearchTests : SearchTrial
     [InlineData(5, false)]
     [InlineData(6, false)]
     [InlineData(7, false)]
-    [InlineData(8, true)]
+    [InlineData(8, false)]
+    [InlineData(9, true)]
     public void A_summary_of_an_older_version_is_not_used(byte version, bool isUsed)
     {
         byte[] content = [version, .. new byte[13]];
