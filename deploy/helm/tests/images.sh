@@ -51,8 +51,10 @@ save reloader
 # Without /etc/passwd, NuGet hangs.
 setup=('RUN mkdir -m 1777 -p /tmp && echo root:x:0:0::/root:/bin/sh > /etc/passwd')
 if [ -n "${WEIR_BUILD:-}" ]; then
-  # The output of `dotnet build` needs the .NET runtime.
-  [ ! -e "$WEIR_BUILD/weir.dll" ] || setup+=('RUN mkdir /usr/share/dotnet && cp -r /dotnet/host /dotnet/shared /usr/share/dotnet')
+  # The output of `dotnet build` needs the .NET runtime, even after tests/precompile.sh.
+  if [ -e "$WEIR_BUILD/weir.dll" ] || [ ! -e "${WEIR_WRITER_BUILD:-}/libcoreclr.so" ]; then
+    setup+=('RUN mkdir /usr/share/dotnet && cp -r /dotnet/host /dotnet/shared /usr/share/dotnet')
+  fi
   install -D -m 644 "$context/deploy/package/copyright" "$work/context/deploy/package/copyright"
   context=$work/context
   # shellcheck disable=SC2016 # the generated script expands it
