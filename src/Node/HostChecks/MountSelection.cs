@@ -95,8 +95,8 @@ internal sealed class MountSelection
     ];
 
     private static string ExplainMissingRoot() => OwnPod.Exists
-        ? "a pod sees only its volumes: to check all disks, mount the node's root read-only at /rootfs (Helm: "
-            + "agents.extraVolumes and agents.extraVolumeMounts)"
+        ? "a pod sees only its volumes: to check all disks, mount the node's root read-only at /rootfs in one pod on "
+            + "each node (Helm: agents.extraVolumes and agents.extraVolumeMounts)"
         : "in a container, only its volumes are visible: mount the host's root with -v /:/rootfs:ro";
 
     private static string ExplainHidden(string point, string root) =>

@@ -60,9 +60,13 @@ internal static class CheckRun
         if (check.ExitCode == ExitCodes.Done)
             return $"OK: {Amount.Of(check.Running, $"{noun} is", $"{noun}s are")} up.";
         if (check.Failures.Count > 0)
-            return $"See {screen.Suggest("weir services", check.Failures[0].Service.GetId())}.";
+            return $"See {screen.Suggest("weir services", check.Failures[0].Service.GetTitle())}.";
         if (check.Judged == 0)
-            return "Cannot tell: there is no container, unit or workload to check, or the node runs an older release.";
+        {
+            return "Cannot tell: there is no container, unit or workload to check, the token is limited to tenants, "
+                + "or the node runs an older release.";
+        }
+
         var isStarting = check.Doubts.Exists(doubt => doubt.Container.Judge().Check == CheckResult.Pending);
         return isStarting ? "Cannot tell yet. A longer --wait gives containers time to start." : "Cannot tell.";
     }
@@ -84,7 +88,7 @@ internal static class CheckRun
             _ => $"is {workload.Condition}",
         };
         var cause = string.IsNullOrEmpty(workload.Cause) ? "" : $": {workload.Cause}";
-        return $"{objection.Service.Project}/{objection.Service.Name} {text}{cause}";
+        return $"{objection.Service.GetTitle()} {text}{cause}";
     }
 
     private static string Describe(Objection objection)

@@ -14,6 +14,9 @@ internal sealed class WorkloadAlerts(
     /// <summary>How long findings are kept while no node watches their cluster.</summary>
     private const long AwayMsMax = TimeSpan.MillisecondsPerHour;
 
+    private const string AwaitRecovery = "This is the last known crash loop. It resolves when new pods stay ready, or "
+        + "10 minutes after the last crash.";
+
     private readonly List<ClusterReport> _reports = [.. nodes.SelectMany(node => node.Report.Clusters)];
 
     /// <inheritdoc cref="WorkloadFinding.HasCentralStore"/>
@@ -32,8 +35,12 @@ internal sealed class WorkloadAlerts(
             tracker.NoteAway(alert, isAway: false);
         }
 
-        foreach (var alert in unconfirmed.Values.Where(alert => !IsHeld(kind, alert)))
+        foreach (var alert in unconfirmed.Values)
         {
+            // The count is out of date, and the pod that the remedy names may be gone.
+            alert.Annotations.Remove(WorkloadFinding.ReplicasAnnotation);
+            if (kind.Check == HostCheck.WorkloadCrashes) alert.Annotations["remedy"] = AwaitRecovery;
+            if (IsHeld(kind, alert)) continue;
             alert.IsRemoved = FindReports(alert).Exists(report => report.Removed.Contains(GetService(alert).Path));
             alert.Annotations.Remove("note");
             tracker.NoteAway(alert, isAway: false);

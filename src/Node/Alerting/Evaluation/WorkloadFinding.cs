@@ -14,6 +14,9 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
 {
     public const string NamespaceLabel = "namespace", ClusterLabel = "cluster_id";
 
+    /// <summary>It is not in the summary, which a resolution repeats.</summary>
+    public const string ReplicasAnnotation = "ready_replicas";
+
     /// <summary>The link to the lines begins this long before the last crash.</summary>
     private const long LeadMs = 5 * TimeSpan.MillisecondsPerMinute;
 
@@ -41,14 +44,20 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
                 _ => "has failed",
             };
             var rollout = FollowsRollout ? $" since it {Deploys.DescribeChange(reading.Deploy)}" : "";
-            var replicas = _details.WantedReplicas > 0
-                ? $" Ready replicas: {_details.ReadyReplicas} of {_details.WantedReplicas}." : "";
             var cause = FaultText.Cut(reading.StartError, 2 * HostCheckLimits.TextLengthMax).TrimEnd('.');
-            return $"{_service.Path} {symptom}{rollout}: {cause}.{replicas}";
+            return $"{_service.Path} {symptom}{rollout}: {cause}.";
         }
     }
 
     private bool FollowsRollout => reading.Deploy is not null && Deploys.IsValid(reading.Deploy);
+
+    private bool IsStored => HasCentralStore || reading.Trace?.IsStored == true;
+
+    /// <summary>A CronJob deletes the pods of its earlier runs, so a store is the better source. Null for other
+    /// findings.</summary>
+    private SuggestedCommand? SearchCommand =>
+        reading.Check == HostCheck.JobFailed && IsStored && _details.Pod.Length > 0
+            ? new SuggestedCommand("weir logs").With($"namespace={_service.Scope}", $"pod={Cut(_details.Pod)}") : null;
 
     private string Remedy
     {
@@ -62,11 +71,14 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
             var remedy = hasPod && reading.Container.Length > 0
                 ? $"Read its last lines with `{kubectl} logs {inspected} -c {Quote(reading.Container)} --tail 50`."
                 : $"Read its state and events with `{kubectl} describe {inspected}`.";
+            if (SearchCommand is not null) remedy += $" If the pod is gone, use {SearchCommand}.";
             if (_details.IsOutOfMemory) remedy += " Raise the container's memory limit, or reduce what it uses.";
             if (reading.Check == HostCheck.JobFailed)
                 return $"{remedy} This ends when a later run succeeds, or when {resource} is deleted.";
             var canUndo = FollowsRollout && _details.WantedReplicas > 0;
-            return canUndo ? $"{remedy} To go back, run `{kubectl} rollout undo {resource}`." : remedy;
+            if (canUndo) remedy += $" To go back, run `{kubectl} rollout undo {resource}`.";
+            if (!hasPod || !_details.KeepsBrokenPod) return remedy;
+            return $"{remedy} If the pod stays after a fix or an undo, run `{kubectl} delete {inspected}`.";
         }
     }
 
@@ -83,6 +95,9 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
             alert.Labels["service"] = _service.Name;
             alert.Annotations["summary"] = Summary;
             alert.Annotations["remedy"] = Remedy;
+            if (SearchCommand is not null) alert.Commands.Add(SearchCommand.Line);
+            if (_details.WantedReplicas > 0)
+                alert.Annotations[ReplicasAnnotation] = $"{_details.ReadyReplicas} of {_details.WantedReplicas}";
         }) { Annotate = Annotate };
     }
 
@@ -97,7 +112,7 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
         var error = reading.Trace?.Error ?? "";
         if (!KeepsExample) alert.Example = "";
         else if (error.Length > 0) alert.Example = FaultText.Cut(error, CountLimits.ExampleBytesMax);
-        if (!HasCentralStore && reading.Trace?.IsStored != true) return;
+        if (!IsStored) return;
         alert.Filter = PodNames.CreateFilter(_service.Scope, _service.Name);
         alert.WindowMs = LeadMs;
     }

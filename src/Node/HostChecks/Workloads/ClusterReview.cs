@@ -103,6 +103,7 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             ReadyReplicas = workload.Pods.Count(pod =>
                 pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - PodTrouble.RecentMs)),
             IsOutOfMemory = trouble.Container?.LastExit?.IsOutOfMemory == true,
+            KeepsBrokenPod = workload.Key.Kind == Kinds.StatefulSet && trouble.Condition != ServiceCondition.NoneReady,
         };
         reading.IsPruned =
             !workload.Pods.Exists(pod => pod.Key == trouble.Pod?.Key && pod.Phase != PodPhase.Terminating);

@@ -4,12 +4,16 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Workloads;
 
+internal sealed record PodCrash(string Pod, ContainerExit Exit);
+
 /// <summary>What the watcher has seen of one workload, and Kubernetes does not keep. A new watcher lacks it, which
 /// can delay a finding, but ends none. Times are milliseconds since the epoch.</summary>
 internal sealed class WorkloadHistory
 {
     /// <summary>A new error is almost always logged by one of the first pods of a rollout.</summary>
     private const int FirstPodsMax = 5;
+
+    private const int CrashesMax = 50;
 
     /// <summary>Between the API server's time of a pod, which has whole seconds, and the watcher's time of its rollout.
     /// </summary>
@@ -26,6 +30,10 @@ internal sealed class WorkloadHistory
 
     /// <summary>The oldest first. They are never changed, so other threads may keep them.</summary>
     public IReadOnlyList<Deploy> Rollouts => _rollouts;
+
+    /// <summary>The latest ones, also of deleted pods. The list is only replaced, so other threads may read it.
+    /// </summary>
+    public IReadOnlyList<PodCrash> Crashes { get; private set; } = [];
 
     /// <summary>Its latest Job that has failed, unless a run has succeeded since. The Job may be deleted.</summary>
     public ControllerFacts? FailedJob => _failedJob?.FailedAt > _succeededAt ? _failedJob : null;
@@ -69,6 +77,7 @@ internal sealed class WorkloadHistory
             NoneReadySince = _isReadinessKnown || live.Count == 0 ? now : live.Max(pod => pod.ReadinessSince);
         _isReadinessKnown = isCurrent;
         if (workload.IsBatch) LastFailedPod = live.FindLast(pod => pod.HasCrashedSince(0)) ?? LastFailedPod;
+        AddCrashes(workload);
 
         if (isCurrent && !_hasEarlierRollouts) AddEarlierRollouts(workload);
         _rollouts.RemoveAll(rollout => now - rollout.At > Deploys.KeptMs);
@@ -90,6 +99,19 @@ internal sealed class WorkloadHistory
 
     private static bool IsOfRollout(Workload workload, PodFacts pod, Deploy rollout) =>
         pod.CreatedAt >= rollout.At - SkewMsMax && !workload.IsOutdated(pod);
+
+    private void AddCrashes(Workload workload)
+    {
+        // The containers of a terminating pod are being killed.
+        var crashed = workload.Pods.FindAll(pod => pod.Phase != PodPhase.Terminating && pod.HasCrashedSince(0));
+        if (crashed.Count == 0) return;
+        var seen =
+            from pod in crashed
+            from container in pod.Containers
+            from exit in container.Crashes
+            select new PodCrash(pod.Key.Name, exit);
+        Crashes = [.. Crashes.Union(seen).OrderBy(crash => crash.Exit.At).TakeLast(CrashesMax)];
+    }
 
     /// <summary>The ReplicaSets of a Deployment show its rollouts from before the watcher's start.</summary>
     private void AddEarlierRollouts(Workload workload)

@@ -29,16 +29,14 @@ internal static class WorkloadInstances
     }
 
     public static IEnumerable<ServiceEvent> ListCrashes(Workload workload) =>
-        from pod in workload.Pods
-        where pod.Phase != PodPhase.Terminating // its containers are being killed
-        from container in pod.Containers
-        from crash in container.Crashes
-        select new ServiceEvent
+        workload.History.Crashes.Select(crash => new ServiceEvent
         {
-            Kind = crash.IsOutOfMemory ? ServiceEventKind.OutOfMemory : ServiceEventKind.Crash,
-            Project = workload.Key.Namespace, Service = workload.Key.Name, Instance = pod.Key.Name, At = crash.At,
-            ExitCode = crash.Code.ToString(CultureInfo.InvariantCulture),
-        };
+            Kind = crash.Exit.IsOutOfMemory ? ServiceEventKind.OutOfMemory : ServiceEventKind.Crash,
+            Project = workload.Key.Namespace, Service = workload.Key.Name, Instance = crash.Pod,
+            // Kubernetes cuts the time to seconds, and the crash belongs after the last lines of that second.
+            At = crash.Exit.At + TimeSpan.MillisecondsPerSecond - 1,
+            ExitCode = crash.Exit.Code.ToString(CultureInfo.InvariantCulture),
+        });
 
     public static IEnumerable<ServiceEvent> ListWarnings(ClusterTable table) =>
         from warning in table.Warnings

@@ -79,9 +79,14 @@ public sealed class RecordedClusterTests
     });
 
     [Fact]
-    public void The_warnings_of_a_deleted_pod_stay_with_its_workload() => Assert.Contains(
-        WorkloadInstances.ListWarnings(Steady.Value.Table),
-        warning => warning is { Service: "cart", Reason: "BackOff" });
+    public void The_warnings_and_crashes_of_a_deleted_pod_stay_with_its_workload()
+    {
+        var warnings = WorkloadInstances.ListWarnings(Steady.Value.Table);
+
+        Assert.Contains(warnings, warning => warning is { Service: "cart", Reason: "BackOff" });
+        Assert.NotEmpty(WorkloadInstances.ListCrashes(Steady.Value["cart"].Workload));
+        Assert.Empty(WorkloadInstances.ListCrashes(Steady.Value["web"].Workload));
+    }
 
     [Fact]
     public void An_object_with_fields_of_the_wrong_type_is_still_listed() => Fuzz.Run(300, random =>

@@ -23,6 +23,26 @@ public sealed class WorkloadAlertTests
         Assert.Equal(sent, rig.Sent.Count);
     }
 
+    [Theory]
+    [InlineData("StatefulSet", true)]
+    [InlineData("DaemonSet", false)]
+    public void A_finding_names_its_pod_and_its_count_only_while_they_are_current(string kind, bool needsDeletion)
+    {
+        var rig = new ClusterRig();
+        rig.PutPod("db-0", ClusterObjects.Owner(kind, "db"), rig.BackOff());
+        rig.Run();
+        Assert.Equal(needsDeletion, rig.Sent[0].Annotations["remedy"].Contains("kubectl -n shop delete pod/db-0"));
+        Assert.Equal("0 of 1", rig.Sent[0].Annotations["ready_replicas"]);
+
+        rig.Remove("Pod", "db-0");
+        rig.PutPod("db-1", ClusterObjects.Owner(kind, "db"), ClusterObjects.Running, age: 0);
+        rig.Run();
+
+        var held = Assert.Single(rig.Alerts.List().Active).Annotations;
+        Assert.DoesNotContain("db-0", held["remedy"]);
+        Assert.False(held.ContainsKey("ready_replicas"));
+    }
+
     [Fact]
     public void A_finding_is_stored_where_older_writers_do_not_read_it()
     {
