@@ -17,6 +17,7 @@ from pathlib import Path
 from cluster import run
 
 WEIR = os.environ['WEIR_BINARY']
+WRITER = os.environ['WEIR_WRITER_BINARY']
 ACCOUNT = Path('/run/secrets/kubernetes.io/serviceaccount')
 SERVER = 'http://127.0.0.1:3100'
 TOKEN = 'the-token-of-the-web-ui'
@@ -154,8 +155,9 @@ class Container:
             path.touch(0o600)
             path.write_text(self.localize(text))
         granted[self.port - 1] = self.resources
+        binary = WRITER if 'weir-writer' in self.spec['image'] else WEIR
         with (self.folder / 'output').open('w') as output:
-            self.process = subprocess.Popen([WEIR, *map(self.localize, self.spec['args'])],
+            self.process = subprocess.Popen([binary, *map(self.localize, self.spec['args'])],
                                             env=self.create_environment(), stdout=output, stderr=output)
         return self
 
