@@ -15,4 +15,15 @@ public sealed class ChatTextTests
 
         Assert.All(services, one => Assert.Contains($"service={one}", body, StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void Resolved_alerts_do_not_displace_a_firing_one()
+    {
+        var resolved = new AlertRecord { Name = "Broke", ResolvedAt = 1, Annotations = { ["summary"] = "cart" } };
+        var firing = new AlertRecord { Name = "Broke", Annotations = { ["summary"] = "database" } };
+        var message = new Notification([.. Enumerable.Repeat(resolved, 5), firing], "", 0);
+
+        Assert.Matches("(?s)database.*cart", ChatText.CreateBody(message));
+        Assert.Contains("database", ChatText.CreateSummary(message), StringComparison.Ordinal);
+    }
 }

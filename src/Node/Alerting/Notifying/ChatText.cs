@@ -37,7 +37,7 @@ internal static class ChatText
     /// <summary>One line with the name and the first alert's summary.</summary>
     public static string CreateSummary(Notification message)
     {
-        var summary = Summarize(message.Alerts[0].Annotations);
+        var summary = Summarize(ListFiringFirst(message).First().Annotations);
         if (message.IsEvent && message.Alerts[0].Annotations.TryGetValue(HostAlerts.DeployAnnotation, out var deploy))
             summary += $" ({deploy})";
         return Flatten(FaultText.Cut(summary.Length > 0 ? $"{message.Name}: {summary}" : message.Name, LineLengthMax));
@@ -50,7 +50,7 @@ internal static class ChatText
     public static string CreateBody(Notification message)
     {
         var (lines, shown) = (new List<string>(), new HashSet<string>());
-        var alerts = message.Alerts.Where(alert => !alert.IsExcess).ToList();
+        var alerts = ListFiringFirst(message).Where(alert => !alert.IsExcess).ToList();
         var total = message.Alerts.Sum(alert => alert.IsExcess ? (long)alert.Value : 1);
         if (message.Tenant is not ("" or StoreRoutes.DefaultTenant)) lines.Add($"Tenant: {message.Tenant}");
         if (total > 1) lines.Add(Amount.Of(total, "alert"));
@@ -76,6 +76,10 @@ internal static class ChatText
         return bytes.Length <= bytesMax ? text
             : Encoding.UTF8.GetString(bytes, 0, bytesMax - "…"u8.Length).TrimEnd('\ufffd') + "…";
     }
+
+    /// <summary>A message is cut, and resolved alerts must not take the place of those that need attention.</summary>
+    private static IEnumerable<AlertRecord> ListFiringFirst(Notification message) =>
+        message.Alerts.OrderBy(alert => alert.ResolvedAt > 0);
 
     /// <summary>A rule can extract a label from a line, so only a plain name is accepted.</summary>
     private static string? FindService(AlertRecord alert)
