@@ -12,6 +12,9 @@ internal sealed record AlertsAnswer(
     /// <summary>The caller may not silence alerts or send tests.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>The caller sees only the alerts of some tenants, and so no findings.</summary>
+    public bool IsLimitedToTenants { get; init; }
+
     /// <summary>The <c>new</c> rules that are in their first hour. Null from a node of 0.4.0.</summary>
     public IReadOnlyList<LearningRule>? Learning { get; init; }
 

@@ -68,6 +68,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
                 .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
         {
             IsReadOnly = context.Features.Get<TokenRecord>()?.Role == TokenRole.Reader,
+            IsLimitedToTenants = tenants is not null,
             Learning = tenants is not null ? []
                 : [.. shown.Learning.Select(rule => new LearningRule(rule.Name, ToTime(rule.Until)))],
             WithheldErrors = tenants is not null ? 0 : shown.WithheldKinds,

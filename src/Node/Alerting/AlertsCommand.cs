@@ -248,6 +248,13 @@ internal static class AlertsCommand
                 + "journal: add a journal source, which can be limited with matches, such as _PID=1.");
         }
 
+        if (answer.IsLimitedToTenants)
+        {
+            screen.WriteWrapped(
+                "This token is limited to tenants, so findings about hosts, containers, units and workloads are not "
+                + "shown. To see them, use a token that was created without --tenant.");
+        }
+
         var parts = answer.Unchecked?.Take(UncheckedShownMax).ToList() ?? [];
         foreach (var part in parts)
         {

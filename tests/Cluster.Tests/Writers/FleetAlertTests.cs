@@ -85,6 +85,8 @@ public sealed class FleetAlertTests(ITestOutputHelper output) : IDisposable
             "the reader's alert", () => Machine.RunAsync(host.Asking(reader, "alerts", "--json")),
             result => result.Output.Contains("Served", StringComparison.Ordinal));
         Assert.DoesNotMatch(@"\bt[02]\b", seen.Output);
+        (await Machine.RunAsync(host.Asking(reader, "alerts"))).Expect(0, "--tenant");
+        Assert.False((bool)(await ReadAsync(first))["is_limited_to_tenants"]!);
         (await Machine.RunAsync(host.Asking(reader, "alerts", "silence", "tenant=t1"))).Expect(1, "read-only");
 
         host.Configuration += "alerting {\n when_cut_off = true\n problems_for = \"1s\"\n }\n";
