@@ -1,7 +1,6 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Faults;
 using static Weir.Protocol.Cluster.ServiceCondition;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
@@ -52,16 +51,8 @@ internal static class ContainerConditions
         return isAwaited && before is not (NotBack or Unknown) ? Removed : null;
     }
 
-    /// <summary>Returns why its last start has failed. A long error loses its middle, because the cause is at the end.
-    /// </summary>
-    public static string GetCause(ContainerDetails? details)
-    {
-        const int HeadLength = 90, TailLength = HostCheckLimits.TextLengthMax - HeadLength - 1;
-        var error = details.GetStartError();
-        if (error.Length <= HostCheckLimits.TextLengthMax) return error;
-        var tail = error[^TailLength..];
-        return $"{FaultText.Cut(error, HeadLength)}…{(char.IsLowSurrogate(tail[0]) ? tail[1..] : tail)}";
-    }
+    /// <summary>Returns why its last start has failed.</summary>
+    public static string GetCause(ContainerDetails? details) => CauseText.Shorten(details.GetStartError());
 
     private static bool HasCrashReason(InstancePart part) => part.ExitReason is "crashed" or "out_of_memory";
 

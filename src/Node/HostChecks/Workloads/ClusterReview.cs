@@ -27,6 +27,10 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
     /// <summary>When the next trouble becomes a finding; null if none will.</summary>
     public DateTimeOffset? NextAlertAt { get; private set; }
 
+    /// <inheritdoc cref="Update"/>
+    public static Coverage FindCoverage(Dictionary<string, Coverage> coverage, string space) =>
+        coverage.GetValueOrDefault("") | coverage.GetValueOrDefault(space);
+
     /// <param name="coverage">By namespace, or with "" for all.</param>
     public void Update(Dictionary<string, Coverage> coverage, long now)
     {
@@ -37,7 +41,7 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
         var outages = new List<Outage>();
         foreach (var workload in workloads)
         {
-            var covered = coverage.GetValueOrDefault("") | coverage.GetValueOrDefault(workload.Key.Namespace);
+            var covered = FindCoverage(coverage, workload.Key.Namespace);
             var isCurrent = covered.HasFlag(Coverage.Pods | (workload.IsBatch ? Coverage.Batch : Coverage.Apps));
             workload.History.Review(workload, isCurrent, now);
             if (!covered.HasFlag(Coverage.Pods)) continue;

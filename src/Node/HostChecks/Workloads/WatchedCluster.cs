@@ -128,7 +128,7 @@ internal sealed class WatchedCluster
     private List<Fault>? ReviewAgents(Dictionary<string, Coverage> coverage, long now)
     {
         if (_agents is null) return null;
-        var covered = coverage.GetValueOrDefault("") | coverage.GetValueOrDefault(_agents.DaemonSet.Namespace);
+        var covered = ClusterReview.FindCoverage(coverage, _agents.DaemonSet.Namespace);
         if (!covered.HasFlag(Coverage.Pods | Coverage.Apps)) return null;
         var state = _review.States.Find(state => state.Workload.Key == _agents.DaemonSet);
         return _agents.Review(state?.Workload, _table.Nodes, now);

@@ -46,10 +46,6 @@ internal static partial class PodNames
     public static string GetWorkloadOfGroup(string group) =>
         IsGenerated(group) ? group[..^AnySuffix.Length] : GetWorkload(group);
 
-    /// <summary>Also recognizes a workload whose name is too long to fit into those of its pods.</summary>
-    public static bool IsOfWorkload(string pod, string workload) => GetWorkload(pod) == workload
-        || (workload.Length >= PrefixLengthMax && pod.AsSpan().StartsWith(workload.AsSpan(0, PrefixLengthMax)));
-
     /// <returns>A search filter for the lines of the workload's pods, whether <c>pod</c> is a label or metadata.
     /// </returns>
     public static string CreateFilter(string space, string workload) =>

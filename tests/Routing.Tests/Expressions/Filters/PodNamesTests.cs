@@ -35,7 +35,6 @@ public sealed class PodNamesTests
             var workload = new string('a', length);
             var pod = $"{workload}-6d4cf56db6-"[..58] + "x7k2p";
 
-            Assert.True(PodNames.IsOfWorkload(pod, workload), pod);
             Assert.True(Selects(PodNames.CreateFilter("shop", workload), $"namespace=shop pod={pod}"), pod);
         }
     }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Weir.Node.HostChecks.Model;
-using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
@@ -20,16 +19,7 @@ internal static class JsonFields
     public static string AsText(this JsonElement json) =>
         json.ValueKind == JsonValueKind.String ? json.GetString()! : "";
 
-    /// <summary>The cause of a failed pull or mount is at the end of a long message, so the middle is left out.
-    /// </summary>
-    public static string ReadMessage(this JsonElement json)
-    {
-        const int HeadLength = 90, TailLength = HostCheckLimits.TextLengthMax - HeadLength - 1;
-        var message = json.ReadText("message").Trim();
-        if (message.Length <= HostCheckLimits.TextLengthMax) return message;
-        var tail = message[^TailLength..];
-        return FaultText.Cut(message, HeadLength) + "…" + (char.IsLowSurrogate(tail[0]) ? tail[1..] : tail);
-    }
+    public static string ReadMessage(this JsonElement json) => CauseText.Shorten(json.ReadText("message").Trim());
 
     public static int ReadNumber(this JsonElement json, string name)
     {
