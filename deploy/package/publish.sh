@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds the program as the package and the tests have it: compiled to machine code for this processor, .NET included.
 #   deploy/package/publish.sh DIR [--portable] [amd64|arm64]
-# --portable: for the writers of a fleet, and for hosts with a glibc before 2.34 (RHEL 8, Ubuntu 20.04). Starts slower and
-# takes 30 MB more. The other processor's is always so. Needs the .NET SDK, gcc and zlib1g-dev.
+# --portable: for the writers of a fleet. Starts slower and takes 30 MB more. The other processor's is always so.
+# Needs the .NET SDK, gcc and zlib1g-dev.
 # The version names the commit: WEIR_COMMIT, or else that of the source's own repository, or else none.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
