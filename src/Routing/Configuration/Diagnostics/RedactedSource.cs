@@ -14,6 +14,8 @@ internal sealed partial class RedactedSource(SourceFile source)
     // forget to, and the redactor needs the parsers, which report diagnostics.
     private readonly bool[] _hidden = Redactor.FindHidden(source);
 
+    public bool HidesAny(SourcePlace place) => _hidden.AsSpan(place.Offset, place.Length).Contains(true);
+
     /// <summary>Each hidden run becomes one mask, because its length would help to guess it.</summary>
     public string Show(int offset, int length, string mask = DisplayUrl.Mask) =>
         DisplayUrl.Replace(source.Text.AsSpan(offset, length), _hidden.AsSpan(offset, length), mask);

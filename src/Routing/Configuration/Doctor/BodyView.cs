@@ -73,10 +73,14 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
     public SourcePlace PlaceOf(string argument) => AttributeOf(argument)?.Value.Place ?? Header;
 
     /// <summary>Where a field of the argument's map stands, or the map.</summary>
-    public SourcePlace PlaceOf(string argument, string field)
+    public SourcePlace PlaceOf(string argument, string field) =>
+        FindField(argument, field)?.NamePlace ?? PlaceOf(argument);
+
+    /// <summary>Whether output masks some of the field's value. The first call runs the redactor.</summary>
+    public bool IsHidden(string argument, string field)
     {
-        var literal = AttributeOf(argument)?.Value as ObjectSyntax;
-        return literal?.Fields.FirstOrDefault(known => known.Name == field)?.NamePlace ?? PlaceOf(argument);
+        var place = FindField(argument, field)?.Value.Place ?? PlaceOf(argument);
+        return place.Source.Redacted.HidesAny(place);
     }
 
     /// <summary>The attribute itself, or null.</summary>
@@ -87,6 +91,9 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
     public IEnumerable<AttributeSyntax> Secrets => syntax.Body.Attributes.Where(attribute =>
         _schema.Arguments.TryGetValue(attribute.Name, out var slot)
         && (ValueTypes.ListElement(slot.Type) ?? slot.Type) == typeof(Secret));
+
+    private ObjectFieldSyntax? FindField(string argument, string field) =>
+        (AttributeOf(argument)?.Value as ObjectSyntax)?.Fields.FirstOrDefault(known => known.Name == field);
 
     private OptionSlot? SlotOf(string block) => _schema.Blocks.TryGetValue(block, out var slot) ? slot
         : _schema.Members.ContainsKey(block) ? _schema.Sequence : null;

@@ -1,6 +1,7 @@
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Doctor;
 
@@ -64,7 +65,13 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
             var place = body.PlaceOf("values", label);
             // Anything else may be a label with which lines come.
             var isText = source != label && RiskyLabels.IsText(source);
-            if (!isText || extracted.MayHold(source)) CheckLabel(label, source, place, removed, findings);
+            var isConstant = isText && !extracted.MayHold(source);
+            var reason = FindReason(label, source, removed);
+            if (!isConstant && reason is null) continue;
+
+            // A diagnostic masks only the text at its place, which is the label's name.
+            if (source != label && body.IsHidden("values", label)) source = DisplayUrl.Mask;
+            if (!isConstant) ReportLabel(label, source, reason!, place, findings);
             else
             {
                 findings.Add("label-not-extracted", place,
@@ -103,8 +110,15 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
     private static void CheckLabel(
         string label, string source, SourcePlace place, HashSet<string> removed, Findings findings)
     {
-        if (removed.Contains(label)) return;
-        if ((RiskyLabels.ReasonFor(label) ?? RiskyLabels.ReasonFor(source)) is not { } reason) return;
+        var reason = FindReason(label, source, removed);
+        if (reason is not null) ReportLabel(label, source, reason, place, findings);
+    }
+
+    private static string? FindReason(string label, string source, HashSet<string> removed) =>
+        removed.Contains(label) ? null : RiskyLabels.ReasonFor(label) ?? RiskyLabels.ReasonFor(source);
+
+    private static void ReportLabel(string label, string source, string reason, SourcePlace place, Findings findings)
+    {
         if (source.StartsWith("__", StringComparison.Ordinal)) source = label; // no stage sees the other
         findings.Add(Code, place, $"label \"{label}\" holds {reason}: every new value becomes a new stream",
             $"use stage.structured_metadata {{ values = {{{label} = \"{source}\"}} }}, which queries can also filter "

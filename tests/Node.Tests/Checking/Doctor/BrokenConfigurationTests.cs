@@ -137,6 +137,38 @@ public sealed class BrokenConfigurationTests : CommandTrial
     }
 
     [Theory]
+    [InlineData("token", "swordfish", false)]
+    [InlineData("user_id", "http://a:swordfish@h/x", false)]
+    [InlineData("user_id", "swordfish", true)]
+    public async Task A_hint_about_a_label_repeats_only_a_visible_value(string label, string value, bool isVisible)
+    {
+        var alloy = Write("c.alloy", $$"""
+            loki.process "p" {
+              forward_to = []
+              stage.labels { values = { {{label}} = "{{value}}" } }
+            }
+            """);
+        var promtail = Write("p.yaml", $$"""
+            clients:
+              - url: http://loki/loki/api/v1/push
+            scrape_configs:
+              - job_name: j
+                journal: {labels: {job: j} }
+                pipeline_stages:
+                  - labels: { {{label}}: "{{value}}" }
+            """);
+
+        foreach (var file in (string[])[alloy, promtail])
+        {
+            Output.GetStringBuilder().Clear();
+            await ValidateAsync(file, "--format=json");
+
+            Assert.Contains("label-cardinality", Output.ToString(), StringComparison.Ordinal);
+            Assert.Equal(isVisible, Output.ToString().Contains("swordfish", StringComparison.Ordinal));
+        }
+    }
+
+    [Theory]
     [InlineData(true, 3)]
     [InlineData(false, 0)]
     public void Listeners_on_the_IPv4_wildcard_get_a_hint_on_a_dual_stack_host(bool isDualStack, int expected)
