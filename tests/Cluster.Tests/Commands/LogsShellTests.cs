@@ -27,7 +27,7 @@ public sealed class LogsShellTests : SinkTrial
         (string, string)[] habits =
         [
             ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value"), ("level:error", "level=error"),
-            ("OR other", "either of two words"),
+            ("OR other", "either of two words"), ("absent", "no matching"),
         ];
         foreach (var (term, hint) in habits)
         {

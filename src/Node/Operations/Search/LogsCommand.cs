@@ -140,6 +140,7 @@ internal sealed class LogsCommand
         if (parsed.GetValue(_context) is > 0 and var around)
             missing.AddRange(await new ContextPrinter(client, printer, around).PrintAsync(entries, cancel));
         else foreach (var line in entries.SelectMany(entry => entry)) printer.Print(line);
+        if (showsHints && answer.Lines is []) printer.Say("found no matching lines.");
         printer.PrintNotes(answer.Searched with { Missing = [.. missing.Distinct()] });
         printer.PrintLimits(answer, isForward);
         if (node is not null && answer is { Lines: [], Searched.Nodes: > 1 })
