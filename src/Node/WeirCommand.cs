@@ -17,7 +17,10 @@ namespace Weir.Node;
 /// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it does.</remarks>
 internal static class WeirCommand
 {
-    public static RootCommand Create()
+    public static RootCommand Create() => Create(ServiceFinder.HasSystemd);
+
+    /// <param name="hasSystemd">With systemd, <c>validate</c> needs no path.</param>
+    public static RootCommand Create(bool hasSystemd)
     {
         Command[] commands =
         [
@@ -25,7 +28,7 @@ internal static class WeirCommand
             ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
             .. FeatureList.Create(new NodeTies()).SelectMany(feature => feature.CreateCommands()),
             ConfigCommand.Create(PlanCommand.Create(), PlanCommand.ReviewAsync),
-            .. CheckingFeature.CreateCommands(ServiceFinder.HasSystemd ? ServiceCommand.AdoptAsync : null),
+            .. CheckingFeature.CreateCommands(hasSystemd ? ServiceCommand.AdoptAsync : null),
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),
         ];

@@ -106,7 +106,7 @@ public sealed class ExampleCommandTests : FaultTrial
         Errors.GetStringBuilder().Clear();
         var words = ForeignCommandLine.Translate("weir", example.SplitWords())
             .Select(word => Samples.GetValueOrDefault(word, word)).ToList();
-        var root = WeirCommand.Create();
+        var root = WeirCommand.Create(hasSystemd: true);
         var command = root.Parse(words).CommandResult.Command;
         var path = CommandTree.Walk(root).FirstOrDefault(known => known.Command == command)?.Text ?? command.Name;
         if (example.IsInline) AllowOmissions(command, words);
