@@ -140,7 +140,12 @@ internal sealed class ScrapeRig : IAsyncDisposable
     public async Task TurnAsync(TimeSpan? within = null) => Time.Advance(await Time.ArmedAsync(within ?? Interval));
 
     /// <summary>Waits until no scrape is at work.</summary>
-    public Task IdleAsync() => Task.WhenAll(_component.Scrapers.Select(scraper => scraper.Running));
+    public async Task IdleAsync()
+    {
+        // A scrape can report before the loop has stored its task. The loop arms its timer after that.
+        await Time.ArmedAsync();
+        await Task.WhenAll(_component.Scrapers.Select(scraper => scraper.Running));
+    }
 
     public Task BeginStopAsync() => _stop.CancelAsync();
 
