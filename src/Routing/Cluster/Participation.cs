@@ -40,7 +40,10 @@ public sealed class Participation
         _link = new NodeLink(parts.Self, parts.Wire, events, time);
         _members = new Members(parts.Self, events, time) { AreLinked = parts.IsLinked };
         Presence = new Presence(_link, _members, Describe, time);
-        Requests = new NodeRequests(_link, parts.Service, _members, events, time, random);
+        Requests = new NodeRequests(_link, parts.Service, _members, events, time, random)
+        {
+            Presence = parts.IsLinked ? Presence : null,
+        };
         Tails = new TailFeeds(_link, events, time, random);
     }
 

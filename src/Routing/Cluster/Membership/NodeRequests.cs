@@ -46,6 +46,10 @@ public sealed class NodeRequests(
 
     private long _lastId = random.NextInt64();
 
+    /// <summary>Sends this node's state ahead of its ledger. <c>weir status</c> shows both, and an older state could
+    /// lack the problem behind a loss in the ledger. Null with a broker, where each state goes to all nodes.</summary>
+    internal Presence? Presence { get; init; }
+
     /// <summary>Asks a node and waits for <see cref="MembershipLimits.AnswerWithin"/> at the most.</summary>
     public async ValueTask<NodeAnswer> AskAsync(string node, Request request, CancellationToken cancel)
     {
@@ -95,6 +99,8 @@ public sealed class NodeRequests(
         {
             var (from, request) = await _waiting.Reader.ReadAsync(cancel);
             var answer = await AnswerAsync(request, cancel);
+            if (request.ReadLedger is not null && from != link.Self.Id && Presence is not null)
+                await Presence.PublishAsync(cancel);
             await link.SendAsync(from, new NodeMessage
             {
                 Answer = new Answer

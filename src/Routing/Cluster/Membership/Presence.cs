@@ -13,6 +13,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
 
     private readonly Signal _changed = new();
     private readonly Lock _gate = new(); // one description at a time
+    private readonly ByteGate _turn = new(bytesMax: 0, countMax: 1); // so that no state overtakes an earlier one
     private readonly long _startedAt = time.GetTimestamp();
     private long _sequence;
     private long _describedAt; // 0: never
@@ -39,7 +40,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
     {
         while (true)
         {
-            await link.SendAsync(null, new NodeMessage { State = Describe() }, cancel);
+            await PublishAsync(cancel);
             var published = time.GetTimestamp();
             var every = link.IsAlone ? CommonPeriod.Rest(MembershipLimits.PublishAloneEvery, time)
                 : HasOthers ? MembershipLimits.PublishEvery : MembershipLimits.PublishUnheardEvery;
@@ -54,6 +55,20 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
 
             var gap = MembershipLimits.PublishGapMin - time.GetElapsedTime(published);
             if (gap > TimeSpan.Zero) await Task.Delay(gap, time, cancel);
+        }
+    }
+
+    /// <summary>Sends the current state, ahead of any message that the caller sends afterwards.</summary>
+    internal async ValueTask PublishAsync(CancellationToken cancel)
+    {
+        await _turn.EnterAsync(0, cancel);
+        try
+        {
+            await link.SendAsync(null, new NodeMessage { State = Describe() }, cancel);
+        }
+        finally
+        {
+            _turn.Exit(0);
         }
     }
 

@@ -18,6 +18,9 @@ internal sealed class MembershipRig(int seed = 1)
 
     public RecordingLog Log { get; } = new();
 
+    /// <summary>The nodes that start from now on are hosts and writers of a fleet.</summary>
+    public bool IsLinked { get; set; }
+
     public NodeEvents Events => field ??= new NodeEvents(Log, Metrics);
 
     public void Run(Func<Task> body)
@@ -51,7 +54,7 @@ internal sealed class RigNode : INodeService
         Part = new Participation(
             new ParticipationParts(
                 new NodeSelf(id, $"host-{id}", roles, "1.2.3", rig.Time.GetUtcNow()),
-                isAlone ? null : Wire, () => Describe(), this, Pauses, Taps),
+                isAlone ? null : Wire, () => Describe(), this, Pauses, Taps) { IsLinked = rig.IsLinked },
             rig.Events, rig.Time, new Random(1));
         _run = Part.RunAsync(_stop.Token);
     }

@@ -68,6 +68,26 @@ public sealed class PresenceTests
         Assert.Equal(atRest + 1, a.Part.Members.Find("a")!.State.ShardCount);
     });
 
+    [Theory]
+    [InlineData(true, true, 1)]
+    [InlineData(true, false, 0)]
+    [InlineData(false, true, 0)]
+    public void A_host_sends_its_state_ahead_of_its_ledger(bool isLinked, bool asksForLedger, int letters) =>
+        _rig.Run(async () =>
+        {
+            _rig.IsLinked = isLinked;
+            var writer = _rig.Start("w", "writer");
+            var host = _rig.Start("h", "agent");
+            await _rig.WaitAsync(1);
+            host.Describe = () => new NodeState { Spool = new SpoolState { DeadLetters = 1 } };
+            var request = asksForLedger ? new Request { ReadLedger = new() } : new Request { Details = new() };
+
+            var answer = await writer.Part.Requests.AskAsync("h", request, default);
+
+            Assert.False(answer.IsError, answer.Error);
+            Assert.Equal(letters, writer.Part.Members.Find("h")!.State.Spool?.DeadLetters ?? 0);
+        });
+
     [Fact]
     public void A_node_that_crashes_is_shown_as_late_within_five_seconds_and_then_is_gone() => _rig.Run(async () =>
     {
