@@ -190,7 +190,7 @@ if [ -n "$name" ]; then
   finish
 fi
 
-# These two builds have the lowest priority, and take the CPU time that the next steps leave.
+# These two builds have a low priority, and take the CPU time that the next steps leave.
 if wants servers writers packages; then
   if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then begin native-build build_native
   else note skipped "the native build" "needs the packages gcc and zlib1g-dev; the tests took the ordinary build"

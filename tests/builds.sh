@@ -65,10 +65,11 @@ name_binaries() {
 }
 
 # The binary as packages have it. The threads of a server GC would spin while they wait for each other's CPU time.
+# It outranks the other background jobs, because it mostly uses one core, and the tests with real processes wait for it.
 build_native() {
   [ ! -d "$native" ] || return 0
   rm -rf src/Node/obj/native-*
-  DOTNET_gcServer=0 DOTNET_GCgen0size=10000000 nice -n 19 deploy/package/publish.sh "$native.part" \
+  DOTNET_gcServer=0 DOTNET_GCgen0size=10000000 nice -n 10 deploy/package/publish.sh "$native.part" \
     && mv "$native.part" "$native"
 }
 
