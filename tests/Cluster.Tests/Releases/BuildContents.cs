@@ -20,7 +20,7 @@ internal sealed partial class BuildContents(string folder) : AssemblyLoadContext
     /// <summary>Each command with its flags and their other names, hidden ones too.</summary>
     public IEnumerable<(string Heading, string Item)> ListCommands()
     {
-        var create = Open(Program).GetTypes().Single(type => type.Name == "WeirCommand").GetMethod("Create")!;
+        var create = Open(Program).GetTypes().Single(type => type.Name == "WeirCommand").GetMethod("Create", [])!;
         return ListCommands(Program, (Command)create.Invoke(null, null)!, []);
     }
 
