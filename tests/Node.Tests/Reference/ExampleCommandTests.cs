@@ -17,6 +17,9 @@ namespace Weir.Node.Tests.Reference;
 /// <summary>Weir accepts the example commands of the documents and the help, including their values.</summary>
 public sealed class ExampleCommandTests : FaultTrial
 {
+    /// <summary>The examples of all other pages must also work without systemd.</summary>
+    private const string SystemdGuide = "docs/systemd.md";
+
     /// <summary>These pass their values on as text, so only a node can check them.</summary>
     private static readonly string[] Queries =
         ["logs", "tail", "errors", "patterns", "series", "ledger", "audit", "alerts silence"];
@@ -49,11 +52,12 @@ public sealed class ExampleCommandTests : FaultTrial
             select (Place: Path.GetRelativePath(Repository.Root, document), Example: example);
         var inHelp = CommandGuide.Groups.SelectMany(group => group.Examples)
             .Select(line => (Place: "help", Example: new ExampleCommand(line["weir ".Length..])));
+        var examples = documented.Concat(inHelp).DistinctBy(found => (found.Example, found.Place == SystemdGuide));
         var rejected = new List<string>();
 
-        foreach (var (place, example) in documented.Concat(inHelp).DistinctBy(found => found.Example))
+        foreach (var (place, example) in examples)
         {
-            var failure = await Record.ExceptionAsync(() => AssertAcceptedAsync(example));
+            var failure = await Record.ExceptionAsync(() => AssertAcceptedAsync(example, place == SystemdGuide));
             if (failure is not null) rejected.Add($"{place}: weir {example.Text}: {failure.Message}");
         }
 
@@ -101,12 +105,12 @@ public sealed class ExampleCommandTests : FaultTrial
         Assert.Equal(["logs,status>=500,-C,3", "status", "lanes", "reload"], found);
     }
 
-    private async Task AssertAcceptedAsync(ExampleCommand example)
+    private async Task AssertAcceptedAsync(ExampleCommand example, bool hasSystemd = false)
     {
         Errors.GetStringBuilder().Clear();
         var words = ForeignCommandLine.Translate("weir", example.SplitWords())
             .Select(word => Samples.GetValueOrDefault(word, word)).ToList();
-        var root = WeirCommand.Create(hasSystemd: true);
+        var root = WeirCommand.Create(hasSystemd);
         var command = root.Parse(words).CommandResult.Command;
         var path = CommandTree.Walk(root).FirstOrDefault(known => known.Command == command)?.Text ?? command.Name;
         if (example.IsInline) AllowOmissions(command, words);
