@@ -51,7 +51,6 @@ public sealed class ScrapeProgressTests
                 await rig.Host.UntilCodesAsync("scrape.blocked");
             }
 
-            await rig.Time.ArmedAsync();
             call.SetResult();
             await rig.IdleAsync();
             afterSends.Add(string.Concat(rig.Host.Codes));
