@@ -2,7 +2,7 @@
 import { setReaderTenant, useAnswer } from './api.js';
 import { ScreenLinks, isFleet } from './navigation.js';
 import { Failure, href } from './parts.js';
-import { html, render, useEffect, useState } from './preact.js';
+import { html, render, useEffect, useLayoutEffect, useRef, useState } from './preact.js';
 import { Alerts } from './screens/alerts.js';
 import { Cluster } from './screens/cluster.js';
 import { Components } from './screens/components.js';
@@ -56,18 +56,27 @@ function useRoute() {
     return { name, path: rest, query: new URLSearchParams(query) };
   };
   const [route, setRoute] = useState(read);
-  useEffect(() => {
-    const follow = ({ oldURL, newURL }) => {
-      setRoute(read());
-      if (oldURL.split('?')[0] === newURL.split('?')[0]) return; // the same screen shows something else
-      scrollTo(0, 0);
-      // Whoever reads with the keyboard or by ear goes on in the new screen.
-      requestAnimationFrame(() => document.querySelector('h1')?.focus());
-    };
+  useLayoutEffect(() => {
+    const follow = () => setRoute(read());
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);
   }, []);
   return route;
+}
+
+/**
+ * Starts each new screen at its heading, for users of the keyboard or a screen reader. This is part of the render:
+ * a frame later, the user may already be typing in a field.
+ * @param {string} address the screen's address, without the query
+ */
+function useHeadingFocus(address) {
+  const previous = useRef(address);
+  useLayoutEffect(() => {
+    if (previous.current === address) return;
+    previous.current = address;
+    scrollTo(0, 0);
+    document.querySelector('h1')?.focus();
+  }, [address]);
 }
 
 /** @type {(isAllowed: boolean) => string[]} the ids of the screens that Weir's problems link to */
@@ -138,6 +147,7 @@ function Locked({ reason, unlock }) {
 /** @param token role and tenants of the cluster token; null without one */
 function Frame({ token }) {
   const { name, path, query } = useRoute();
+  useHeadingFocus(href(name, ...path));
   const [isOpen, setOpen] = useState(false);
   const tenants = token?.tenants ?? [];
   const [chosen, setChosen] = useState(sessionStorage.getItem('weir-tenant'));

@@ -58,7 +58,7 @@ export function Act({ run, ask, children, kind = '', busy }) {
   useEffect(() => () => {
     // What was pressed may go with what it was about. Whoever works with the keyboard goes on at the top then.
     if (document.activeElement === button.current)
-      requestAnimationFrame(() => document.querySelector('h1')?.focus());
+      queueMicrotask(() => document.querySelector('h1')?.focus());
   }, []);
   const act = async () => {
     if (isBusy) return;

@@ -69,7 +69,7 @@ export function FilterField({ value, set, known, placeholder = examples }) {
     if (nextCaret.current >= 0) input.current.setSelectionRange(nextCaret.current, nextCaret.current);
     nextCaret.current = -1;
   });
-  useEffect(() => {
+  useLayoutEffect(() => {
     /** @param {KeyboardEvent} event */
     const focus = event => {
       if (event.key !== '/' || event.target instanceof HTMLInputElement) return;

@@ -1,5 +1,5 @@
 // The time range of a search: a preset, or two typed times in the browser's time zone.
-import { html, useEffect, useState } from '../preact.js';
+import { html, useLayoutEffect, useState } from '../preact.js';
 
 const presets = [
   ['', 'All time'], ['5m', 'Last 5 minutes'], ['15m', 'Last 15 minutes'], ['1h', 'Last hour'],
@@ -40,7 +40,7 @@ function toValue(typed) {
  */
 export function useRange(since, until, go) {
   const [draft, setDraft] = useState(null);
-  useEffect(() => setDraft(null), [since, until]);
+  useLayoutEffect(() => setDraft(null), [since, until]);
   const isCustom = draft !== null || Boolean(until) || !presets.some(([value]) => value === since);
   const typed = { since: toTyped(since), until: toTyped(until), ...draft };
   /** @param {string} value */

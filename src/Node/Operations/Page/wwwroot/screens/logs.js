@@ -4,7 +4,7 @@ import { eventOf } from '../container-events.js';
 import { listMatches } from '../entries.js';
 import { correct, findOperatorMistake } from '../filter-advice.js';
 import { Empty, href } from '../parts.js';
-import { html, useEffect, useMemo, useState } from '../preact.js';
+import { html, useEffect, useLayoutEffect, useMemo, useState } from '../preact.js';
 import { AlertRule } from './logs-alert.js';
 import { Advice, FilterField, useVocabulary } from './logs-filter.js';
 import { Histogram } from './logs-histogram.js';
@@ -28,7 +28,7 @@ const day = 86_400;
 export function Ask({ wanted: { filter, since, until, contains }, isFollowing, go, again, known, placeholder }) {
   const { range, select, inputs } = useRange(since, until, go);
   const [draft, setDraft] = useState(filter);
-  useEffect(() => setDraft(filter), [filter]);
+  useLayoutEffect(() => setDraft(filter), [filter]); // a frame later, it would erase what was typed meanwhile
   /** @param {SubmitEvent} event */
   const submit = event => {
     event.preventDefault();

@@ -2,7 +2,7 @@
 import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
 import { Waiting, href } from '../parts.js';
-import { html, useEffect, useRef, useState } from '../preact.js';
+import { html, useLayoutEffect, useRef, useState } from '../preact.js';
 import { ServiceState, findName, idOfService, servicesPath } from './services-table.js';
 
 const matchesShown = 10;
@@ -15,7 +15,7 @@ function Finder({ close }) {
   const [text, setText] = useState('');
   const [place, setPlace] = useState(0);
   const dialog = useRef();
-  useEffect(() => dialog.current.showModal(), []);
+  useLayoutEffect(() => dialog.current.showModal(), []);
   const rank = (/** @type {string} */ name) =>
     [name === text, name.startsWith(text), name.includes(text), true].indexOf(true);
   const matches = (data?.services ?? []).filter(service => findName(service, text))
@@ -57,7 +57,7 @@ function Finder({ close }) {
 
 export function FindService() {
   const [isOpen, setOpen] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     /** @param {KeyboardEvent} event */
     const press = event => {
       if (event.key !== 'k' || !(event.ctrlKey || event.metaKey)) return;
