@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Weir.Cluster.Tests.Page;
 
-/// <summary>A busy browser handles input before it draws the next frame. A paused clock holds that frame back.</summary>
+/// <summary>A busy browser handles input before the next frame. A paused clock holds that frame back.</summary>
 [Needs(Need.Chromium)]
 public sealed class EarlyInputTests(PageTrial trial) : IClassFixture<PageTrial>, IAsyncLifetime
 {
