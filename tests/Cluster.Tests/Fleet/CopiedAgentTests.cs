@@ -51,7 +51,10 @@ public sealed class CopiedAgentTests
         Assert.Equal(0, await first.StopAsync());
         FleetFixture.CopyStorage(fleet.StorageOf("h0"), fleet.StorageOf("h1"));
 
-        WeirProcess[] clones = [fleet.StartAgent("h0", Tenants), fleet.StartAgent("h1", Tenants)];
+        // Runs are told apart by the millisecond of their start, which two simultaneous starts can share.
+        var original = fleet.StartAgent("h0", Tenants);
+        await original.AddressAsync();
+        WeirProcess[] clones = [original, fleet.StartAgent("h1", Tenants)];
         fleet.WriteLogs("h0", Tenants, Lines, from: Lines);
         fleet.WriteLogs("h1", Tenants, 2 * Lines);
         await fleet.DeliveredAsync(4 * Lines, Patience);
@@ -60,7 +63,7 @@ public sealed class CopiedAgentTests
         {
             await clone.SaidAsync("another node has this node's id");
             await clone.HealthSaysAsync("cluster.node_id: ");
-        await clone.ShowsProblemAsync("node.duplicate_id");
+            await clone.ShowsProblemAsync("node.duplicate_id");
         }
     }
 }
