@@ -50,6 +50,26 @@ public sealed class EarlyInputTests(PageTrial trial) : IClassFixture<PageTrial>,
     }
 
     [Fact]
+    public async Task A_button_that_disappears_passes_its_focus_to_the_heading()
+    {
+        await OpenAsync("tail");
+        await _page.EvaluateAsync("""
+            async () => {
+              const app = document.querySelector('script[type=module]').src;
+              const { html, render } = await import(new URL('preact.js', app));
+              const { Act } = await import(new URL('parts.js', app));
+              const row = document.body.appendChild(document.createElement('div'));
+              render(html`<${Act} run=${() => render(null, row)}>Remove this row<//>`, row);
+            }
+            """);
+        await DrawAsync();
+
+        await _page.GetByText("Remove this row").PressAsync("Enter");
+
+        await Expect(Heading).ToBeFocusedAsync();
+    }
+
+    [Fact]
     public async Task Typing_continues_after_a_search()
     {
         await OpenAsync("logs");
