@@ -14,8 +14,6 @@ namespace Weir.Node.Sources.Files;
 /// <summary><c>loki.source.file</c>: follows files, each exactly, through rotations and restarts.</summary>
 public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IProgressSource
 {
-    private const string FileNameLabel = "filename";
-
     // Each takes a window of 1 MiB and a decoder while it is read.
     private const int ArchivesAtOnceMax = 4;
 
@@ -40,7 +38,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
     private FileSourceOptions? _applied;
-    private Assignment? _assigned;
+    private TailAssignment? _assigned;
     private VanishedFiles? _vanished;
     private bool _lacksLegacy; // this process began without positions, and cannot see legacy_positions_file
     private LegacyPositions? _legacy;
@@ -167,15 +165,15 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         }
 
         if (_assigned is null || !_assigned.Matches.HasSameTargets(matches))
-            _assigned = new Assignment(matches, AssignSlots(matches.Targets));
+            _assigned = new TailAssignment(matches, _tails, Labels);
         var wanted = _assigned.Slots;
         _targets.AreMatched = options.FileMatch.Enabled;
-        _targets.Set(_assigned.Paths);
+        _targets.Set(_assigned.Paths, _assigned.Rotated);
         _discovery.Followed = _assigned.Paths;
         Folders.Clear();
         Alloy.Label(Id, () => wanted.Select(one => KeyValuePair.Create(
             FileKeys.ReaderOf(one.Key.Path, one.Key.Slot),
-            one.Value.Labels.ToArray().Where(label => label.Name != FileNameLabel))));
+            one.Value.Labels.ToArray().Where(label => label.Name != TargetPaths.FileNameLabel))));
         await RetireUnwantedAsync(wanted);
         if (!_horizon.IsStarting) _renamed.ForgetInherited();
         _lacksLegacy = PrivateTmp.Hides(options.LegacyPositionsFile) && (_lacksLegacy || IsFirstStart);
@@ -199,33 +197,10 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         return matches;
     }
 
-    /// <summary>A tail a path and label set. Where the labels of a path changed, its tail goes on with the new
-    /// ones.</summary>
-    private Dictionary<(string Path, int Slot), LabelSet> AssignSlots(List<IReadOnlyDictionary<string, string>> targets)
-    {
-        var wanted = new Dictionary<(string, int), LabelSet>();
-        var tails = _tails.ToLookup(known => known.Key.Path, StringComparer.Ordinal);
-        foreach (var path in targets.GroupBy(target => target[FileMatcher.PathLabel], StringComparer.Ordinal))
-        {
-            var sets = path.Select(target => GetLabels(path.Key, target, Labels)).Distinct()
-                .OrderBy(set => set.ToString(), StringComparer.Ordinal).ToList();
-            foreach (var ((_, slot), tail) in tails[path.Key])
-                if (sets.Remove(tail.Labels)) wanted[(path.Key, slot)] = tail.Labels;
-            var next = 0;
-            foreach (var set in sets)
-            {
-                while (wanted.ContainsKey((path.Key, next))) next++;
-                wanted[(path.Key, next)] = set;
-            }
-        }
-
-        return wanted;
-    }
-
     internal static LabelSet GetLabels(string path, IReadOnlyDictionary<string, string> target, LabelSets sets) =>
         sets.Of(target
             .Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal))
-            .Append(new(FileNameLabel, path)));
+            .Append(new(TargetPaths.FileNameLabel, path)));
 
     private async ValueTask RetireUnwantedAsync(Dictionary<(string Path, int Slot), LabelSet> wanted)
     {
@@ -389,10 +364,4 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private static bool ReadsAlike(FileSourceOptions a, FileSourceOptions b) =>
         a.Encoding == b.Encoding && a.Decompression == b.Decompression && a.FileWatch == b.FileWatch
         && a.FlushAfter == b.FlushAfter;
-
-    /// <summary>The tails that some targets need. It is kept until the targets change.</summary>
-    private sealed record Assignment(FileMatches Matches, Dictionary<(string Path, int Slot), LabelSet> Slots)
-    {
-        public HashSet<string> Paths { get; } = Slots.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
-    }
 }

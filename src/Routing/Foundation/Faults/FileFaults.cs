@@ -197,11 +197,12 @@ internal static class FileFaults
 
     public static readonly FaultKind CopyAssumed = new("file.copy_assumed", FaultLevel.Note)
     {
-        Meaning = "A file was replaced by one that starts with the same lines. Only its preserved modification time "
-            + "shows that it is a copy, as rsync makes them. The note lasts an hour.",
-        Cause = "{subject} was replaced by a copy, whose first {bytes:bytes} equal the old file and were skipped",
-        Remedy = "no action is needed for a fetched log; if a job prints these lines again in each run, put the time "
-            + "in its first line",
+        Meaning = "A file was replaced or rewritten, and starts with the same lines as before. Their dates or its "
+            + "preserved modification time suggest that it is the same log. The note lasts an hour.",
+        Cause = "{subject} was replaced or rewritten, and its first {bytes:bytes} were skipped because they equal "
+            + "lines that were already read",
+        Remedy = "no action is needed for a fetched or moved log; if a job prints these lines again in each run, put "
+            + "the time in its first line",
     };
 
     public static readonly FaultKind RotatedUnreadable = new("file.rotated_unreadable", FaultLevel.Warning)

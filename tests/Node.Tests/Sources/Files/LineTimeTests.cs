@@ -29,8 +29,8 @@ public sealed class LineTimeTests
     [InlineData("""{"log":"ready\n","stream":"stdout","time":"2026-01-01T00:02:03.1Z"}""")]
     public void A_common_format_shows_when_the_line_was_written(string line)
     {
-        Assert.True(DatedLines.IsLog([line], [], Written));
-        Assert.False(DatedLines.IsLog([line], [], Written.AddDays(2)));
+        Assert.True(IsLog([line], Written));
+        Assert.False(IsLog([line], Written.AddDays(2)));
     }
 
     [Theory]
@@ -43,11 +43,11 @@ public sealed class LineTimeTests
     [InlineData("[Wed Jan 01 00:02:03 2025] last year")]
     [InlineData("2026-01-01 00:02:03 report|billing failed|orders failed")]
     [InlineData("expires 2026-03-01 00:02:03|expires 2026-01-01 00:02:03")]
-    public void A_report_is_no_log(string lines) => Assert.False(DatedLines.IsLog(lines.Split('|'), [], Written));
+    public void A_report_is_no_log(string lines) => Assert.False(IsLog(lines.Split('|'), Written));
 
     [Fact]
     public void Stack_frames_do_not_count() =>
-        Assert.True(DatedLines.IsLog(["2026-01-01 00:02:03 failed", "\tat a.B()", "\tat a.C()", ""], [], Written));
+        Assert.True(IsLog(["2026-01-01 00:02:03 failed", "\tat a.B()", "\tat a.C()", ""], Written));
 
     [Fact]
     public void Random_times_are_read_and_damaged_ones_do_not_throw() => Fuzz.Run(1000, random =>
@@ -60,4 +60,7 @@ public sealed class LineTimeTests
         for (var i = random.Next(4); i >= 0; i--) text[random.Next(text.Length)] = "09 :-/\u0663"[random.Next(7)];
         LineTime.Find(new string(text), time);
     });
+
+    private static bool IsLog(string[] lines, DateTimeOffset lastWrite) =>
+        DatedLines.FindEvidence(lines, [], lastWrite) != SkipEvidence.None;
 }

@@ -5,30 +5,74 @@ namespace Weir.Node.Tests.Sources.Files;
 /// <summary>A new file starts with all lines of the old one. It is either a copy, or the next run of a job.</summary>
 public sealed class RepeatedReportTests
 {
-    [Theory]
-    [InlineData(false, null, 3)]
-    [InlineData(true, null, 3)]
-    [InlineData(false, 48, 3)]
-    [InlineData(true, 48, 3)]
-    [InlineData(false, 0, 1)]
-    [InlineData(true, 0, 1)]
-    public async Task Equal_lines_are_skipped_only_if_their_dates_are_recent(bool isDown, int? hoursOld, int expected)
+    private const string Traceback = "Traceback (most recent call last):\n  File \"a.py\", line 3\nKeyError: 7\n";
+
+    private static readonly Dictionary<string, (Func<string> Text, bool KeepsTime, Outcome Expected)> Inputs = new()
     {
+        ["a report without dates"] = (() => "Checking\nERROR billing failed\n", false, Outcome.ReadAgain),
+        ["the same after rsync -a"] = (() => "Checking\nERROR billing failed\n", true, Outcome.SkippedWithNote),
+        ["a short log"] = (() => Date(2), false, Outcome.Skipped),
+        ["a busy log after rsync -a"] = (() => Date(200), true, Outcome.Skipped),
+        ["a quiet log after rsync -r"] = (() => Date(20, minutesOld: 10), false, Outcome.SkippedWithNote),
+        ["a log that is fetched daily"] = (() => Date(50, minutesOld: 23 * 60), false, Outcome.SkippedWithNote),
+        ["a log with a header"] = (() => "#Version: 1.0\n" + Date(50, 10), false, Outcome.SkippedWithNote),
+        ["a log within one second"] = (() => Date(50, 10, age: _ => 0), false, Outcome.SkippedWithNote),
+        ["a log with slow requests"] = (
+            () => Date(50, 10, age: left => left % 5 == 2 ? left + 30 : left), false, Outcome.SkippedWithNote),
+        ["a log with tracebacks"] = (() => Date(50, after: Traceback), false, Outcome.SkippedWithNote),
+        ["a log with long tracebacks"] = (
+            () => Date(60, after: $"{Traceback}{new string('x', 12_000)}\n"), false, Outcome.SkippedWithNote),
+        ["a report with few dates"] = (() => Date(19, minutesOld: 10), false, Outcome.ReadAgain),
+        ["a report with old dates"] = (() => Date(50, minutesOld: 25 * 60), false, Outcome.ReadAgain),
+        ["a report of future dates"] = (() => Date(50, minutesOld: -48 * 60), false, Outcome.ReadAgain),
+        ["a report with the newest first"] = (() => Date(50, 10, age: left => 50 - left), false, Outcome.ReadAgain),
+        ["a report sorted by name"] = (() => Date(50, 10, age: left => left * 27 % 50), false, Outcome.ReadAgain),
+        ["a failure that quotes a log"] = (() => "ERROR the import failed\n" + Date(50, 10), false, Outcome.ReadAgain),
+    };
+
+    private enum Outcome { ReadAgain, Skipped, SkippedWithNote }
+
+    public static IEnumerable<object[]> Rows =>
+        Inputs.Keys.SelectMany(name => new object[][] { [name, false], [name, true] });
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public async Task Equal_lines_are_skipped_only_on_evidence(string input, bool isDown)
+    {
+        var (createText, keepsTime, expected) = Inputs[input];
+        var text = createText();
+        var lines = text.Count(letter => letter == '\n');
         await using var files = new FileSourceFixture();
-        var date = hoursOld is null ? "" : FileSourceFixture.FormatTime(TimeSpan.FromHours(hoursOld.Value));
-        var text = $"{date} billing failed\n{date} orders failed\n";
         files.Write("a.log", text);
         await files.StartAsync("a.log");
         await files.UntilDurableAsync("a.log", text.Length);
         if (isDown) await files.KillAsync();
 
-        files.Replace("a.log", text + "end\n", keepsTime: false);
+        files.Replace("a.log", text + "end\n", keepsTime);
         if (isDown) await files.StartAsync("a.log");
         await files.Receiver.UntilLineAsync("end");
 
-        Assert.Equal(expected, files.Receiver.Lines.Count - (isDown ? 0 : 2));
+        Assert.Equal(expected == Outcome.ReadAgain ? lines + 1 : 1, files.Receiver.Lines.Count - (isDown ? 0 : lines));
         Assert.Equal(0, files.CountLost());
-        Assert.DoesNotContain(files.ReadProgress().Faults, fault => fault.Code == "file.copy_assumed");
+        Assert.Equal(expected == Outcome.SkippedWithNote, HasNote(files));
+    }
+
+    [Fact]
+    public async Task A_log_with_tracebacks_that_lost_its_tail_resumes_near_the_cut()
+    {
+        await using var files = new FileSourceFixture();
+        var kept = Date(2000, after: Traceback);
+        files.Write("a.log", kept + Date(10, after: Traceback));
+        await files.StartAsync("a.log");
+        await files.UntilPointsAsync("a.log");
+        await files.KillAsync();
+
+        files.Rewrite("a.log", kept + "end\n");
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilLineAsync("end");
+
+        Assert.InRange(files.Receiver.Texts.Sum(line => line.Length), 1, ResumePoints.StepBytes);
+        Assert.True(HasNote(files));
     }
 
     [Fact]
@@ -57,5 +101,16 @@ public sealed class RepeatedReportTests
         await files.Receiver.UntilLineAsync("two");
 
         Assert.Equal(["two"], files.Receiver.Texts);
+    }
+
+    private static bool HasNote(FileSourceFixture files) =>
+        files.ReadProgress().Faults.Any(fault => fault.Code == "file.copy_assumed");
+
+    /// <param name="age">The further age of an entry in seconds, from the number of entries after it.</param>
+    private static string Date(int entries, int minutesOld = 0, string after = "", Func<int, int>? age = null)
+    {
+        var newest = TimeProvider.System.GetUtcNow().AddMinutes(-minutesOld);
+        return string.Concat(Enumerable.Range(0, entries).Reverse()
+            .Select(left => $"{newest.AddSeconds(-(age?.Invoke(left) ?? left)):s}Z order {left} failed\n{after}"));
     }
 }

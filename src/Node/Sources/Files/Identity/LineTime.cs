@@ -53,6 +53,8 @@ internal readonly partial record struct LineTime(long Seconds, bool HasZone)
         return Array.Exists(Zones, zone => Math.Abs(ahead - (zone * Minute)) <= ToleranceSeconds);
     }
 
+    public bool IsWithinDay(DateTimeOffset moment) => Math.Abs(Seconds - moment.ToUnixTimeSeconds()) <= Day;
+
     /// <summary>The valid readings of a date, in days since the epoch.</summary>
     private static List<long> ListDays(GroupCollection parts, int nearYear)
     {

@@ -7,29 +7,13 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Why lines that equal those of an earlier file may be skipped.</summary>
-internal enum SkipEvidence : byte
-{
-    /// <summary>A job may have printed them again, so they are read.</summary>
-    None,
-
-    /// <summary>It is the earlier file under other numbers, as after a new mount or a move to another disk.</summary>
-    SameFile,
-
-    /// <summary>As in <see cref="DatedLines"/>.</summary>
-    Dates,
-
-    /// <summary>The file was modified before it was created, so a tool has copied it. The original may still be a
-    /// repeated report, which is why a note names the skip.</summary>
-    PreservedTime,
-}
-
 /// <summary>Looks for evidence that the equal beginning of a file has been read already.</summary>
 /// <seealso href="docs/reference/files.md"/>
 internal static class EqualBeginning
 {
-    /// <summary>Dates are looked for in this many bytes at each end of the equal part, and after it.</summary>
-    private const int SampleBytes = 64 * 1024;
+    /// <summary>Dates are looked for in this many bytes at each end of the equal part, and after it. That is enough
+    /// for entries with stack traces of 20 KiB.</summary>
+    private const int SampleBytes = 256 * 1024;
 
     /// <param name="file">It has replaced the old file, and starts with the same bytes.</param>
     /// <param name="length">Of the equal part.</param>
@@ -37,21 +21,23 @@ internal static class EqualBeginning
     {
         var facts = file.Facts;
         if (IsSameFile(facts, length, old)) return SkipEvidence.SameFile;
-        if (IsLog(file.Content, length, length, old.Modified, configured)) return SkipEvidence.Dates;
+        var dates = FindDates(file.Content, length, length, old.Modified, configured);
+        if (dates != SkipEvidence.None) return dates;
         return facts.Modified < facts.Born ? SkipEvidence.PreservedTime : SkipEvidence.None;
     }
 
     /// <param name="length">So many bytes are known to be equal.</param>
     /// <param name="lengthMax">So many may be.</param>
     /// <param name="lastWrite">Of the old content, in Unix nanoseconds.</param>
-    public static bool IsLog(IFileContent content, long length, long lengthMax, long lastWrite, TextFormat configured)
+    public static SkipEvidence FindDates(
+        IFileContent content, long length, long lengthMax, long lastWrite, TextFormat configured)
     {
         var format = configured.For(content);
         var lastSample = length > SampleBytes ? format.LastLineStart(content, length - SampleBytes) : 0;
         var first = ReadLines(content, format, 0, Math.Min(lastSample, SampleBytes));
         var last = ReadLines(content, format, lastSample, length);
         var following = ReadLines(content, format, length, Math.Min(lengthMax, length + SampleBytes));
-        return DatedLines.IsLog(first.Concat(last), following, UnixNanoseconds.ToTime(lastWrite));
+        return DatedLines.FindEvidence(first.Concat(last), following, UnixNanoseconds.ToTime(lastWrite));
     }
 
     private static bool IsSameFile(in FileFacts file, long length, in FilePlace old)

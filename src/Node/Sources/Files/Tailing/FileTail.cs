@@ -24,6 +24,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly PathRecorder _recorder;
     private readonly CopiedOriginal _original;
     private readonly LongerCopies _copies;
+    private readonly MatchedCopy _matched;
     private readonly PathFollower _follower;
     private readonly GenerationReader _reader;
     private readonly FileHints _hints;
@@ -43,8 +44,9 @@ internal sealed class FileTail : IAsyncDisposable
         _recorder = new PathRecorder(_path, _files, _folder, _stored);
         _original = new CopiedOriginal(_path, _files);
         _copies = new LongerCopies(_path, _watch, _files, _folder, _original);
-        var start = new StartPoint(_path, _files, _folder, startAt);
-        _follower = new PathFollower(_path, _watch, _files, _folder, start, _recorder, _copies, _original);
+        _matched = new MatchedCopy(_path, _folder);
+        var start = new StartPoint(_path, _files, _folder, _matched, startAt);
+        _follower = new PathFollower(_path, _watch, _files, _folder, start, _recorder, _copies, _original, _matched);
         _reader = new GenerationReader(_path, _watch, _files, _follower);
         _hints = new FileHints(_path, _files);
     }
@@ -273,6 +275,7 @@ internal sealed class FileTail : IAsyncDisposable
     {
         var wait = _watch.GetNextPeriod(_files.AreWatched);
         if (_copies.PollDelay is { } poll) wait = Shorter(wait, poll > TimeSpan.Zero ? poll : TimeSpan.Zero);
+        if (_matched.IsWaiting) wait = Shorter(wait, _setting.Timings.PartialQuiet);
         foreach (var file in _files)
         {
             if (file.Inlet.HoldsLines) wait = Shorter(wait, _setting.Timings.Release);

@@ -30,6 +30,9 @@ public sealed record FileTimings
     /// <summary>A path waits this long for a rotated file that has I/O errors, or is denied at a start.</summary>
     public TimeSpan UnreadablePatience { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>A copy is read as a log of its own if its original is not truncated within this time.</summary>
+    internal TimeSpan TruncationPatience { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>How long the hint that lines may be missing is shown.</summary>
     public TimeSpan DoubtHint { get; init; } = TimeSpan.FromHours(1);
 

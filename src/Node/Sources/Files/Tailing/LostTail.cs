@@ -1,3 +1,4 @@
+using Weir.Node.Sources.Files.Identity;
 using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -7,9 +8,11 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal static class LostTail
 {
     /// <summary>Finds where to resume in a file that no longer has all that was read from it.</summary>
+    /// <param name="evidence">Why the lines before the offset count as read.</param>
     /// <returns>0: at its start, as in any other file.</returns>
-    public static long FindResumeOffset(TailedPath path, OpenedFile file, in ReadPart read)
+    public static long FindResumeOffset(TailedPath path, OpenedFile file, in ReadPart read, out SkipEvidence evidence)
     {
+        evidence = SkipEvidence.SameFile;
         if (file.IsCompressed) return 0;
         if (IsOnlyShorter(file, read, path.UnixNow)) return file.Facts.Size;
 
@@ -20,7 +23,8 @@ internal static class LostTail
         var from = path.Setting.Format.For(content).LastLineStart(content, matching);
         // The last bytes are new. A report may end there with the time of its run, which is no evidence.
         var equalMax = Math.Min(read.Offset, file.Facts.Size) - FilePlace.TailBytesMax;
-        return EqualBeginning.IsLog(content, from, equalMax, read.Place.Modified, path.Setting.Format) ? from : 0;
+        evidence = EqualBeginning.FindDates(content, from, equalMax, read.Place.Modified, path.Setting.Format);
+        return evidence == SkipEvidence.None ? 0 : from;
     }
 
     /// <summary>Whether nothing was written since the last read, so that all remaining lines have been read.</summary>

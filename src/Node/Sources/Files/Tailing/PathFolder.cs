@@ -120,7 +120,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     public FileRest FindRest(ILookup<FileVerdict, Sibling> verdicts)
     {
         var copies = verdicts[FileVerdict.Duplicate];
-        if (copies.Any(copy => _setting.Targets.Contains(copy.Path))) return FileRest.Found; // its own tail reads it
+        if (copies.Any(IsReadByOwnTail)) return FileRest.Found;
         if (copies.Any(copy => copy.IsCompressed)) return FileRest.Unchanged;
         if (copies.Any()) return FileRest.ShortCopy;
         return verdicts.Contains(FileVerdict.Repeated) ? FileRest.Repeated : FileRest.None;
@@ -248,10 +248,12 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         {
             // Unrelated names are the last resort: a folder may have thousands of them.
             if (best is not null && evidence.File.Kinship == Kinship.None) break;
-            if (evidence.IsOtherTarget || FindCandidate(evidence.File, read) is not { } file) continue;
+            if (evidence.IsOtherTarget && IsReadByOwnTail(evidence.File)) continue;
+            if (FindCandidate(evidence.File, read) is not { } file) continue;
             if (isTaken?.Invoke(file) == true) continue;
             // The earliest, unless a later one goes on where it ends: then it was copied twice.
-            if (Identify(evidence with { File = file }, read, out var opened) is FileVerdict.Copy or FileVerdict.Same
+            var candidate = evidence with { File = file, IsOtherTarget = false };
+            if (Identify(candidate, read, out var opened) is FileVerdict.Copy or FileVerdict.Same
                 && (best is null || best.IsCopyOf(opened!))) (best, opened) = (opened, best);
             opened?.Dispose();
         }
@@ -277,6 +279,18 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
 
     private static bool IsWrittenSince(Sibling file, long modified) =>
         file.Facts.Modified >= modified || IdentityRules.IsSameTime(file.Facts.Modified, modified);
+
+    /// <summary>A target that is named as a rotation of this log leaves a copy to this tail, unless it has begun to
+    /// read it. See <see cref="MatchedCopy"/>.</summary>
+    private bool IsReadByOwnTail(Sibling file)
+    {
+        var targets = _setting.Targets;
+        if (!targets.Contains(file.Path)) return false;
+        if (file.IsCompressed || !targets.Rotated.IsRotation(file.Path, path.Name)) return true;
+        using var opened = TryOpen(file, out _, claims: false);
+        return opened is not null
+            && targets.FindRead(file.Path, file.Facts).Any(read => read.Offset > 0 && read.IsIn(opened));
+    }
 
     private bool IsArchiveInUnknownScheme(FileEvidence evidence)
     {
@@ -365,7 +379,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
 
         var isPrefix = read.IsFrom(file.Facts)
-            ? LostTail.FindResumeOffset(path, file, read) > 0 : !file.IsCompressed && read.IsCopiedTo(file);
+            ? LostTail.FindResumeOffset(path, file, read, out _) > 0 : !file.IsCompressed && read.IsCopiedTo(file);
         return isPrefix ? ContentMatch.Prefix : ContentMatch.Different;
     }
 

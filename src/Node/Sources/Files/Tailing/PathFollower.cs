@@ -21,12 +21,12 @@ internal enum SurveyOutcome : byte
 /// <summary>Notices when the path names another file, or when a file was emptied, and opens what came of it.</summary>
 internal sealed class PathFollower(
     TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start, PathRecorder recorder,
-    LongerCopies copies, CopiedOriginal original)
+    LongerCopies copies, CopiedOriginal original, MatchedCopy matched)
 {
     /// <summary>A file that was written this shortly before its truncation may have had one more line.</summary>
     private const long BusyWithin = UnixNanoseconds.PerSecond;
 
-    private readonly PathSurvey _survey = new(path, files, folder, start, copies);
+    private readonly PathSurvey _survey = new(path, files, folder, start, copies, matched);
     private bool _isSurveyed;
     private bool _hasExisted;
     private long? _missingSince;
@@ -185,11 +185,12 @@ internal sealed class PathFollower(
             new LogField("to", next.Cursor.Offset));
     }
 
-    /// <summary>Looks for more lines of a deleted file, in the file itself and in copies that arrive late.</summary>
+    /// <summary>Looks for more lines of a deleted file, in the file itself and in copies that arrive late. Also looks
+    /// again at a file that may be another target's copy.</summary>
     public void FollowCopies()
     {
         original.Review();
-        if (copies.TryBeginPoll()) Survey();
+        if (copies.TryBeginPoll() || matched.IsWaiting) Survey();
     }
 
     /// <summary>Opens a rotated file again that was written to after it had been closed.</summary>

@@ -15,7 +15,7 @@ internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, 
 /// <remarks>A rotation may happen between any two calls. So a survey counts only if the folder is the same after it,
 /// with all descriptors taken, as before.</remarks>
 internal sealed class PathSurvey(
-    TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies)
+    TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies, MatchedCopy matched)
 {
     private Fault? _doubt;
     private Unopened? _unopened;
@@ -37,6 +37,7 @@ internal sealed class PathSurvey(
         foreach (var file in files)
             if (!file.IsBegun) file.NoteSurvey();
         var named = siblings.Find(file => file.Path == path.Name).Facts.Identity;
+        if (named == default) matched.EndWait();
         DiscardOverwritten(named);
         var found = new List<OpenedFile>();
         SurveyResult? result = null;
@@ -98,10 +99,15 @@ internal sealed class PathSurvey(
         {
             var isShredded = !file.IsBegun && !file.IsGone && file.File.IsShredded(path.Setting.Format);
             ReviewUnbegun(file);
+            if (file.Identity == named && IsOthersCopy(file)) file.Discard();
             if (file.Identity == named || folder.Failure is not null) continue;
             if (isShredded || (file.MayBeCopy() && files.HasOriginalOf(file.File))) file.Discard();
         }
     }
+
+    /// <summary>A copy begins empty, so it may have been opened before it could be recognised.</summary>
+    private bool IsOthersCopy(Generation file) => !file.IsBegun && !file.IsGone && file.Phase != ReadPhase.Reading
+        && matched.Review(file.File.Refresh()) != CopyState.Separate;
 
     /// <returns>False when a name is another file's by now.</returns>
     private bool TryOpenNew(List<Sibling> siblings, List<OpenedFile> found, out int namedError)
@@ -143,7 +149,9 @@ internal sealed class PathSurvey(
         if (path.IsRetiring || files.IsOpen(named.Identity)) return false;
         if (path.IsArchive && !path.IsRestartAsked && files.Finished.PartsOf(named).Any(read => read.IsAllOf(named)))
             return false;
-        if (path.Setting.Owners.FindRotatedFrom(named.Identity, path.Name, path.FileSystem) is null) return true;
+        if (path.Setting.Owners.FindRotatedFrom(named.Identity, path.Name, path.FileSystem) is null)
+            return matched.Review(named) != CopyState.Pending;
+        matched.EndWait();
         path.Setting.Owners.Await(named.Identity, files);
         return false;
     }

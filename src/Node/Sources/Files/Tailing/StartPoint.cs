@@ -6,7 +6,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Decides where a file that the path came to name is read from.</summary>
-internal sealed class StartPoint(TailedPath path, Generations files, PathFolder folder, StartAt first)
+internal sealed class StartPoint(
+    TailedPath path, Generations files, PathFolder folder, MatchedCopy matched, StartAt first)
 {
     private StartAt _first = first;
 
@@ -51,6 +52,7 @@ internal sealed class StartPoint(TailedPath path, Generations files, PathFolder 
         }
         else if (first.Offset is { } offset && Fits(file.File, offset)) cursor.Seek(offset);
         else if (first.IsAtEndOf(facts)) SetAtEnd(file);
+        else if (matched.Review(facts) == CopyState.AlreadyRead) cursor.Seek(facts.Size);
         _first = default; // only what was there at first
         if (cursor.Offset > 0) file.BeginReading();
         if (path.IsArchive) file.File.Renew(); // it takes no memory until its turn comes
@@ -67,10 +69,11 @@ internal sealed class StartPoint(TailedPath path, Generations files, PathFolder 
     /// <returns>False: it did not lose its end, or is another file.</returns>
     public bool TryGoOnCut(Generation file, in ReadPart read)
     {
-        var from = LostTail.FindResumeOffset(path, file.File, read);
+        var from = LostTail.FindResumeOffset(path, file.File, read, out var evidence);
         if (from == 0) return false;
         file.Cursor.Seek(from);
         file.BeginReading();
+        path.ReportSkip(evidence, from);
         path.Counters.CutShort.Increment();
         path.Warn("a file was partially truncated; resuming after the lines that still match",
             new LogField("read_to", read.Offset), new LogField("size", file.File.Facts.Size),

@@ -215,12 +215,12 @@ internal sealed class TailedPath
     /// <summary>The first bytes of a new file at the path are skipped, because the old file had them.</summary>
     public void ReportSkip(SkipEvidence evidence, long bytes)
     {
-        if (evidence != SkipEvidence.PreservedTime) return;
+        if (evidence is not (SkipEvidence.PreservedTime or SkipEvidence.AscendingDates)) return;
         // The log outlasts a restart, but needs no line for every fetch.
         if (SkipNote is null)
         {
             Setting.Events.Log.Write(LogSeverity.Info, Setting.Component,
-                "a file was replaced by a copy; skipping the lines that both have",
+                "a file starts with lines that were already read; skipping them",
                 new LogField("path", Name), new LogField("bytes", bytes));
         }
 

@@ -9,14 +9,20 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <remarks>Safe from any thread.</remarks>
 internal sealed class TargetPaths(ISourcePositions positions, string component, FileOwners owners)
 {
+    public const string FileNameLabel = "filename";
+
     private HashSet<string> _paths = new(StringComparer.Ordinal);
+    private volatile RotatedTargets _rotated = new(new Dictionary<(string, int), LabelSet>());
     private volatile InodeIndex? _index;
 
     /// <summary>The paths come from the component's own globs, so a deleted file stops being a target.</summary>
     public bool AreMatched { get; set; }
 
-    public void Set(HashSet<string> paths)
+    public RotatedTargets Rotated => _rotated;
+
+    public void Set(HashSet<string> paths, RotatedTargets rotated)
     {
+        _rotated = rotated;
         Volatile.Write(ref _paths, paths);
         _index = null; // for its memory
     }
@@ -24,15 +30,21 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     public bool Contains(string path) => Volatile.Read(ref _paths).Contains(path);
 
     /// <summary>Whether there is a position of the file under a path.</summary>
-    public bool Knows(string path, FileFacts file) =>
-        PartsOf(file, owners.IsRead(file.Identity, path) ? positions.List(component) : FindLeft(file.Identity))
-            .Any(known => known.Path == path);
+    public bool Knows(string path, FileFacts file) => FindRead(path, file).Any();
+
+    /// <summary>Finds what was read of a file under a path.</summary>
+    public IEnumerable<ReadPart> FindRead(string path, FileFacts file) =>
+        PartsOf(file, owners.IsRead(file.Identity, path) ? FindAll(file.Identity) : FindLeft(file.Identity))
+            .Where(known => known.Path == path).Select(known => known.Read);
 
     /// <summary>Finds what was read of a file under a name that is no target now, or another file's.</summary>
     public IEnumerable<ReadPart> FindMoved(FileFacts file, LogFileSystem disk) => PartsOf(file, FindLeft(file.Identity))
         .Where(known => !Contains(known.Path) || !disk.TryStat(known.Path, out var named, out _)
             || named.Identity != file.Identity)
         .Select(known => known.Read);
+
+    private IEnumerable<SourcePosition> FindAll(FileIdentity file) =>
+        positions.List(component).Where(position => FilePlace.ReadInode(position.Context) == file.Inode);
 
     /// <summary>The positions in a file that no tail holds, and perhaps others. Thousands of new files ask at once, so
     /// they share an index: no such position is added until a tail closes a file.</summary>
