@@ -85,6 +85,56 @@ public sealed class OrdinaryUserTests : SinkTrial
         await UntilAsync(weir, "status --check", 0);
     }
 
+    [Theory]
+    [InlineData(false, "0", "chgrp -R systemd-journal /var/log")]
+    [InlineData(true, "4321", "--group-add 4321")]
+    [Needs(Need.JournalRemote)]
+    public async Task Entries_of_a_denied_journal_file_arrive_once_it_is_readable(
+        bool restarts, string group, string command)
+    {
+        using var docker = Prepare();
+        Directory.Delete($"{Folder}/log/private");
+        var system = await WriteJournalAsync("system", 1, 3, 5);
+        (await Machine.RunAsync("chgrp", group, system)).Expect(0);
+        File.SetUnixFileMode(await WriteJournalAsync("user-12345", 2, 4), Open);
+        var configuration = Configure($$"""
+            loki.source.journal "j" {
+              path       = "/var/log"
+              forward_to = [loki.write.w.receiver]
+            }
+            loki.write "w" {
+              endpoint { url = "{{Sink.PushUrl}}" }
+            }
+            """);
+        await using var first = StartAsUser(configuration);
+        await Sink.WaitAsync(2, Signals.Patience);
+        Assert.Contains(command, await UntilAsync(first, "status --check", 1, "journal.denied"));
+
+        if (restarts) await first.StopAsync();
+        File.SetUnixFileMode(system, Open);
+        if (!restarts)
+        {
+            await Sink.WaitAsync(5, Signals.Patience);
+            await first.StopAsync();
+        }
+
+        await WriteJournalAsync("system", 6);
+        await using var second = StartAsUser(configuration);
+        await Sink.WaitAsync(arrivals => arrivals.Any(one => one.Line == "6"), Signals.Patience, "the last entry");
+
+        Assert.Equal(["1", "2", "3", "4", "5", "6"], Sink.Arrivals.Select(arrival => arrival.Line).Order());
+        await UntilAsync(second, "status --check", 0);
+    }
+
+    private async Task<string> WriteJournalAsync(string name, params int[] numbers)
+    {
+        var path = $"{Folder}/log/{name}.journal";
+        var entries = numbers.Select(
+            number => JournalExport.Entry(number, TimeSpan.FromMinutes(10 - number), $"MESSAGE={number}"));
+        await JournalExport.StoreAsync(Configure(string.Concat(entries), "export"), path);
+        return path;
+    }
+
     private static async Task<string> UntilAsync(WeirProcess weir, string command, int exit, params string[] codes)
     {
         string[] arguments = [.. command.Split(' '), "--addr", (await weir.AddressAsync()).Authority];

@@ -16,6 +16,9 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
     /// <summary>All journal files, if all of them can be opened.</summary>
     public IReadOnlyList<string> Files { get; private init; } = [];
 
+    /// <summary>The folders in which libsystemd looks for files.</summary>
+    public IReadOnlyList<string> Folders { get; private init; } = [];
+
     /// <param name="path">The directory; "" is this host's journal.</param>
     public static JournalAccess Of(string path)
     {
@@ -74,31 +77,35 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         }
     }
 
-    private static JournalAccess OfDirectories(IEnumerable<string> directories, string name)
+    private static JournalAccess OfDirectories(List<string> directories, string name)
     {
-        var (files, refused) = (new List<string>(), 0);
-        foreach (var directory in directories) Count(directory, files, ref refused);
-        var readable = files.Count;
-        if (refused == 0 && readable == 0) return new(false, JournalFaults.Missing.Create(name).With("empty", true));
-        if (refused == 0) return new(true, null) { Files = files };
-        var denied = OwnPod.Fit(JournalFaults.Denied.Create(name)).With("user", Environment.UserName);
-        return readable == 0
-            ? new(false, denied) : new(true, denied.With("denied", refused).With("files", readable + refused));
+        var files = new List<string>();
+        var refused = new List<string>();
+        foreach (var directory in directories) List(directory, files, refused);
+        var access = new JournalAccess(CanRead: files.Count > 0, Fault: null) { Folders = directories };
+        if (refused.Count == 0 && files.Count > 0) return access with { Files = files };
+        if (refused.Count == 0) return access with { Fault = JournalFaults.Missing.Create(name).With("empty", true) };
+        var denied = JournalDenial.Describe(name, refused[0]);
+        if (files.Count > 0) denied = denied.With("denied", refused.Count).With("files", files.Count + refused.Count);
+        return access with { Fault = denied };
     }
 
-    private static void Count(string directory, List<string> readable, ref int refused)
+    /// <param name="refused">Gets the files and folders that deny access.</param>
+    private static void List(string directory, List<string> readable, List<string> refused)
     {
         try
         {
-            foreach (var file in Directory.EnumerateFiles(directory, "*.journal", SearchOption.AllDirectories))
+            foreach (var file in Directory.EnumerateFiles(directory, "*.journal"))
             {
                 if (CanOpen(file)) readable.Add(file);
-                else refused++;
+                else refused.Add(file);
             }
+
+            foreach (var folder in Directory.EnumerateDirectories(directory)) List(folder, readable, refused);
         }
         catch (UnauthorizedAccessException)
         {
-            refused++;
+            refused.Add(directory);
         }
         catch (IOException)
         {

@@ -5,6 +5,9 @@ namespace Weir.Node.Sources.Journal;
 /// <param name="SequenceId">From its header. Rotation passes it on to the next file.</param>
 internal sealed record JournalFile(string Path, FileIdentity Identity, long Born, string SequenceId)
 {
+    /// <summary>Survives a rotation, and a reboot that changes the device's number.</summary>
+    public string Id => $"{Identity.Inode:x}-{Born:x}";
+
     public bool IsAtPath() =>
         FileFacts.TryRead(Path, out var facts, out _) && facts.Identity == Identity && facts.Born == Born;
 }
@@ -15,14 +18,18 @@ internal sealed record JournalSequence(string Name, IReadOnlyList<JournalFile> F
 {
     public const string Journald = "journald";
 
-    /// <summary>This host's own journal, whose files libsystemd finds.</summary>
+    /// <summary>A journal whose files are unknown.</summary>
     public static readonly IReadOnlyList<JournalSequence> OfHost = [new(Journald, [])];
+
+    /// <summary>Some files of the journal cannot be read, and they may belong to this sequence.</summary>
+    public bool IsPartial { get; init; }
 
     /// <summary>journald writes to several files at once, and may number them anew at each boot.</summary>
     public bool IsJournald => Name.StartsWith(Journald, StringComparison.Ordinal);
 }
 
 /// <summary>Groups the files of a journal folder into sequences.</summary>
+/// <param name="folder">"" is this host's journal, which is one sequence.</param>
 /// <param name="isUsable">Whether libsystemd can open a file.</param>
 /// <seealso href="docs/formats/journal-positions.md"/>
 internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
@@ -30,6 +37,8 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
     private const int ListingsMax = 50;
 
     private Dictionary<string, JournalFile> _known = [];
+
+    private string Name => string.Join(" or ", JournalAccess.GetRoots(folder));
 
     /// <exception cref="JournalException">The folder or a file cannot be read now.</exception>
     public IReadOnlyList<JournalSequence> ListSequences()
@@ -39,18 +48,21 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
             // A listing during a rotation may lack the renamed file, whose entries would then be skipped.
             for (var listings = 0; listings < ListingsMax; listings++)
             {
-                var paths = ListPaths(folder);
+                var access = JournalAccess.Of(folder);
+                var listing = access.Folders.SelectMany(ListPaths);
+                var paths = listing.ToList();
                 var files = paths.Select(TryDescribe).OfType<JournalFile>().ToList();
                 _known = files.ToDictionary(file => file.Path);
-                if (paths.SequenceEqual(ListPaths(folder))) return Group(files);
+                if (paths.SequenceEqual(listing))
+                    return Group(files).ConvertAll(sequence => sequence with { IsPartial = access.Fault is not null });
             }
         }
         catch (IOException failed) when (failed is not JournalException)
         {
-            throw new JournalException($"{folder} cannot be read: {failed.Message}");
+            throw new JournalException($"{Name} cannot be read: {failed.Message}");
         }
 
-        throw new JournalException($"the files in {folder} change faster than they can be listed");
+        throw new JournalException($"the files in {Name} change faster than they can be listed");
     }
 
     /// <param name="path">The directory; "" is this host's journal.</param>
@@ -96,6 +108,7 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
 
     private List<JournalSequence> Group(List<JournalFile> files)
     {
+        if (folder.Length == 0) return [new JournalSequence(JournalSequence.Journald, files)];
         // By id, so that a copy of one of journald's files under another name is not read twice.
         var names = new Dictionary<string, string>();
         foreach (var file in files.Where(file => IsOfJournald(file.Path)))
@@ -116,6 +129,7 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
             .Where(path => Path.GetExtension(path) is ".journal" or ".journal~").Order(StringComparer.Ordinal),
     ];
 
+    /// <summary>A known file stays if its permission is withdrawn, because libsystemd has it open.</summary>
     private JournalFile? TryDescribe(string path)
     {
         if (_known.TryGetValue(path, out var known) && known.IsAtPath()) return known;

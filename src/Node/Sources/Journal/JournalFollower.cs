@@ -18,15 +18,17 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
 
     private readonly TimeProvider _time = setting.Host.Time;
     private readonly List<JournalPump> _gone = []; // their files are deleted, and they read the rest
+    private readonly DeniedEntries _denied = new(setting, journal);
     private volatile JournalPump[] _pumps = [];
     private IReadOnlyList<JournalSequence>? _arranged;
     private bool _isLoaded;
     private bool _isAhead;
+    private bool _hasGainedAccess;
     private Fault? _access;
     private long _releasedAt;
 
     /// <summary>Any thread.</summary>
-    public IReadOnlyList<JournalPump> Pumps => _pumps;
+    public IReadOnlyList<JournalPump> Pumps => _denied.Pump is { } late ? [late, .. _pumps] : _pumps;
 
     /// <summary>Runs until cancelled, or until the journal has to be opened again.</summary>
     /// <exception cref="JournalException">It cannot be read on.</exception>
@@ -57,6 +59,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
             cancel.ThrowIfCancellationRequested();
             if (!await TryArrangeAsync(cancel) || !await TryReadAllAsync(cancel))
             {
+                if (_hasGainedAccess) return;
                 if (_pumps is [{ ReadsWhole: true } only]) only.Refresh();
                 else journal.Refresh();
                 continue;
@@ -106,7 +109,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
     }
 
     /// <summary>Gives each sequence a pump with its present files.</summary>
-    /// <returns>False if files were rotated meanwhile.</returns>
+    /// <returns>False if files were rotated or have become readable meanwhile.</returns>
     private async ValueTask<bool> TryArrangeAsync(CancellationToken cancel)
     {
         var sequences = setting.Hangs.Watch(journal.ListSequences);
@@ -124,7 +127,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
         foreach (var sequence in sequences)
         {
             var isOpen = unmatched.Remove(sequence.Name, out var pump)
-                ? (isAlone && pump.ReadsWhole) || setting.Hangs.Watch(() => pump.TryReopen(sequence))
+                ? await TryContinueAsync(pump, sequence, isAlone, cancel)
                 : await TryAddAsync(sequence, readsWhole: isAlone && _pumps.Length == 0, cancel);
             if (!isOpen) return false;
         }
@@ -136,15 +139,26 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
         return true;
     }
 
+    private async Task<bool> TryContinueAsync(
+        JournalPump pump, JournalSequence sequence, bool isAlone, CancellationToken cancel)
+    {
+        _hasGainedAccess = !await _denied.TryContinueAsync(positions.GetKey(sequence), sequence, pump.ReadTo, cancel);
+        if (_hasGainedAccess) return false;
+        return (isAlone && pump.ReadsWhole) || setting.Hangs.Watch(() => pump.TryReopen(sequence));
+    }
+
     private async Task<bool> TryAddAsync(JournalSequence sequence, bool readsWhole, CancellationToken cancel)
     {
         var key = positions.GetKey(sequence);
         var position = await positions.ResumeAsync(key, cancel);
+        var start = positions.Start;
+        var cursor = JournalPlace.TryParse(position?.Context ?? "", out var place) ? place.StoredAt : start - 1;
+        if (!await _denied.TryCatchUpAsync(key, sequence, cursor, cancel)) return false;
         var files = readsWhole ? journal : setting.Hangs.Watch(() => journal.TryOpen(sequence));
         if (files is null) return false;
         var pump = new JournalPump(setting, key, sequence, journal, files);
         _pumps = [.. _pumps, pump];
-        pump.Start(position, positions.Start);
+        pump.Start(position, start);
         return true;
     }
 

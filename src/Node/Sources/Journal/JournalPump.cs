@@ -44,6 +44,9 @@ internal sealed class JournalPump(
     /// <summary>The last entry is from the future, and libsystemd may skip those of the next boot.</summary>
     public bool IsAhead => Sequence.IsJournald && _lines.Place?.StoredAt > setting.Now + SkewMax;
 
+    /// <summary>The time up to which entries have been passed, in microseconds.</summary>
+    public long ReadTo => _lines.Place?.StoredAt ?? _start - 1;
+
     /// <summary>The timestamp of the entry that <see cref="TryPeek"/> has found, in microseconds.</summary>
     public long NextAt { get; private set; }
 

@@ -5,6 +5,9 @@ internal static class JournalFaults
 {
     private const string Unread = "the systemd journal cannot be read";
 
+    private const string Regroup = "[[on the host, run `sudo chgrp -R systemd-journal {folder} && sudo chmod -R g+rX "
+        + "{folder} && sudo chmod g+s {folder}`; ]]";
+
     public static readonly FaultKind LibraryMissing = new("journal.library_missing", FaultLevel.Error)
     {
         Meaning = "libsystemd is not installed, or is older than version 230.",
@@ -35,12 +38,15 @@ internal static class JournalFaults
 
     public static readonly FaultKind Denied = new("journal.denied", FaultLevel.Error)
     {
-        Meaning = "Weir's user cannot read some or all of the journal files.",
+        Meaning = "Weir's user cannot read some or all of the journal files. Weir delivers their entries once "
+            + "it can read them.",
         Cause = "{subject}: [[{denied} of {files} files are skipped, because ]]"
-            + "Weir's user [[{user} ]]lacks read permission",
-        Remedy = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; in a container, use "
-            + "--group-add with the group's ID) and restart weir",
-        PodRemedy = "add the ID of the node's systemd-journal group " + FaultText.AddPodGroup,
+            + "Weir's user [[{user} ]]lacks read permission[[ (the files belong to the group {owner})]]",
+        Remedy = Regroup + "[[add the user to the {group} group (usermod -aG {group} USER; in a container, use "
+            + "--group-add {gid})]][[{group:unless}make sure that the user is in the systemd-journal group (usermod "
+            + "-aG systemd-journal USER; in a container, use --group-add with the group's ID)]] and restart weir",
+        PodRemedy = Regroup + "add [[the group {gid}]][[{gid:unless}the ID of the node's systemd-journal group]] "
+            + FaultText.AddPodGroup,
         Summary = Unread,
     };
 

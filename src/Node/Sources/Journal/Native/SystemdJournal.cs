@@ -78,8 +78,7 @@ internal sealed class SystemdJournal : IJournal
         }
     }
 
-    public IReadOnlyList<JournalSequence> ListSequences() =>
-        _sequences ??= _path.Length == 0 ? JournalSequence.OfHost : _folder.ListSequences();
+    public IReadOnlyList<JournalSequence> ListSequences() => _sequences ??= _folder.ListSequences();
 
     public unsafe IJournal? TryOpen(JournalSequence sequence)
     {

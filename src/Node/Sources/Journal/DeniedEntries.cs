@@ -1,0 +1,118 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Node.Sources.Journal;
+
+/// <summary>Delivers the entries that a cursor has passed while their files could not be read. libsystemd adds a file
+/// that becomes readable, but only from the cursor on.</summary>
+/// <remarks>The sequence's own pump starts after the catch-up, so its cursor marks where that ends.</remarks>
+/// <seealso href="docs/formats/journal-positions.md"/>
+internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
+{
+    private volatile JournalPump? _pump;
+
+    /// <summary>The pump that is catching up, if any. Any thread.</summary>
+    public JournalPump? Pump => _pump;
+
+    /// <summary>Call it before a sequence is read.</summary>
+    /// <param name="cursor">The time of its position, in microseconds.</param>
+    /// <returns>False if the journal has to be refreshed, and the call repeated.</returns>
+    public async Task<bool> TryCatchUpAsync(
+        SourceKey source, JournalSequence sequence, long cursor, CancellationToken cancel)
+    {
+        var coverage = Load(source);
+        var late = coverage?.BeginCatchUp([.. sequence.Files.Select(file => file.Id)], cursor) ?? [];
+        if (coverage is null || late.Length == 0)
+        {
+            await FollowAsync(source, coverage, sequence, cursor, cancel);
+            return true;
+        }
+
+        await SaveAsync(source, coverage, cancel);
+        var from = coverage.GetReadTo(late[0]);
+        var key = source with { Key = $"denied {late[0]} {from:x}" };
+        var part = sequence with { Files = [.. sequence.Files.Where(file => late.Contains(file.Id))] };
+        if (!await TryReadAsync(key, part, from, cursor, cancel)) return false;
+        coverage.EndCatchUp(part.Files.Select(file => file.Id), cursor);
+        await SaveAsync(source, coverage, cancel);
+        setting.Positions.Forget(key);
+        return false;
+    }
+
+    /// <summary>Call it when the files of a running sequence may have changed, before it is read on.</summary>
+    /// <returns>False if access was granted. The journal then has to be opened again.</returns>
+    public async Task<bool> TryContinueAsync(
+        SourceKey source, JournalSequence sequence, long cursor, CancellationToken cancel)
+    {
+        var coverage = Load(source);
+        if (coverage is not null && (!sequence.IsPartial || sequence.Files.Any(HasSkippedEntries))) return false;
+        await FollowAsync(source, coverage, sequence, cursor, cancel);
+        return true;
+
+        bool HasSkippedEntries(JournalFile file)
+        {
+            if (coverage.GetReadTo(file.Id) >= cursor) return false;
+            var header = JournalHeader.TryRead(file.Path);
+            return header?.Identity != file.Identity || (header.Entries > 0 && header.FirstAt <= cursor);
+        }
+    }
+
+    private static SourceKey GetKey(SourceKey source) => new("journal coverage", $"{source.Component} {source.Key}");
+
+    private JournalCoverage? Load(SourceKey source) => JournalCoverage.Parse(setting.Positions.Find(GetKey(source)));
+
+    private async Task FollowAsync(
+        SourceKey source, JournalCoverage? coverage, JournalSequence sequence, long cursor, CancellationToken cancel)
+    {
+        if (sequence.IsPartial)
+        {
+            coverage ??= new JournalCoverage(cursor);
+            coverage.Follow(sequence.Files.Select(file => file.Id), cursor);
+            await SaveAsync(source, coverage, cancel);
+        }
+        else if (coverage is not null) await SaveAsync(source, coverage: null, cancel);
+    }
+
+    /// <summary>The record must be durable before the cursor moves. That is why it is emptied, and not forgotten.
+    /// </summary>
+    private async Task SaveAsync(SourceKey source, JournalCoverage? coverage, CancellationToken cancel)
+    {
+        var key = GetKey(source);
+        var record = coverage?.ToRecord(key) ?? new SourcePosition(key, 0, "");
+        if (setting.Positions.Find(key)?.Context == record.Context) return;
+        setting.Positions.Begin(record).Release();
+        await setting.Positions.ResumeAsync(key, cancel);
+    }
+
+    /// <returns>False if the files have been rotated since they were listed.</returns>
+    private async Task<bool> TryReadAsync(
+        SourceKey key, JournalSequence part, long from, long to, CancellationToken cancel)
+    {
+        var position = await setting.Positions.ResumeAsync(key, cancel);
+        var files = setting.Hangs.Watch(() => journal.TryOpen(part));
+        if (files is null) return false;
+        using var pump = new JournalPump(setting, key, part, journal, files);
+        _pump = pump;
+        try
+        {
+            pump.Start(position, from + 1);
+            while (setting.Hangs.Watch(pump.TryPeek) && pump.NextAt <= to)
+            {
+                cancel.ThrowIfCancellationRequested();
+                await pump.ReadAsync(to, cancel);
+            }
+
+            await pump.Inlet.ReleaseAsync(ending: true, cancel);
+            await setting.Positions.ResumeAsync(key, cancel);
+            return true;
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            await pump.Inlet.EndAsync(setting.Host.Time);
+            throw;
+        }
+        finally
+        {
+            _pump = null;
+        }
+    }
+}

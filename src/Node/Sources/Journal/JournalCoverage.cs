@@ -1,0 +1,77 @@
+using System.Globalization;
+using Weir.Protocol.Batches;
+
+namespace Weir.Node.Sources.Journal;
+
+/// <summary>Which files a cursor covers while only a part of its journal is readable. It has skipped the entries of
+/// all others. Times are in microseconds since the Unix epoch. It does no I/O.</summary>
+/// <param name="since">Where the cursor stood when the first file became unreadable.</param>
+/// <seealso href="docs/formats/journal-positions.md"/>
+internal sealed class JournalCoverage(long since)
+{
+    /// <summary>journald keeps 100 files by default. A forgotten file that returns is read again.</summary>
+    public const int AbsentFilesMax = 1024;
+
+    private const string Version = "1";
+    private const long Followed = long.MaxValue;
+
+    private readonly Dictionary<string, long> _readTo = [];
+
+    /// <summary>The files whose skipped entries are being read. They share a position, so the set must not change
+    /// until they are done.</summary>
+    private string[] _late = [];
+
+    /// <returns>Null if there is no record, or it has another version.</returns>
+    public static JournalCoverage? Parse(SourcePosition? record)
+    {
+        if (record?.Context.Split(' ') is not [Version, var late, .. var files]) return null;
+        var coverage = new JournalCoverage(record.Offset)
+        {
+            _late = late.Split(',', StringSplitOptions.RemoveEmptyEntries),
+        };
+        foreach (var file in files)
+        {
+            if (file.Split(':') is not [var id, var text]
+                || !long.TryParse(text, CultureInfo.InvariantCulture, out var readTo)) return null;
+            coverage._readTo[id] = readTo;
+        }
+
+        return coverage;
+    }
+
+    public SourcePosition ToRecord(SourceKey key)
+    {
+        var files = _readTo.OrderBy(file => file.Key, StringComparer.Ordinal)
+            .Select(file => string.Create(CultureInfo.InvariantCulture, $" {file.Key}:{file.Value}"));
+        return new SourcePosition(key, since, $"{Version} {string.Join(',', _late)}{string.Concat(files)}");
+    }
+
+    /// <summary>The entries of the file after this time were skipped.</summary>
+    public long GetReadTo(string file) => _readTo.GetValueOrDefault(file, since);
+
+    /// <summary>From this time on, the cursor covers these files and no others.</summary>
+    public void Follow(IEnumerable<string> files, long cursor)
+    {
+        foreach (var (id, readTo) in _readTo.ToList()) _readTo[id] = Math.Min(readTo, cursor);
+        foreach (var id in files) _readTo[id] = Followed;
+        var absent = _readTo.Where(file => file.Value != Followed).OrderByDescending(file => file.Value);
+        foreach (var (id, _) in absent.Skip(AbsentFilesMax).ToList()) _readTo.Remove(id);
+    }
+
+    /// <summary>Chooses the next files to catch up in: those that are furthest behind, unless others are unfinished.
+    /// </summary>
+    /// <returns>Empty if no readable file is behind the cursor.</returns>
+    public string[] BeginCatchUp(IReadOnlyCollection<string> readable, long cursor)
+    {
+        if (_late.Any(readable.Contains)) return _late;
+        var behind = readable.GroupBy(GetReadTo).Where(files => files.Key < cursor).MinBy(files => files.Key);
+        _late = behind?.ToArray() ?? [];
+        return _late;
+    }
+
+    public void EndCatchUp(IEnumerable<string> files, long cursor)
+    {
+        foreach (var id in files) _readTo[id] = cursor;
+        _late = [];
+    }
+}
