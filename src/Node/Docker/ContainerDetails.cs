@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 
 namespace Weir.Node.Docker;
 
@@ -7,16 +8,28 @@ namespace Weir.Node.Docker;
 /// <c>StopTimeout</c> beyond the range of <see cref="TimeSpan"/>.</remarks>
 public sealed record ContainerDetails(
     DateTime Created, long RestartCount, InspectedConfig? Config, InspectedState? State,
-    InspectedHostConfig? HostConfig, string Name = "", string? Image = null);
+    InspectedHostConfig? HostConfig, string Name = "", string? Image = null, InspectedNetworks? NetworkSettings = null);
 
-public sealed record InspectedConfig(bool Tty, IList<string>? Env, string? Image);
+public sealed record InspectedConfig(
+    bool Tty, IList<string>? Env, string? Image, IDictionary<string, JsonElement>? ExposedPorts = null);
+
+/// <param name="Ports">By number and protocol, such as <c>80/tcp</c>. Empty unless the container is running.</param>
+public sealed record InspectedNetworks(
+    IDictionary<string, InspectedBinding[]?>? Ports, IDictionary<string, InspectedNetwork?>? Networks);
+
+public sealed record InspectedNetwork(string? IPAddress);
+
+public sealed record InspectedBinding(string? HostIp, string? HostPort);
 
 public sealed record InspectedState(
     string? Status, bool Running, long Pid, string? StartedAt, string? FinishedAt, string? Error = null,
-    bool OOMKilled = false);
+    bool OOMKilled = false, InspectedHealth? Health = null);
+
+public sealed record InspectedHealth(string? Status);
 
 public sealed record InspectedHostConfig(
-    InspectedLogConfig? LogConfig, bool AutoRemove = false, InspectedRestartPolicy? RestartPolicy = null);
+    InspectedLogConfig? LogConfig, bool AutoRemove = false, InspectedRestartPolicy? RestartPolicy = null,
+    IDictionary<string, InspectedBinding[]?>? PortBindings = null);
 
 public sealed record InspectedRestartPolicy(string? Name);
 

@@ -85,7 +85,7 @@ internal sealed record TailContext(
 /// run.</summary>
 /// <remarks>It does the I/O that <see cref="RunMachine"/> asks for.</remarks>
 /// <param name="changed">Called when <see cref="ContainerProgress.Problem"/> has changed.</param>
-internal sealed class ContainerTail(TailContext context, string id, string name, TailLabels labels, Action changed)
+internal sealed class ContainerTail(TailContext context, string id, string name, TailTarget target, Action changed)
 {
     /// <summary>A container that does not run is looked at this often, should its start event have been
     /// missed.</summary>
@@ -97,7 +97,9 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
     private readonly SourceKey _source = new(context.Host.Id, id);
     private readonly Signal _wake = new();
-    private readonly ContainerProgress _progress = new(id, name, labels, context.Host.Time, changed);
+    private readonly ContainerProgress _progress = new(id, name, target.Labels, context.Host.Time, changed);
+    private readonly Lock _labelling = new();
+    private TailTarget _target = target;
     private volatile bool _finishing;
     private ContainerDetails? _details; // from the last inspection that found the container
 
@@ -114,8 +116,15 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
     private bool KeepsNoLog => _details?.HostConfig?.LogConfig?.Type == "none";
 
-    /// <summary>Lines that are read from now on get these labels.</summary>
-    public void Label(TailLabels labels) => _progress.Labels = labels;
+    /// <summary>Lines that are read from now on get the labels of this target.</summary>
+    public void Label(TailTarget next)
+    {
+        lock (_labelling)
+        {
+            _target = next;
+            _progress.Labels = _details is null || next.Complete is null ? next.Labels : next.Complete(_details);
+        }
+    }
 
     /// <summary>Looks at once.</summary>
     public void Wake() => _wake.Set();
@@ -202,7 +211,12 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
             return;
         }
 
-        _details = details;
+        lock (_labelling)
+        {
+            _details = details;
+            Label(_target);
+        }
+
         var finishedAt = details.GetFinishedAt();
         var status = new InspectedRun(
             details.State?.Running == true, ToUnix(details.GetStartedAt()), ToUnix(finishedAt));

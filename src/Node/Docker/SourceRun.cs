@@ -106,7 +106,7 @@ internal sealed class SourceRun(
         {
             if (_tails.TryGetValue(id, out var known))
             {
-                known.Actor.Label(target.Labels);
+                known.Actor.Label(target);
                 known.Actor.Finish(false);
             }
             else if (!_gone.ContainsKey(id)) _tails[id] = Start(target);
@@ -128,7 +128,7 @@ internal sealed class SourceRun(
 
     private Tail Start(TailTarget target)
     {
-        var actor = new ContainerTail(context, target.Id, target.Name, target.Labels, Look);
+        var actor = new ContainerTail(context, target.Id, target.Name, target, Look);
         if (_starts.Remove(target.Id, out var startedAt)) actor.Runs.NoteStarted(startedAt);
         var stop = new CancellationTokenSource(); // two loops use it; it is not linked, so it needs no disposal
         var running = actor.RunAsync(stop.Token);

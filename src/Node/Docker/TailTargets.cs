@@ -10,6 +10,10 @@ public sealed record TailTarget(string Id, string Name, TailLabels Labels)
 {
     /// <summary>Null if events are off, or the rules drop the container.</summary>
     internal LabelSet? EventLabels { get; init; }
+
+    /// <summary>Finds the labels with the help of <see cref="InspectedTargets"/>. Null if the target is complete.
+    /// </summary>
+    internal Func<ContainerDetails, TailLabels>? Complete { get; init; }
 }
 
 /// <summary>Makes of discovery's targets one for each container, with the labels of its two streams.</summary>
@@ -19,59 +23,55 @@ public static class TailTargets
     private const string NameLabel = "__meta_docker_container_name";
     private const string StreamLabel = "__meta_docker_container_log_stream";
 
-    /// <summary>Of several targets of a container (one a port) the one with the least fingerprint counts, as in Alloy.
-    /// </summary>
     /// <param name="nameless">Targets that name no container.</param>
     public static IReadOnlyDictionary<string, TailTarget> Of(
         DockerSourceOptions options, LabelSets sets, out int nameless)
     {
-        var chosen = Choose(options, out nameless);
-        var tails = new Dictionary<string, TailTarget>(chosen.Count, StringComparer.Ordinal);
-        foreach (var (id, (_, target)) in chosen)
-        {
-            var name = target.TryGetValue(NameLabel, out var given) ? given.TrimStart('/') : id;
-            var both = new TailLabels(LabelsOf("stdout"), LabelsOf("stderr"));
-            // Events belong to neither stream, unless the rules keep nothing else.
-            var events = options.Events && (both.Stdout ?? both.Stderr) is { } either
-                ? sets.With(LabelsOf("") ?? either, "weir_event", "container") : null;
-            tails.Add(id, new TailTarget(id, name, both) { EventLabels = events });
-
-            LabelSet? LabelsOf(string stream)
-            {
-                var all = target.Concat(options.Labels).Append(KeyValuePair.Create(StreamLabel, stream));
-                return options.RelabelRules.Apply(sets.Of(all), sets) is { } kept ? Visible(kept, sets) : null;
-            }
-        }
-
-        return tails;
+        var containers = options.Targets.ToLookup(GetId, StringComparer.Ordinal);
+        nameless = containers[""].Count();
+        return containers.Where(targets => targets.Key.Length > 0)
+            .ToDictionary(targets => targets.Key, targets => Choose(targets, options, sets), StringComparer.Ordinal);
     }
 
-    /// <summary>All labels of each container, hidden ones too, by its id.</summary>
+    /// <summary>All labels of each container, hidden ones too, by its id, as Alloy has them in its positions.</summary>
     public static IEnumerable<KeyValuePair<string, IEnumerable<Label>>> LabelsOf(DockerSourceOptions options) =>
-        Choose(options, out _).Select(one => KeyValuePair.Create(one.Key, one.Value.Target
-            .Where(label => !options.Labels.ContainsKey(label.Key)).Concat(options.Labels)
-            .Select(label => new Label(label.Key, label.Value))));
+        options.Targets.GroupBy(GetId, StringComparer.Ordinal).Where(targets => targets.Key.Length > 0)
+            .Select(targets => KeyValuePair.Create(targets.Key, targets.MinBy(Fingerprint)!
+                .Where(label => !options.Labels.ContainsKey(label.Key)).Concat(options.Labels)
+                .Select(label => new Label(label.Key, label.Value))));
 
-    private static Dictionary<string, (ulong Fingerprint, IReadOnlyDictionary<string, string> Target)> Choose(
-        DockerSourceOptions options, out int nameless)
+    private static string GetId(IReadOnlyDictionary<string, string> target) => target.GetValueOrDefault(IdLabel, "");
+
+    /// <summary>A container has a target for each port. As in Alloy, the one with the least fingerprint counts, unless
+    /// the rules drop it and keep another.</summary>
+    private static TailTarget Choose(
+        IEnumerable<IReadOnlyDictionary<string, string>> targets, DockerSourceOptions options, LabelSets sets)
     {
-        var chosen = new Dictionary<string, (ulong Fingerprint, IReadOnlyDictionary<string, string> Target)>(
-            StringComparer.Ordinal);
-        nameless = 0;
-        foreach (var target in options.Targets)
+        var tails = targets.OrderBy(Fingerprint).Select(target => Relabel(target, options, sets));
+        return tails.FirstOrDefault(tail => (tail.Labels.Stdout ?? tail.Labels.Stderr) is not null) ?? tails.First();
+    }
+
+    private static TailTarget Relabel(
+        IReadOnlyDictionary<string, string> target, DockerSourceOptions options, LabelSets sets)
+    {
+        var id = GetId(target);
+        var name = target.TryGetValue(NameLabel, out var given) ? given.TrimStart('/') : id;
+        var both = new TailLabels(LabelsOf("stdout"), LabelsOf("stderr"));
+        // Events belong to neither stream, unless the rules keep nothing else.
+        var events = options.Events && (both.Stdout ?? both.Stderr) is { } either
+            ? sets.With(LabelsOf("") ?? either, "weir_event", "container") : null;
+        return new TailTarget(id, name, both)
         {
-            if (!target.TryGetValue(IdLabel, out var id) || id.Length == 0)
-            {
-                nameless++;
-                continue;
-            }
+            EventLabels = events,
+            Complete = InspectedTargets.IsIncomplete(target)
+                ? details => Choose(InspectedTargets.Complete(target, details), options, sets).Labels : null,
+        };
 
-            var fingerprint = Fingerprint(target);
-            if (!chosen.TryGetValue(id, out var before) || fingerprint < before.Fingerprint)
-                chosen[id] = (fingerprint, target);
+        LabelSet? LabelsOf(string stream)
+        {
+            var all = target.Concat(options.Labels).Append(KeyValuePair.Create(StreamLabel, stream));
+            return options.RelabelRules.Apply(sets.Of(all), sets) is { } kept ? Visible(kept, sets) : null;
         }
-
-        return chosen;
     }
 
     private static LabelSet Visible(LabelSet set, LabelSets sets)
