@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Polling;
 using Weir.Routing.Configuration.Binding;
@@ -67,10 +68,11 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
     protected override async ValueTask LookAsync(FileTargetsOptions options, CancellationToken cancel)
     {
         var folders = options.Files.Select(file => Path.GetDirectoryName(Path.GetFullPath(file)) ?? "/");
-        _watch.Follow(Find(options.Files), folders);
+        _watch.Follow(Find(options.Files, out _), folders);
         var found = new Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>>(StringComparer.Ordinal);
-        var (problem, warning) = ("", "");
-        foreach (var file in Find(options.Files))
+        var warning = "";
+        var files = Find(options.Files, out var problem);
+        foreach (var file in files)
         {
             try
             {
@@ -80,7 +82,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
             catch (ComponentException unusable)
             {
                 problem = unusable.Message;
-                if (File.Exists(file) && _known.TryGetValue(file, out var last)) found[file] = last;
+                if (!IsDeleted(file) && _known.TryGetValue(file, out var last)) found[file] = last;
             }
         }
 
@@ -105,14 +107,37 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         return targets;
     }
 
-    // In the order of the argument, those of a pattern by name; each once.
-    private static List<string> Find(IReadOnlyList<string> files) =>
-        [.. files.Select(Path.GetFullPath).SelectMany(Matching).Distinct(StringComparer.Ordinal)];
+    /// <summary>A folder that denies access does not show that its files are gone.</summary>
+    private static bool IsDeleted(string file) =>
+        !FileFacts.TryRead(file, out _, out var error) && error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
 
-    private static IEnumerable<string> Matching(string file)
+    /// <summary>Lists each file once: in the order of the argument, and those of a pattern by name.</summary>
+    /// <param name="problem">Why a folder cannot be listed, or "". Its last known files are returned then.</param>
+    private List<string> Find(IReadOnlyList<string> patterns, out string problem)
     {
-        var (folder, name) = (Path.GetDirectoryName(file) ?? "/", Path.GetFileName(file));
-        if (!name.Contains('*', StringComparison.Ordinal)) return [file];
-        return Directory.Exists(folder) ? Directory.GetFiles(folder, name).Order(StringComparer.Ordinal) : [];
+        problem = "";
+        var files = new List<string>();
+        foreach (var pattern in patterns.Select(Path.GetFullPath))
+        {
+            var folder = Path.GetDirectoryName(pattern) ?? "/";
+            var name = Path.GetFileName(pattern);
+            try
+            {
+                if (!name.Contains('*', StringComparison.Ordinal)) files.Add(pattern);
+                else files.AddRange(Directory.GetFiles(folder, name).Order(StringComparer.Ordinal));
+            }
+            catch (DirectoryNotFoundException)
+            {
+                // A missing folder has no files.
+            }
+            catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+            {
+                problem = $"{folder} cannot be listed: {unlisted.Message}";
+                files.AddRange(_known.Keys.Where(file => Path.GetDirectoryName(file) == folder
+                    && FileSystemName.MatchesSimpleExpression(name, Path.GetFileName(file), ignoreCase: false)));
+            }
+        }
+
+        return [.. files.Distinct(StringComparer.Ordinal)];
     }
 }

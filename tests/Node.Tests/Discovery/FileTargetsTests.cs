@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Weir.Node.Discovery;
 using Weir.Node.Platform.Linux;
@@ -44,6 +45,30 @@ public sealed class FileTargetsTests
         Assert.Empty(errors);
         Assert.Equal(["a:1 a.json", "y:1 one.yml"], first);
         Assert.Equal(["b:1 b.json", "b:2 b.json", "y:1 one.yml"], Addresses(rig));
+    }
+
+    [Theory]
+    [InlineData("a.json")]
+    [InlineData("*.json")]
+    public async Task A_folder_that_cannot_be_read_keeps_its_targets_until_it_is_deleted(string name)
+    {
+        await using var rig = new RunningModules();
+        var real = Directory.CreateDirectory($"{rig.Folder}/real").FullName;
+        rig.Write("real/a.json", """[{"targets": ["a:1"]}]""");
+        rig.Write("one.yml", "- targets: [y:1]\n");
+        File.CreateSymbolicLink($"{rig.Folder}/link", real);
+        await rig.LoadAsync(Configuration.Replace("*.json", $"link/{name}", StringComparison.Ordinal));
+        await rig.UntilAsync("both files", () => Addresses(rig).Count() == 2);
+
+        // Permissions do not stop root, but a link to itself does.
+        using var linking = Process.Start("ln", ["-sfn", "link", $"{rig.Folder}/link"]);
+        await rig.Log.SeenAsync("discovery.file.d: unhealthy");
+        rig.Write("one.yml", "- targets: [y:2]\n");
+        await rig.UntilAsync("the other file's change", () => Addresses(rig).Contains("y:2 one.yml"));
+        Assert.Contains("a:1 a.json", Addresses(rig));
+
+        File.Delete($"{rig.Folder}/link");
+        await rig.UntilAsync("the targets are gone", () => Addresses(rig).Count() == 1);
     }
 
     [Fact]
