@@ -45,6 +45,28 @@ def list_examples():
 
 
 class ChartTests(unittest.TestCase):
+    def test_an_unseen_pod_is_read_unless_its_labels_could_exclude_it(self):
+        def rule(text):
+            return f'agents: {{podLogs: {{extraRelabelConfigs: [{{{text}}}]}}}}'
+
+        for values, expected in [
+            ('{}', ['true']),
+            ('image: {tag: 0.10.0}', ['true']),
+            ('image: {tag: 0.9.0}', []),
+            ('agents: {podLogs: {excludeNamespaces: [a], labels: {team: team}}}', ['true']),
+            ('agents: {podLogs: {excludeAnnotations: {logs: "false"}}}', ['false']),
+            ('loki: {tenantLabel: namespace}', ['true']),
+            ('loki: {tenantLabel: app}', ['false']),
+            ("agents: {extraStages: 'stage.decolorize { }'}", ['true']),
+            ("agents: {extraStages: 'stage.match { }'}", ['false']),
+            (rule('action: drop, source_labels: [container], regex: proxy'), ['true']),
+            (rule('action: drop, source_labels: [app], regex: vault'), ['false']),
+            (rule('source_labels: [app], target_label: team'), ['true']),
+            (rule('source_labels: [app], target_label: __tenant_id__'), ['false']),
+        ]:
+            objects = render('--set agents.preset=promtail -f -', values=values)
+            self.assertEqual(expected, re.findall(r'read_unknown += (true|false)', str(objects))[:1], values)
+
     def test_the_chart_passes_lint_and_weir_accepts_its_configurations(self):
         for options in '', ALL, f'{ALL} {FLEET}':
             run(f"helm lint --strict '{CHART}' {URL} {options}")

@@ -17,7 +17,7 @@ internal sealed class KubernetesFeature(AlloyStorage alloy) : Feature
     {
         return new()
         {
-            ["discovery.kubernetes"] = host => new KubernetesTargets(host, Open),
+            ["discovery.kubernetes"] = host => new KubernetesTargets(host, node.Positions, Open),
             ["loki.source.kubernetes"] = host => new PodLogSource(host, node.Positions, Open, Sharing),
             ["loki.source.kubernetes_events"] = host => new EventSource(host, node.Positions, Open, Sharing)
             {

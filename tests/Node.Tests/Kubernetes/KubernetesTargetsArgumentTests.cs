@@ -110,7 +110,7 @@ public sealed class KubernetesTargetsArgumentTests : IAsyncLifetime
         (await _host.ExportedAsync<DiscoveredTargets>("targets", found => found.Targets.Count > 0)).Targets;
 
     private Task<RunningComponent> StartAsync(string arguments) => RunningComponent.StartAsync(
-        new KubernetesTargets(_host, client => new KubernetesApi(
+        new KubernetesTargets(_host, new MemoryPositions(), client => new KubernetesApi(
             KubernetesServer.Of(client, _ => null, _account.Root), TimeProvider.System)),
         ComponentText.Read<KubernetesTargetsOptions>(
             $"discovery.kubernetes \"t\" {{\nrole = \"pod\"\n{arguments}\n}}"));

@@ -212,7 +212,7 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
     private async Task<KubernetesTargets> StartAsync(
         KubernetesRole role, Func<KubernetesTargetsOptions, KubernetesTargetsOptions>? change = null)
     {
-        var source = new KubernetesTargets(_host, client => new KubernetesApi(
+        var source = new KubernetesTargets(_host, new MemoryPositions(), client => new KubernetesApi(
             KubernetesServer.Of(client, _ => null), TimeProvider.System));
         var options = new KubernetesTargetsOptions { Role = role, Client = _cluster.Client };
         await source.ApplyAsync((object)(change?.Invoke(options) ?? options), default);

@@ -10,6 +10,27 @@ Read positions belong to the component's name and the file's path, not to labels
 {{- if or .Values.agents.preset $logs.labels $logs.excludeAnnotations $logs.extraRelabelConfigs }}true{{ end -}}
 {{- end }}
 
+{{/*
+Not empty if a pod's labels or annotations may decide whether its lines are sent, or to which tenant. They are unknown
+for a pod that was deleted before an agent saw it, so its log is then reported as a gap instead of being read.
+*/}}
+{{- define "weir.choosesPodsByMetadata" -}}
+{{- $logs := .Values.agents.podLogs | default dict -}}
+{{- $known := list "namespace" "pod" "container" "node" "node_name" "__meta_kubernetes_namespace" "__meta_kubernetes_pod_name" "__meta_kubernetes_pod_container_name" "__meta_kubernetes_pod_node_name" -}}
+{{- if $logs.excludeAnnotations }}true{{ end -}}
+{{- if not (has (.Values.loki.tenantLabel | default "namespace") $known) }}true{{ end -}}
+{{- if regexMatch `stage\.(match|tenant)|(?s)stage\.drop.*source` (.Values.agents.extraStages | default "") }}true{{ end -}}
+{{- range keys ($logs.labels | default dict) }}{{ if or (has . $known) (hasPrefix "__" .) }}true{{ end }}{{ end -}}
+{{- range $logs.extraRelabelConfigs -}}
+{{- $action := .action | default "replace" | lower -}}
+{{- $target := .target_label | default "" -}}
+{{- if hasSuffix "equal" $action }}true
+{{- else if or (has $action (list "keep" "drop")) (has $target $known) (hasPrefix "__" $target) -}}
+{{- range .source_labels }}{{ if not (has . $known) }}true{{ end }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{/* The path of Promtail's positions on the node. Empty if they are not imported. */}}
 {{- define "weir.promtailPositions" -}}
 {{- if .Values.agents.preset }}{{ dig "promtailPositions" "/run/promtail/positions.yaml" .Values.agents }}{{ end -}}
@@ -50,6 +71,14 @@ discovery.kubernetes "node_pods" {
     role  = "pod"
     field = "spec.nodeName=" + sys.env("NODE_NAME")
   }
+  {{- /* Images before 0.10.0 do not know this block. */}}
+  {{- if not (regexMatch `^v?0\.[0-9]\.` (.Values.image.tag | default "")) }}
+
+  pod_logs {
+    read_unknown       = {{ include "weir.choosesPodsByMetadata" . | empty }}
+    exclude_namespaces = {{ $logs.excludeNamespaces | default list | toStrings | toJson }}
+  }
+  {{- end }}
 }
 
 discovery.relabel "pods" {

@@ -2,6 +2,7 @@ using Weir.Node.Discovery;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Sources;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Targets;
@@ -9,12 +10,14 @@ namespace Weir.Node.Kubernetes.Targets;
 /// <summary><c>discovery.kubernetes</c>: targets made of the objects of a cluster, current within a second. While its
 /// API does not answer, the last targets stay.</summary>
 /// <param name="open">Opens the API that the options name.</param>
-internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
-    : Component<KubernetesTargetsOptions>(host), IDiscovery, IPodDiscovery
+internal sealed class KubernetesTargets(
+    IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open)
+    : Component<KubernetesTargetsOptions>(host), IDiscovery, IPodDiscovery, IProgressSource
 {
     private const string NamespaceLabel = "__meta_kubernetes_namespace";
 
     private readonly RunningArguments<KubernetesTargetsOptions> _arguments = new();
+    private readonly SourceGaps _gaps = new(host.Id, positions, host.Time);
     private DiscoveredTargets? _exported;
     private volatile PodList? _pods;
 
@@ -23,6 +26,8 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
 
     /// <inheritdoc/>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
+
+    public SourceProgress ReadProgress() => new([], null) { Faults = _gaps.FindFaults() };
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
@@ -45,15 +50,30 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
         var changed = new Signal();
         var objects = new ClusterObjects(new WatchPool(api, changed.Set, Time), options);
         var targets = new ObjectTargets(objects, options.AttachMetadata);
-        return KubernetesLoop.FollowAsync(changed, Export, Time, cancel, objects.RunAsync);
+        var folders = options.PodLogs is null ? null : new PodLogFolders(options.PodLogs, positions, _gaps, Time);
+        folders?.Review([], targets, isCurrent: false);
+        return KubernetesLoop.FollowAsync(
+            changed, Export, Time, cancel, folders is null ? [objects.RunAsync] : [objects.RunAsync, PollAsync]);
+
+        async Task PollAsync(CancellationToken stop)
+        {
+            while (true)
+            {
+                await Task.Delay(PodLogFolders.Period, Time, stop);
+                if (folders.IsReviewDue()) changed.Set();
+            }
+        }
 
         void Export()
         {
+            var isCurrent = objects.AreListed && objects.Faults.Count == 0;
+            var withLogs = folders?.Review(objects.Pods.All, targets, isCurrent) ?? [];
             if (objects.IsClusterListed)
             {
                 // An unlisted namespace blocks no other. It is not empty either, so it keeps its targets over a reload.
                 var unlisted = objects.FindUnlisted();
-                var found = targets.Of(options.Role, LabelSelector.All).Select(target => target.Labels);
+                var found = targets.Of(options.Role, LabelSelector.All).Concat(withLogs)
+                    .Select(target => target.Labels);
                 var kept = _exported!.Targets.Where(target => IsIn(unlisted, target));
                 var next = new DiscoveredTargets([.. found.Where(target => !IsIn(unlisted, target)), .. kept]);
                 pods?.Update(next.Targets, isComplete: unlisted.Count == 0);

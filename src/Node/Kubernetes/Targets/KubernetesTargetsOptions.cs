@@ -41,9 +41,20 @@ public sealed record KubernetesTargetsOptions : IValidated
     [Block("attach_metadata")]
     public AttachMetadataOptions AttachMetadata { get; init; } = new();
 
+    /// <summary>Makes every pod that has logs on this node a target, even if it has no address or was deleted. Only in
+    /// Weir.</summary>
+    [Block("pod_logs")]
+    public PodLogFolderOptions? PodLogs { get; init; }
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        if (PodLogs is not null && !ListsAllPodsOfNode())
+        {
+            problems.Add("pod_logs", "pod_logs requires the role pod, and no filter other than spec.nodeName",
+                "choose pods with discovery.relabel instead of namespaces and selectors");
+        }
+
         foreach (var selector in Selectors.Where(selector => !Reads(selector.Role)))
         {
             problems.Add("selectors", $"the role {Word(Role)} does not support {Word(selector.Role)} selectors",
@@ -59,7 +70,31 @@ public sealed record KubernetesTargetsOptions : IValidated
         || (role == KubernetesRole.Node && AttachMetadata.Node
             && Role is KubernetesRole.Pod or KubernetesRole.Endpoints or KubernetesRole.EndpointSlice);
 
+    /// <summary>A pod that a selector leaves out would look deleted.</summary>
+    private bool ListsAllPodsOfNode() =>
+        Role == KubernetesRole.Pod && Namespaces.Names.Count == 0 && !Namespaces.OwnNamespace
+        && Selectors.All(selector => selector.Label.Length == 0 && !selector.Field.Contains(',')
+            && (selector.Field.Length == 0 || selector.Field.StartsWith("spec.nodeName=", StringComparison.Ordinal)));
+
     private static string Word(KubernetesRole role) => role.ToString().ToLowerInvariant();
+}
+
+/// <summary><c>pod_logs</c> compares the pods of the API with the kubelet's log folders. Use it only for targets whose
+/// log files are read, because some of them have no address.</summary>
+public sealed record PodLogFolderOptions
+{
+    /// <summary>The folder in which the kubelet keeps the logs of pods.</summary>
+    [Argument("directory")]
+    public string Directory { get; init; } = "/var/log/pods";
+
+    /// <summary>Whether a pod that was deleted before Weir saw it becomes a target. Its labels and annotations are
+    /// unknown, so set this only if no rule chooses pods by them. Otherwise Weir reports the gap.</summary>
+    [Argument("read_unknown")]
+    public bool ReadUnknown { get; init; }
+
+    /// <summary>Namespaces whose unknown pods are neither read nor reported.</summary>
+    [Argument("exclude_namespaces")]
+    public IReadOnlyList<string> ExcludeNamespaces { get; init; } = [];
 }
 
 /// <summary><c>namespaces</c> names the namespaces to look in.</summary>

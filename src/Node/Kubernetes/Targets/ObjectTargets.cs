@@ -16,7 +16,7 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
         return role switch
         {
             KubernetesRole.Node => Selected(objects.Nodes).SelectMany(OfNode),
-            KubernetesRole.Pod => Selected(objects.Pods).SelectMany(OfPod),
+            KubernetesRole.Pod => Selected(objects.Pods).Where(HasAddress).SelectMany(OfPod),
             KubernetesRole.Service => Selected(objects.Services).SelectMany(OfService),
             KubernetesRole.Endpoints => objects.Endpoints.All.Where(one => SelectsService(one, one.Metadata.Name))
                 .SelectMany(one => new EndpointTargets(objects, this).Of(one)),
@@ -30,6 +30,25 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
 
         bool SelectsService(KubernetesObject endpoints, string? name) =>
             selector.Matches(objects.Services.Find(endpoints.Metadata.Namespace, name)?.Metadata.Labels);
+    }
+
+    /// <summary>A pod has no address while it starts, and after it was evicted.</summary>
+    public static bool HasAddress(Pod pod) => !string.IsNullOrEmpty(pod.Status?.PodIp);
+
+    public IEnumerable<MetaLabels> OfPod(Pod pod)
+    {
+        var ip = pod.Status?.PodIp ?? "";
+        // So a selector of nodes selects their pods.
+        if (attached.Node && objects.Nodes.Find("", pod.Spec?.NodeName) is null) yield break;
+        var common = AddNamespace(PodLabels.AddTo(new MetaLabels(), pod), pod.Metadata.Namespace);
+        AddNode(common, pod.Spec?.NodeName);
+        foreach (var (container, isInit) in PodLabels.ContainersOf(pod))
+        {
+            var labels = PodLabels.AddContainer(common.Copy(), pod, container, isInit);
+            if (container.Ports is not { Count: > 0 }) yield return labels.SetAddress(ip, port: null);
+            foreach (var port in container.Ports ?? [])
+                yield return PodLabels.AddPort(labels.Copy(), port).SetAddress(ip, port.ContainerPort);
+        }
     }
 
     /// <summary>Adds labels of the namespace, where they are wanted.</summary>
@@ -62,23 +81,6 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
         foreach (var (type, status) in node.Status?.Conditions ?? [])
             labels.Set($"node_condition_{ForeignNames.Sanitise(type.ToLowerInvariant())}", status.ToLowerInvariant());
         yield return labels;
-    }
-
-    private IEnumerable<MetaLabels> OfPod(Pod pod)
-    {
-        // It has no address while it starts, and after it was evicted.
-        if (string.IsNullOrEmpty(pod.Status?.PodIp)) yield break;
-        // So a selector of nodes selects their pods.
-        if (attached.Node && objects.Nodes.Find("", pod.Spec?.NodeName) is null) yield break;
-        var common = AddNamespace(PodLabels.AddTo(new MetaLabels(), pod), pod.Metadata.Namespace);
-        AddNode(common, pod.Spec?.NodeName);
-        foreach (var (container, isInit) in PodLabels.ContainersOf(pod))
-        {
-            var labels = PodLabels.AddContainer(common.Copy(), pod, container, isInit);
-            if (container.Ports is not { Count: > 0 }) yield return labels.SetAddress(pod.Status.PodIp, port: null);
-            foreach (var port in container.Ports ?? [])
-                yield return PodLabels.AddPort(labels.Copy(), port).SetAddress(pod.Status.PodIp, port.ContainerPort);
-        }
     }
 
     private IEnumerable<MetaLabels> OfService(Service service)

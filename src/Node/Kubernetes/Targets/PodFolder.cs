@@ -1,0 +1,63 @@
+using Weir.Node.Platform.Linux;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary>A log file that has lines, and that no source has a position in.</summary>
+internal sealed record UnreadLog(string Container, DateTimeOffset CreatedAt);
+
+/// <summary>The kubelet's folder <c>NAMESPACE_POD_UID</c>, which is all that remains of a deleted pod.</summary>
+internal sealed record PodFolder(string FullName, string Namespace, string Name, string Uid)
+{
+    private readonly HashSet<string> _positioned = [];
+
+    /// <summary>A hash has no dashes.</summary>
+    public bool IsStatic => !Uid.Contains('-');
+
+    public static PodFolder? Parse(string path) =>
+        Path.GetFileName(path).Split('_') is [var space, var name, var uid] ? new(path, space, name, uid) : null;
+
+    /// <returns>Null if the folder cannot be listed. The components that read the logs report that.</returns>
+    public static string[]? TryList(string folder, string pattern = "*")
+    {
+        try
+        {
+            return Directory.GetFileSystemEntries(folder, pattern);
+        }
+        catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    public List<UnreadLog> ListUnread(ISourcePositions positions)
+    {
+        var unread = new List<UnreadLog>();
+        var keys = positions.ListComponents().SelectMany(positions.List).Select(position => position.Source.Key);
+        foreach (var container in TryList(FullName) ?? [])
+        {
+            foreach (var log in (TryList(container, "*.log") ?? []).Except(_positioned).ToList())
+            {
+                if (!FileFacts.TryRead(log, out var facts, out _) || facts.Size == 0) continue;
+                var createdAt = UnixNanoseconds.ToTime(facts.Born > 0 ? facts.Born : facts.Modified);
+                if (keys.Any(key => key.StartsWith(log, StringComparison.Ordinal))) _positioned.Add(log);
+                else unread.Add(new UnreadLog(Path.GetFileName(container), createdAt));
+            }
+        }
+
+        return unread;
+    }
+
+    /// <summary>Creates a target for each container, with the labels that names can tell.</summary>
+    public List<MetaLabels> CreateTargets(List<UnreadLog> logs, string? node)
+    {
+        var workload = PodNames.GetWorkload(Name);
+        var pod = new MetaLabels().Set("namespace", Namespace).Set("pod_name", Name).Set("pod_uid", Uid)
+            .Set("pod_node_name", node).Set("pod_controller_name", workload == Name ? null : workload);
+        return [.. logs.Select(log => log.Container).Distinct().Select(CreateTarget)];
+
+        MetaLabels CreateTarget(string container) => pod.Copy().Set("pod_container_name", container);
+    }
+}

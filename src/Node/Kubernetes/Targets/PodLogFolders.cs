@@ -1,0 +1,120 @@
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary>Finds the pods that have logs on this node, but that Prometheus' rules would not make targets: those
+/// without an address, and deleted ones. The kubelet keeps the logs of those for up to a minute.</summary>
+internal sealed class PodLogFolders(
+    PodLogFolderOptions options, ISourcePositions positions, SourceGaps gaps, TimeProvider time)
+{
+    /// <summary>How often the folders are listed, and how long the API may lag behind a new one.</summary>
+    public static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    /// <summary>The kubelet starts a pod before it reports the address, or a static pod at all.</summary>
+    private static readonly TimeSpan StartDelayMax = TimeSpan.FromMinutes(1);
+
+    private const string HashAnnotation = "kubernetes.io/config.hash";
+
+    private readonly Dictionary<string, Folder> _folders = [];
+    private Dictionary<string, Pod> _listed = [];
+    private bool _hasScanned;
+    private long _scannedChange;
+    private volatile bool _isSettled;
+
+    /// <summary>Whether a review may find something although the API's list is unchanged. Any thread.</summary>
+    public bool IsReviewDue() => !_isSettled || ReadChangeTime() != Volatile.Read(ref _scannedChange);
+
+    /// <param name="pods">Those that the API lists.</param>
+    /// <param name="isCurrent">The list is complete and up to date.</param>
+    /// <returns>The targets to export besides those of the listed pods that have an address.</returns>
+    public List<MetaLabels> Review(IEnumerable<Pod> pods, ObjectTargets targets, bool isCurrent)
+    {
+        var before = _listed;
+        _listed = pods.DistinctBy(GetFolderUid).ToDictionary(GetFolderUid);
+        Scan();
+        var found = new List<MetaLabels>();
+        foreach (var folder in _folders.Values)
+        {
+            var listed = _listed.GetValueOrDefault(folder.Logs.Uid);
+            folder.Pod = listed ?? folder.Pod ?? before.GetValueOrDefault(folder.Logs.Uid);
+            if (folder.Pod is null) found.AddRange(ReviewUnknown(folder, isCurrent));
+            else if (listed is null || (!ObjectTargets.HasAddress(listed) && !MayGetAddress(listed, folder)))
+                found.AddRange(targets.OfPod(folder.Pod));
+        }
+
+        _isSettled = _folders.Values.All(folder => folder.Pod is null
+            ? folder.Targets is not null || (isCurrent && !IsNew(folder))
+            : ObjectTargets.HasAddress(folder.Pod) || !MayGetAddress(folder.Pod, folder));
+        return found;
+    }
+
+    /// <summary>The folder of a static pod has the hash of its manifest in place of the UID.</summary>
+    private static string GetFolderUid(Pod pod) =>
+        pod.Metadata.Annotations?.GetValueOrDefault(HashAnnotation) ?? pod.Metadata.Uid;
+
+    /// <summary>Rules may copy the address to a label, so the first lines of a starting pod wait for it.</summary>
+    private bool MayGetAddress(Pod pod, Folder folder) =>
+        pod.Status?.Phase is not ("Succeeded" or "Failed") && IsNew(folder);
+
+    private bool IsNew(Folder folder) => time.GetElapsedTime(folder.FoundAt) < StartDelayMax;
+
+    private long ReadChangeTime() => FileFacts.TryRead(options.Directory, out var facts, out _) ? facts.Changed : 0;
+
+    private void Scan()
+    {
+        Volatile.Write(ref _scannedChange, ReadChangeTime());
+        var paths = PodFolder.TryList(options.Directory)?.ToHashSet();
+        if (paths is null) return;
+        foreach (var (path, folder) in _folders.Where(known => !paths.Contains(known.Key)).ToList())
+        {
+            // It came and went while the API was unreachable.
+            if (folder.Pod is null && folder.Targets is null && folder.Unread.Count > 0) ReportGap(folder);
+            _folders.Remove(path);
+        }
+
+        foreach (var path in paths.Where(path => !_folders.ContainsKey(path)))
+        {
+            if (PodFolder.Parse(path) is not { } logs) continue;
+            // The API is listed after the start, so it knows every living pod whose folder is older.
+            var wait = _hasScanned ? Period : TimeSpan.Zero;
+            _folders[path] = new Folder(logs, time.GetTimestamp(), logs.IsStatic ? StartDelayMax : wait);
+        }
+
+        _hasScanned = true;
+    }
+
+    private List<MetaLabels> ReviewUnknown(Folder folder, bool isCurrent)
+    {
+        if (folder.Targets is not null) return folder.Targets;
+        if (options.ExcludeNamespaces.Contains(folder.Logs.Namespace)) return [];
+        // A file that has a position is finished by its source, with the labels that it had.
+        var unread = folder.Logs.ListUnread(positions);
+        if (unread.Count > 0) folder.Unread = unread;
+        if (folder.Unread.Count == 0 || !isCurrent || time.GetElapsedTime(folder.FoundAt) < folder.Wait) return [];
+
+        var isRead = options.ReadUnknown && unread.Count > 0;
+        if (!isRead) ReportGap(folder);
+        var node = _listed.Values.FirstOrDefault(pod => _folders.Values.Any(own => own.Logs.Uid == GetFolderUid(pod)));
+        folder.Targets = isRead ? folder.Logs.CreateTargets(unread, node?.Spec?.NodeName) : [];
+        return folder.Targets;
+    }
+
+    private void ReportGap(Folder folder) => gaps.Add(
+        $"pod {folder.Logs.Namespace}/{folder.Logs.Name}", folder.Unread.Min(log => log.CreatedAt), time.GetUtcNow());
+
+    /// <param name="Wait">If the API has not listed its pod after this time, the pod is gone.</param>
+    private sealed record Folder(PodFolder Logs, long FoundAt, TimeSpan Wait)
+    {
+        /// <summary>As the API last listed it; null if it never did.</summary>
+        public Pod? Pod { get; set; }
+
+        /// <summary>Of an unknown pod: the logs that were last seen without a position.</summary>
+        public List<UnreadLog> Unread { get; set; } = [];
+
+        /// <summary>Of an unknown pod; null until it is read or reported.</summary>
+        public List<MetaLabels>? Targets { get; set; }
+    }
+}
