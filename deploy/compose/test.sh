@@ -46,6 +46,7 @@ has_rows() { read_rows | grep -o 'row-[0-9]*' | cut -d - -f 2 | sort -n | diff -
 has_own_log_once() {
   weir logs component=weir job=docker msg=listening && [ "$(weir logs msg=listening | wc -l)" = 1 ]
 }
+has_no_follower() { ! docker top "$COMPOSE_PROJECT_NAME-weir-1" | grep 'weir logs'; }
 has_samples() { get 'prometheus:9090/api/v1/query?query=up' | grep '"value"'; }
 
 talker=$COMPOSE_PROJECT_NAME-talker
@@ -83,6 +84,8 @@ say 1 100
 await has_rows 100
 [ "$example" != standalone ] || await has_own_log_once
 if [ "$example" = standalone ]; then # continues with a configuration file, as in docs/compose.md
+  weir logs -f "container=$talker" | true || true # Docker's client dies of the closed pipe
+  await has_no_follower
   weir config export > "$work/config.alloy"
   sed "s|- run$|&\n      - /etc/weir/config.alloy|; s|^    volumes:|&\n      - $work/config.alloy:/etc/weir/config.alloy:ro|" compose.yaml > "$work/own.yaml"
   export COMPOSE_FILE=$PWD/compose.yaml:$work/own.yaml

@@ -1,12 +1,19 @@
+using System.Runtime.InteropServices;
 using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Terminal;
 
 /// <summary>Notices that the reader of standard output has exited, as <c>head</c> does. .NET ignores SIGPIPE and
 /// EPIPE, so a command that follows lines would otherwise run forever.</summary>
-internal static class OutputPipe
+internal static partial class OutputPipe
 {
-    private const int StandardOutput = 1;
+    /// <summary><c>docker exec</c> neither signals a command nor closes its output when the client exits. It only
+    /// closes the input, which the shell function of the Compose guide keeps open until then.</summary>
+    private const string EndsWithInputVariable = "WEIR_EXIT_ON_STDIN_CLOSE";
+
+    private const int StandardInput = 0, StandardOutput = 1;
+
+    private static readonly bool EndsWithInput = Environment.GetEnvironmentVariable(EndsWithInputVariable) == "1";
 
     private static readonly Lazy<CancellationTokenSource> Closed = new(() =>
     {
@@ -15,6 +22,10 @@ internal static class OutputPipe
         return closed;
     });
 
+    /// <summary>Whether the reader can exit unnoticed. A process that was started into a container has no parent
+    /// there.</summary>
+    public static bool MayOutliveReader => !EndsWithInput && Environment.ProcessId != 1 && GetParentId() == 0;
+
     public static CancellationTokenSource CancelWhenClosed(TextWriter output, CancellationToken cancel) =>
         CancellationTokenSource.CreateLinkedTokenSource(
             cancel, output == Console.Out && Console.IsOutputRedirected ? Closed.Value.Token : CancellationToken.None);
@@ -22,8 +33,14 @@ internal static class OutputPipe
     private static unsafe void Watch(CancellationTokenSource closed)
     {
         // With no events requested, poll returns only for an error, a hangup or a signal.
-        var entry = new PollEntry { Descriptor = StandardOutput };
-        while (entry.Got == 0) _ = LibC.Poll(&entry, 1, Timeout.Infinite);
+        var entries = stackalloc PollEntry[]
+        {
+            new() { Descriptor = StandardOutput }, new() { Descriptor = EndsWithInput ? StandardInput : -1 },
+        };
+        while ((entries[0].Got | entries[1].Got) == 0) _ = LibC.Poll(entries, 2, Timeout.Infinite);
         closed.Cancel();
     }
+
+    [LibraryImport("libc", EntryPoint = "getppid")]
+    private static partial int GetParentId();
 }

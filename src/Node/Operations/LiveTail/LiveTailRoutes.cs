@@ -25,6 +25,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
     private static readonly TimeSpan CommentEvery = TimeSpan.FromSeconds(5);
 
     private readonly LabelSets _labelSets = new();
+    private readonly EvictableTails _evictable = new();
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/tail", TailAsync);
 
@@ -55,17 +56,47 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
         try
         {
-            if (await cluster.Tails.TailAsync(
-                query, linesPerSecond, context.Features.Get<TenantScope>()?.Tenants,
-                readsEntries: context.Request.Query["entries"] is ["true" or "1"],
-                (feed, cancel) => SendAsync(context, feed, cancel), context.RequestAborted)) return;
-            await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
-                $"{TailLimits.FeedsMax} tails are open on this node: close one, or use another node");
+            // A reader that is limited to tenants must not end the tails of others.
+            var mayEvict = context.Features.Get<TenantScope>() is null;
+            while (!await TryServeAsync(context, query, linesPerSecond))
+            {
+                if (mayEvict && await _evictable.TryEvictAsync()) continue;
+                await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
+                    $"{TailLimits.FeedsMax} tails are open on this node: close one, or use another node");
+                return;
+            }
         }
         catch (OperationCanceledException)
         {
             // The reader went away.
         }
+    }
+
+    /// <returns>False if too many tails are open.</returns>
+    private async Task<bool> TryServeAsync(HttpContext context, string query, int linesPerSecond)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            return await cluster.Tails.TailAsync(
+                query, linesPerSecond, context.Features.Get<TenantScope>()?.Tenants,
+                readsEntries: context.Request.Query["entries"] is ["true" or "1"], ServeAsync, context.RequestAborted);
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            ended.SetResult(); // the new tail must not wait for a reader that stands still
+            await context.Response.WriteAsync("event: evicted\ndata: {}\n\n", context.RequestAborted);
+            return true;
+        }
+        finally
+        {
+            ended.TrySetResult();
+        }
+
+        Task ServeAsync(TailFeed feed, CancellationToken cancel) =>
+            context.Request.Query["evictable"] is ["true" or "1"]
+                ? _evictable.RunAsync(stop => SendAsync(context, feed, stop), ended.Task, cancel)
+                : SendAsync(context, feed, cancel);
     }
 
     private async Task SendAsync(HttpContext context, TailFeed feed, CancellationToken cancel)

@@ -16,6 +16,7 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     private DateTimeOffset _heardAt;
+    private bool _isEvicted;
 
     public bool ReadsEntries { get; init; }
 
@@ -31,16 +32,19 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
         while (true)
         {
             var reason = await ReadAsync(tail, cancel);
-            Say(client.Screen.Width is null ? reason : $"{reason}; reconnecting");
-            if (client.Screen.Width is null) return;
+            var reconnects = client.Screen.Width is not null && !_isEvicted;
+            Say(reconnects ? $"{reason}; reconnecting" : reason);
+            if (!reconnects) return;
             tail = await ReopenAsync(cancel);
         }
     }
 
     private async Task<Stream> OpenAsync(bool isFirst, CancellationToken cancel)
     {
-        var tail = await client.OpenAsync(
-            $"/api/v1/tail?selector={Uri.EscapeDataString(filter)}{(ReadsEntries ? "&entries=true" : "")}", cancel);
+        var path = $"/api/v1/tail?selector={Uri.EscapeDataString(filter)}";
+        if (ReadsEntries) path += "&entries=true";
+        if (OutputPipe.MayOutliveReader) path += "&evictable=true";
+        var tail = await client.OpenAsync(path, cancel);
         var isReady = false;
         try
         {
@@ -96,6 +100,8 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
             if (text is null) return "the node ended the tail";
             _heardAt = Now;
             if (text.StartsWith("event: ", StringComparison.Ordinal)) name = text["event: ".Length..];
+            _isEvicted = name == "evicted";
+            if (_isEvicted) return "the node has too many open tails, and ended the oldest to make room";
             if (!text.StartsWith("data: ", StringComparison.Ordinal) || name is not ("line" or "lost" or "refused"))
                 continue;
             using var document = JsonDocument.Parse(text.AsMemory("data: ".Length));

@@ -113,6 +113,21 @@ public sealed class LiveTailRoutesTests
         Assert.StartsWith("selector: parse error", text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task At_the_limit_only_an_evictable_tail_makes_room()
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        List<StreamReader> tails = [await OpenAsync(rig, "")];
+        using var abandoned = new StreamReader(await rig.Admin.Client.GetStreamAsync("/api/v1/tail?evictable=true"));
+
+        while (tails.Count < TailLimits.FeedsMax) tails.Add(await OpenAsync(rig, ""));
+
+        await EventAsync(abandoned, "evicted");
+        var (status, _) = await rig.Admin.GetAsync("/api/v1/tail");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+        tails.ForEach(tail => tail.Dispose());
+    }
+
     private static async Task<StreamReader> OpenAsync(ClusterRig rig, string selector)
     {
         var stream = await rig.Admin.Client.GetStreamAsync($"/api/v1/tail?selector={Uri.EscapeDataString(selector)}");
