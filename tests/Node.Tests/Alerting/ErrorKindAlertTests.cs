@@ -132,6 +132,38 @@ public sealed class ErrorKindAlertTests
         Assert.Contains("disk", alert.Annotations["summary"]);
     }
 
+    [Theory]
+    [InlineData("shop-api-6d4cf56db6-x7k2p", "api", true)]
+    [InlineData("shop-api-6d4cf56db6-x7k2p", "shop-api", true)]
+    [InlineData("shop-api-6d4cf56db6-x7k2p", "shop", false)]
+    [InlineData("toolbox", "toolbox", true)]
+    [InlineData("load-q10avcet", "load-.*", true)]
+    public void A_receiver_matches_every_released_name_also_after_a_failover(string pod, string match, bool isTold)
+    {
+        var team = SimulatedFleet.Receiver("ntfy") with
+        {
+            Match = new Dictionary<string, string> { ["service"] = match },
+        };
+        _fleet.Options = _fleet.Options with { Receivers = [team] };
+        _fleet.Edit("groups: []");
+        string[] labels = ["container", "api", "namespace", "shop", "pod", pod];
+        _fleet.Hosts[0].Read(["INFO started"], "", "", 0, labels);
+        _fleet.Run(60);
+        Skip(hours: 1.1);
+
+        _fleet.IsReceiverDown = true;
+        string[] causes = ["bank", "disk", "mail", "queue", "cache", "index", "ledger"];
+        _fleet.Hosts[0].Read([.. causes.Select(cause => $"ERROR {cause} failed")], "", "", 0, labels);
+        _fleet.Run(60);
+        _fleet.FailOver();
+        _fleet.IsReceiverDown = false;
+        _fleet.Run(300);
+
+        // Five are sent one by one, and a summary counts the rest.
+        var alerts = _fleet.Delivered.SelectMany(sent => sent.Message.Alerts);
+        Assert.Equal(isTold ? causes.Length : 0, alerts.Sum(alert => alert.Value));
+    }
+
     [Fact]
     public void Free_text_is_announced_once_also_after_a_failover()
     {

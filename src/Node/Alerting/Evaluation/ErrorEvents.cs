@@ -21,6 +21,9 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     /// <summary>A link searches from this long before the event, because a line can be read late.</summary>
     private const long LookBackMs = TimeSpan.MillisecondsPerDay;
 
+    /// <summary>Of one summary. A workload has a former name for each of its containers.</summary>
+    private const int FormerServicesMax = 32;
+
     private readonly KindState _state = memory.Snapshot.Kinds;
 
     private long Now => round.Now + _state.ClockOffsetMs;
@@ -41,8 +44,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     {
         var details = kind.Key.Details;
         var service = details?.RenamedService.Length > 0 ? details.RenamedService : kind.Key.Service;
-        if (IsSilenced(rule, kind, service)) return;
-        if (service != kind.Key.Service && IsSilenced(rule, kind, kind.Key.Service)) return;
+        var formerNames = new[] { kind.Key.Service, details?.FormerWorkload ?? "" }.Except([service, ""]).ToList();
+        if (formerNames.Prepend(service).Any(name => IsSilenced(rule, kind, name))) return;
 
         var key = $"{id}\n{kind.Tenant}\n{service}";
         if (!_state.Budgets.TryGetValue(key, out var budget))
@@ -57,6 +60,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         {
             if (budget.Withheld++ == 0) budget.FirstWithheldAt = Now;
             budget.LastWithheldAt = Now;
+            if (budget.FormerServices.Count < FormerServicesMax)
+                budget.FormerServices.Add(formerNames.Except(budget.FormerServices).ToList());
             return;
         }
 
@@ -70,6 +75,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         alert.Node = kind.Node;
         alert.ActiveAt = kind.ReadAt;
         alert.Value = 1;
+        alert.FormerServices.Add(formerNames);
         Queue(alert);
     }
 
@@ -86,6 +92,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
             {
                 if (rule is not null) Summarize(rule, budget);
                 budget.Withheld = 0;
+                budget.FormerServices.Clear();
                 budget.SummaryAt = Now;
                 memory.NoteChange(Urgency.Now);
             }
@@ -143,6 +150,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         alert.Annotations["details"] = $"weir errors{(IsPlain(budget.Service) ? $" {alert.Filter}" : "")}{tenant}";
         alert.ActiveAt = budget.FirstWithheldAt - _state.ClockOffsetMs;
         alert.Value = budget.Withheld;
+        alert.FormerServices.Add(budget.FormerServices);
         if (!memory.IsSilenced(alert, round.Now)) Queue(alert);
     }
 

@@ -157,6 +157,7 @@ internal sealed class NewErrors(AlertMemory memory)
         var details = new KindDetails(identity)
         {
             FormerKind = kind.Key.Details.FormerKind, RenamedService = kind.Key.Details.RenamedService,
+            FormerWorkload = kind.Key.Details.FormerWorkload,
         };
         return kind with { Key = kind.Key with { Details = details } };
     }

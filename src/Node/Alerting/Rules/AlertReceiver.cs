@@ -62,7 +62,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
         && (!HostCheckKind.IsFinding(alert) || (HostCheckKind.IsOfWorkload(alert) ? TakesWorkloads : TakesFindings))
         && !alert.IsUnrequested
-        && _match.All(label => label.Value?.IsMatch(alert.Labels.GetValueOrDefault(label.Key, "")) == true);
+        && _match.All(label => label.Value is { } pattern && Matches(alert, label.Key, pattern));
 
     /// <summary>Whether it accepts at least some alerts of a rule.</summary>
     public bool MayAccept(AlertRule rule)
@@ -75,6 +75,10 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
             ? tenants.Count == 0 || tenants.Any(tenant => label.Value?.IsMatch(tenant) == true)
             : RuleLabels.Predict(rule, label.Key) is not { } value || label.Value?.IsMatch(value) == true);
     }
+
+    private static bool Matches(AlertRecord alert, string label, GoRegex pattern) =>
+        pattern.IsMatch(alert.Labels.GetValueOrDefault(label, ""))
+        || (label == RuleLabels.Service && alert.FormerServices.Any(name => pattern.IsMatch(name)));
 
     private static AlertReceiver? CreateWithBody(AlertReceiverOptions options, Uri url, List<Fault> faults)
     {

@@ -195,8 +195,12 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             var sighting = Describe(open, counter, former != 0 || hasDetails ? former : identity.Base, entry.ReadAtMs);
             var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
             var renamed = plan.GetRenamedService(entry.Metadata);
-            var details = hasDetails
-                ? new KindDetails(identity) { FormerKind = formerKind, RenamedService = renamed } : null;
+            var pod = ServiceName.FindFormerWorkload(plan.Stream, entry.Metadata) ?? "";
+            var details = !hasDetails ? null : new KindDetails(identity)
+            {
+                FormerKind = formerKind, RenamedService = renamed,
+                FormerWorkload = FaultText.Cut(pod, CountLimits.LabelLengthMax),
+            };
             Found.Add(sighting with
             {
                 Key = sighting.Key with { Details = details },

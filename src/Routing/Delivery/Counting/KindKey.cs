@@ -42,6 +42,9 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// </summary>
     public string RenamedService { get; init; } = "";
 
+    /// <summary>The name that only 0.9.0 gave to the service of a pod; otherwise "".</summary>
+    public string FormerWorkload { get; init; } = "";
+
     /// <param name="fields">With the fingerprint. Those of a later release are ignored.</param>
     public static KindDetails? Parse(string[] fields) =>
         fields.Length >= 5 && Wording.TryParseHash(fields[1], out var hash)
@@ -51,13 +54,14 @@ internal sealed class KindDetails(ErrorIdentity identity)
             {
                 FormerKind = Wording.TryParseHash(fields.ElementAtOrDefault(5), out var former) ? former : 0,
                 RenamedService = Uri.UnescapeDataString(fields.ElementAtOrDefault(7) ?? ""),
+                FormerWorkload = Uri.UnescapeDataString(fields.ElementAtOrDefault(8) ?? ""),
             }
             : null;
 
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $",{identity.Base:x16},{identity.Family:x16},{identity.Wording.Format()},{(identity.HasTrace ? Trace : "")}"
         + $",{FormerKind:x16},{identity.Wording.FormatMarks()}")
-        + (RenamedService.Length > 0 ? $",{Uri.EscapeDataString(RenamedService)}" : "");
+        + $",{Uri.EscapeDataString(RenamedService)},{Uri.EscapeDataString(FormerWorkload)}".TrimEnd(',');
 }
 
 /// <summary>A kind of error, or a service, that a node has to report.</summary>

@@ -34,7 +34,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
             || (isService && condition.AcceptsText(ServiceName.Of(stream)))
             || (name == Service && ServiceName.FindUnit(stream) is { } unit && condition.AcceptsText(unit.Value))
             || (name == Service && ServiceName.FindSwarmService(stream) is { } swarm && condition.AcceptsText(swarm))
-            || (name == Service && ServiceName.FindWorkload(stream) is { } workload && condition.AcceptsText(workload));
+            || (name == Service && ServiceName.FindWorkload(stream) is { } workload && condition.AcceptsText(workload))
+            || (name == Service && ServiceName.FindFormerWorkload(stream) is { } pod && condition.AcceptsText(pod));
         if (!isAccepted && name == Service && ServiceName.MayMixWorkloads(stream)) return null;
         // The label service_name can satisfy service.name, but does not hide a field of that name.
         return isAccepted || (_label == name && (hasLabel || isService)) ? isAccepted != isNegated : null;
@@ -49,7 +50,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         if (name == Service)
         {
             var pod = PodLabels.GetPod(metadata);
-            return !pod.IsEmpty && condition.Accepts(PodNames.GetWorkload(pod));
+            return !pod.IsEmpty
+                && (condition.Accepts(PodNames.GetWorkload(pod, out var former)) || condition.Accepts(former));
         }
 
         for (var pairs = new MetadataReader(metadata); pairs.Read();)

@@ -22,6 +22,16 @@ internal static partial class PodNames
 
     private const string Ordinal = "-[0-9]{1,4}";
 
+    /// <summary>Schedulers such as Airflow and GitLab Runner name their pods themselves.</summary>
+    private const string TaskId = "-[a-z0-9]{8}";
+
+    private const string AnyTaskId = "-????????";
+
+    /// <summary>One random id in 14 has no digit, so only a list tells the usual names of this length from ids.
+    /// </summary>
+    private const string Words = "consumer|database|debugger|exporter|frontend|importer|keycloak|launcher|listener"
+        + "|migrator|netshoot|operator|postgres|producer|rabbitmq|receiver|registry";
+
     /// <summary>Kubernetes cuts a prefix to this length, even within the hash, and adds five letters.</summary>
     private const int PrefixLengthMax = 58;
 
@@ -30,21 +40,34 @@ internal static partial class PodNames
     private const int NameLengthMax = 253;
 
     /// <returns>The pod's own name if no controller seems to have named it.</returns>
-    public static string GetWorkload(string pod) => pod[..MeasureWorkload(pod)];
+    public static string GetWorkload(string pod) => FindTask(pod) ?? GetFormerWorkload(pod);
+
+    /// <summary>The same by the rules of 0.9.0, which knew no tasks.</summary>
+    public static string GetFormerWorkload(string pod) => pod[..MeasureWorkload(pod)];
+
+    /// <returns>The name without its id, if a scheduler seems to have named the pod; otherwise null.</returns>
+    public static string? FindTask(string pod) => FindTaskId(pod) is { } start ? pod[..start] : null;
 
     /// <summary>Allocates nothing.</summary>
-    public static ReadOnlySpan<byte> GetWorkload(ReadOnlySpan<byte> pod)
+    /// <param name="former">As from <see cref="GetFormerWorkload"/>.</param>
+    public static ReadOnlySpan<byte> GetWorkload(ReadOnlySpan<byte> pod, out ReadOnlySpan<byte> former)
     {
+        former = pod;
         if (pod.Length > NameLengthMax) return pod;
         Span<char> name = stackalloc char[pod.Length];
         Encoding.Latin1.GetChars(pod, name);
-        return pod[..MeasureWorkload(name)];
+        former = pod[..MeasureWorkload(name)];
+        return FindTaskId(name) is { } start ? pod[..start] : former;
     }
 
-    public static string GetGroup(string pod) => FindGenerated(pod) is { } start ? pod[..start] + AnySuffix : pod;
+    public static string GetGroup(string pod)
+    {
+        if (FindTask(pod) is { } task) return task + AnyTaskId;
+        return FindGenerated(pod) is { } start ? pod[..start] + AnySuffix : pod;
+    }
 
     public static string GetWorkloadOfGroup(string group) =>
-        IsGenerated(group) ? group[..^AnySuffix.Length] : GetWorkload(group);
+        IsGenerated(group) || IsOfTask(group) ? group[..group.LastIndexOf('-')] : GetWorkload(group);
 
     /// <returns>A search filter for the lines of the workload's pods, whether <c>pod</c> is a label or metadata.
     /// </returns>
@@ -64,11 +87,15 @@ internal static partial class PodNames
         string CreateAlternative(string group)
         {
             if (IsGenerated(group)) return CreateGeneratedPattern(GetWorkloadOfGroup(group));
+            // A node of 0.9.0 reports each pod of a task as a group.
+            if (IsOfTask(group) || FindTask(group) is not null) return Regex.Escape(GetWorkloadOfGroup(group)) + TaskId;
             return group != workload && GetWorkload(group) == workload ? name + Ordinal : Regex.Escape(group);
         }
     }
 
     private static bool IsGenerated(string group) => group.EndsWith(AnySuffix, StringComparison.Ordinal);
+
+    private static bool IsOfTask(string group) => group.EndsWith(AnyTaskId, StringComparison.Ordinal);
 
     private static string CreateGeneratedPattern(string workload)
     {
@@ -84,6 +111,12 @@ internal static partial class PodNames
     private static int? FindGenerated(ReadOnlySpan<char> pod) => FindSuffix(GeneratedSuffix(), pod)
         ?? (pod.Length == PrefixLengthMax + RandomLength ? FindSuffix(CutSuffix(), pod) : null);
 
+    private static int? FindTaskId(ReadOnlySpan<char> pod) =>
+        FindGenerated(pod) is null || IsCutInTaskId(pod) ? FindSuffix(TaskSuffix(), pod) : null;
+
+    /// <summary>Airflow also cuts long names to 63 characters, but keeps the dash before the id.</summary>
+    private static bool IsCutInTaskId(ReadOnlySpan<char> pod) => FindGenerated(pod) == PrefixLengthMax;
+
     private static int? FindSuffix(Regex suffix, ReadOnlySpan<char> pod)
     {
         var matches = suffix.EnumerateMatches(pod);
@@ -95,6 +128,9 @@ internal static partial class PodNames
 
     [GeneratedRegex("(?:-[0-9bcdf]{1,10})?" + Random + "$")]
     private static partial Regex CutSuffix();
+
+    [GeneratedRegex(TaskId + "(?<!" + Words + ")$")]
+    private static partial Regex TaskSuffix();
 
     [GeneratedRegex(Ordinal + "$")]
     private static partial Regex OrdinalSuffix();

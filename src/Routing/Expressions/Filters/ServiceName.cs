@@ -58,16 +58,25 @@ internal static partial class ServiceName
 
     /// <summary>Many workloads call their container <c>app</c>, and a sidecar is no service of its own.</summary>
     /// <param name="metadata">Of a line, which can have the pod.</param>
-    /// <returns>Null unless the pod is known, and only its container names the stream.</returns>
+    /// <returns>Null unless only its container names the stream, and the pod's name shows a workload. Any other name
+    /// may be new for each run.</returns>
     public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
         if (!IsNamedAfterPodContainer(stream)) return null;
         var pod = PodLabels.GetPod(stream, metadata);
-        if (pod.Length == 0) return null;
-        // The kubelet appends the name of its node to that of a static pod.
-        var ofNode = $"-{StreamOrigin.GetHost(stream)}";
-        var isStatic = pod.Length > ofNode.Length && pod.EndsWith(ofNode, StringComparison.Ordinal);
-        return isStatic ? pod[..^ofNode.Length] : PodNames.GetWorkload(pod);
+        var workload = FindStaticPod(stream, pod) ?? PodNames.GetWorkload(pod);
+        return workload.Length < pod.Length ? workload : null;
+    }
+
+    /// <summary>0.9.0 named the service after the whole pod if Kubernetes had not generated its name. Filters, ids of
+    /// errors, silences and receivers can have that name.</summary>
+    /// <returns>Null if the name has not changed since.</returns>
+    public static string? FindFormerWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
+    {
+        if (!IsNamedAfterPodContainer(stream)) return null;
+        var pod = PodLabels.GetPod(stream, metadata);
+        var former = FindStaticPod(stream, pod) ?? PodNames.GetFormerWorkload(pod);
+        return former.Length == 0 || former == FindWorkload(stream, metadata) ? null : former;
     }
 
     /// <summary>Whether <see cref="FindWorkload"/> depends on the metadata of each line.</summary>
@@ -83,6 +92,14 @@ internal static partial class ServiceName
 
     public static LabelSet AddTo(LabelSet stream, LabelSets labelSets) =>
         stream.TryGet(Name, out _) ? stream : labelSets.With(stream, Name, Of(stream));
+
+    /// <summary>The kubelet appends the name of its node to that of a static pod.</summary>
+    private static string? FindStaticPod(LabelSet stream, string pod)
+    {
+        var ofNode = $"-{StreamOrigin.GetHost(stream)}";
+        var isStatic = pod.Length > ofNode.Length && pod.EndsWith(ofNode, StringComparison.Ordinal);
+        return isStatic ? pod[..^ofNode.Length] : null;
+    }
 
     private static bool IsNamedAfterPodContainer(LabelSet stream)
     {

@@ -62,6 +62,32 @@ public sealed class PodNamesTests
         Assert.False(Selects("service=other", labels));
     }
 
+    [Theory]
+    [InlineData("load-orders-q10avcet", "load-orders")]
+    [InlineData("load-orders-qoeavcet", "load-orders")]
+    [InlineData("runner-t1ab2cde-project-7-concurrent-0-0k3xuw9a", "runner-t1ab2cde-project-7-concurrent-0")]
+    [InlineData("warehouse-nightly-load-orders-from-the-european-region-a1bcdfg2",
+        "warehouse-nightly-load-orders-from-the-european-region")]
+    [InlineData("build-x7k2p-clone-pod", "base")]
+    [InlineData("shop-frontend", "base")]
+    [InlineData("toolbox", "base")]
+    public void Pods_without_a_controller_share_a_service_and_keep_their_released_name(string pod, string service)
+    {
+        var labels = $"namespace=shop pod={pod} container=base";
+        var pattern = PodNames.CreatePattern(service, [PodNames.GetGroup(pod)]);
+
+        Assert.Equal(service, ServiceName.OfErrors(Parse(labels)));
+        Assert.True(Selects($"service={service} service=base service={PodNames.GetFormerWorkload(pod)}", labels));
+        Assert.True(Selects($"pod=~{LogFilter.Quote(pattern)}", labels));
+    }
+
+    [Fact]
+    public void The_runs_of_a_task_are_one_group_apart_from_a_deployment_of_that_name()
+    {
+        Assert.Equal(PodNames.GetGroup("load-q10avcet"), PodNames.GetGroup("load-0k3xuw9a"));
+        Assert.NotEqual(PodNames.GetGroup("load-q10avcet"), PodNames.GetGroup("load-6d4cf56db6-x7k2p"));
+    }
+
     private static bool Selects(string filter, string labels) => LogFilter.Parse(filter).MatchesLabels(Parse(labels));
 
     private static LabelSet Parse(string labels) => new LabelSets().Of(
