@@ -37,6 +37,9 @@ internal sealed class CheckScope
             instances.Count > 0 ? instances.Select(instance => instance.Platform) : Enum.GetValues<PlatformKind>());
     }
 
+    /// <summary>Whether the check may cover workloads, and no watcher has answered.</summary>
+    public bool LacksWatcher => !_hasWatcher && _platforms.Contains(PlatformKind.Kubernetes);
+
     /// <summary>Whether the node is away, and may run a selected service.</summary>
     public bool Lacks(Member node)
     {

@@ -9,6 +9,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Expressions.Filters;
@@ -58,6 +59,9 @@ internal sealed class FleetServices(
         var remedy = cluster.Members.Inventory is null ? "" : ": start it, or retire it with `weir cluster forget`";
         foreach (var absence in _roster.Nodes.Where(scope.Lacks).Select(node => node.Absence!))
             yield return absence.Describe() + (absence.IsUnexpected ? "" : $", and may run these services{remedy}");
+        var watchers = _roster.LostWatchers.Where(watcher => WatcherProblems.IsExpected(watcher, time.GetUtcNow()));
+        foreach (var watcher in scope.LacksWatcher ? watchers : [])
+            yield return $"node {watcher.Name}, which watched the Kubernetes workloads, is gone{remedy}";
         foreach (var node in _answers)
         {
             foreach (var kind in scope.ListUnchecked(node.Report))

@@ -19,7 +19,8 @@ internal static class ProblemAlerts
     {
         var options = round.Settings.Options;
         var least = options.Problems == AlertedProblems.Error ? ProblemLevel.Error : ProblemLevel.Warning;
-        var byCode = problems.Where(problem => problem.Level >= least)
+        var firesAt = DateTimeOffset.FromUnixTimeMilliseconds(round.Now) + options.ProblemsFor;
+        var byCode = problems.Where(problem => problem.Level >= least && problem.QuietUntil <= firesAt)
             .ToLookup(problem => problem.Code.Length > 0 ? problem.Code : ComponentFaults.Unclassified.Code);
         var codes = byCode.Select(same => same.Key).OrderBy(code => FaultCatalogue.Find(code) is null).Take(CodesMax)
             .Union(memory.Snapshot.Active.Values

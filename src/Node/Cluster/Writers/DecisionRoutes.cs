@@ -115,7 +115,8 @@ internal sealed class DecisionRoutes(
     {
         var named = FindHosts(wanted);
         var (alive, retired) = (HostInventory.GetName(HostStatus.Alive), HostInventory.GetName(HostStatus.Retired));
-        var gone = named.FindAll(one => one.Status != alive && one.Status != retired);
+        var gone = named.FindAll(host =>
+            host.Status != alive && (host.Status != retired || inventory.Watchers.Contains(host.Id)));
         if (gone.Count == 0 && (isRunningWriter || named.Exists(one => one.Status == alive)))
         {
             await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,

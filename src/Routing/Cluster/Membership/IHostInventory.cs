@@ -48,6 +48,10 @@ internal sealed record InventoryHost(
 /// <summary>The ledger totals that a host reported before it stopped, went missing or was revoked.</summary>
 internal sealed record DepartedLedger(InventoryHost Host, LedgerSummary Summary);
 
+/// <summary>A host that is gone, and was the last to watch the workloads of a Kubernetes cluster.</summary>
+/// <param name="HasDied">It did not say goodbye.</param>
+internal sealed record LostWatcher(string Id, string Name, DateTimeOffset LastSeen, bool HasDied);
+
 /// <summary>The durable list of hosts, which outlasts what <see cref="Members"/> has in memory.</summary>
 internal interface IHostInventory
 {
@@ -56,6 +60,8 @@ internal interface IHostInventory
 
     /// <summary>The hosts and writers that have reported at some time, and are not retired.</summary>
     IEnumerable<InventoryHost> ListNodes();
+
+    IEnumerable<LostWatcher> ListLostWatchers() => [];
 
     bool IsRetired(string id);
 

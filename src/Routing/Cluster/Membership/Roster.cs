@@ -71,6 +71,8 @@ internal sealed class Roster
     public bool IsSettling =>
         Gaps.Count > 0 || _recorded.Values.Any(node => node.Status == HostStatus.Unknown && !node.IsProblem);
 
+    public IEnumerable<LostWatcher> LostWatchers => _inventory?.ListLostWatchers() ?? [];
+
     private Func<string, bool> CanAsk { get; init; } = _ => true;
 
     private IReadOnlyCollection<string> Tenants { get; init; } = [];

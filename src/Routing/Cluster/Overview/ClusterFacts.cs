@@ -40,6 +40,7 @@ internal sealed class ClusterFacts
         : this(roster.Heard, pauses, now)
     {
         AbsentHosts = roster.Problems;
+        LostWatchers = [.. roster.LostWatchers];
         IsSettling = roster.IsSettling;
         FindWriterAddress = roster.FindWriterAddress;
     }
@@ -72,6 +73,8 @@ internal sealed class ClusterFacts
 
     /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
     public IReadOnlyList<InventoryHost> AbsentHosts { get; } = [];
+
+    public IReadOnlyList<LostWatcher> LostWatchers { get; } = [];
 
     /// <inheritdoc cref="Roster.IsSettling"/>
     public bool IsSettling { get; }

@@ -37,7 +37,7 @@ public sealed record ClusterOverview(
     [
         new LedgerProblems(), new LossProblems(), new SpoolProblems(), new LaneProblems(), new ShardProblems(),
         new FormerWriterProblems(), new NodeProblems(), new HostProblems(), new ComponentProblems(),
-        new ClockProblems(), new LookupProblems(), new DeadLetterProblems(),
+        new ClockProblems(), new LookupProblems(), new DeadLetterProblems(), new WatcherProblems(),
     ];
 
     /// <param name="self">Id of the node that answers.</param>

@@ -47,6 +47,9 @@ public sealed record Problem(
     /// <summary>The cause names the largest storm of its lane, which therefore needs no note.</summary>
     internal bool NamesStorm { get; init; }
 
+    /// <summary>It sends no notification before this time.</summary>
+    internal DateTimeOffset QuietUntil { get; init; }
+
     internal static Problem Create(Fault fault, string node, string subject, string link, DateTimeOffset? since) =>
         new Problem((ProblemLevel)fault.Level, node, subject, link, fault.Cause, Remedy: "", since)
         {

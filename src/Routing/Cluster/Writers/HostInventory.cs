@@ -40,6 +40,7 @@ internal sealed class HostInventory : IHostInventory
     {
         (_decisions, _ledgers, _time) = (decisions, new StoredLedgers(decisions), time);
         Rejected = new RejectedHosts(decisions, time);
+        Watchers = new ClusterWatchers(decisions);
         decisions.Expired += record => _current.TryRemove(record.Enrolled.Id, out _);
         decisions.Changed += decision =>
         {
@@ -54,6 +55,8 @@ internal sealed class HostInventory : IHostInventory
     }
 
     public RejectedHosts Rejected { get; }
+
+    public ClusterWatchers Watchers { get; }
 
     /// <summary>Gives the address of another process with this writer's id; null if there is none.</summary>
     public Func<string?> FindCopy { get; init; } = () => null;
@@ -90,6 +93,8 @@ internal sealed class HostInventory : IHostInventory
     }
 
     public IEnumerable<InventoryHost> ListNodes() => Current.Concat(_writers.Keys.Select(DescribeWriter));
+
+    public IEnumerable<LostWatcher> ListLostWatchers() => Watchers.ListLost(Describe);
 
     public bool IsUnreachable(string writer)
     {
@@ -193,6 +198,7 @@ internal sealed class HostInventory : IHostInventory
             };
             record.Services = member.IsLive ? null : ServiceDigests.Find(member);
             record.ServicesSeenMs = record.Services is null ? 0 : record.LastSeenMs;
+            record.Watch = ClusterWatchers.Update(before.Watch, member);
             record.ClearHasStore();
             if (member.State.HasHasStore) record.HasStore = member.State.HasStore;
             record.GrantedTenants.Clear();
@@ -223,7 +229,14 @@ internal sealed class HostInventory : IHostInventory
         {
             await Task.Delay(BacklogReports.StoreEvery, _time, cancel);
             RecordBacklogs();
+            RecordWatchers();
         }
+    }
+
+    public void RecordWatchers()
+    {
+        var running = (_members?.All ?? []).Where(member => member.IsLive).ToList();
+        lock (_gate) Watchers.Record(running);
     }
 
     /// <summary>Updates the records of the running hosts whose overdue data has appeared, changed or cleared.</summary>
@@ -248,7 +261,7 @@ internal sealed class HostInventory : IHostInventory
         lock (_gate)
         {
             return _decisions.Find($"host/{id}") is { Enrolled: { } before } decision
-                ? Decide(new HostRecord(before) { Status = HostStatus.Retired }, decision) : null;
+                ? Decide(new HostRecord(before) { Status = HostStatus.Retired, Watch = null }, decision) : null;
         }
     }
 

@@ -95,6 +95,17 @@ internal static class KubernetesFaults
         Effect = HealthEffect.None,
     };
 
+    public static readonly FaultKind WatcherMissing = new("kubernetes.watcher_missing", FaultLevel.Warning)
+    {
+        Meaning = "The host that watched the workloads of a cluster went silent a minute ago, or stopped 15 minutes "
+            + "ago, and has no successor. No new trouble of those workloads is reported.",
+        Cause = "Kubernetes workloads are not checked: their watcher "
+            + "[[{has_died:if}went silent]][[{has_died:unless}has stopped]], and no other has taken over",
+        Remedy = "start the watcher again (Helm: find its pod with "
+            + "`kubectl get pods -A -o wide -l app.kubernetes.io/component=events`); "
+            + "if the cluster no longer needs watching, run `weir cluster forget {id}`",
+    };
+
     public static readonly FaultKind TooManyObjects = new("kubernetes.too_many_objects", FaultLevel.Warning)
     {
         Meaning = "The cluster is too large for the workload watcher, which has stopped and tries again every hour. "
