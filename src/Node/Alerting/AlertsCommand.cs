@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.HostChecks.Model;
@@ -104,7 +105,9 @@ internal static class AlertsCommand
         client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: {unsilence.Line}");
         if (made.Matchers.ContainsKey("error_kind")) return ExitCodes.Done; // it folds a known error, without an alert
         var matchable = answer.Alerts.Concat(answer.History.Where(alert => alert.State == "event"));
-        if (!matchable.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
+        var hasMatch = matchable.Any(alert => made.Matchers.All(matcher =>
+            AlertMemory.GetMatched(matcher.Key, alert.Labels, alert.Annotations) == matcher.Value));
+        if (!hasMatch)
             client.Errors.WriteLine($"weir: the silence matches no current alert; {command} lists them");
         return ExitCodes.Done;
     }

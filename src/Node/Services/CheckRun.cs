@@ -96,6 +96,7 @@ internal static class CheckRun
         if (objection.IsOn(PlatformKind.Kubernetes)) return DescribeWorkload(objection);
         var container = objection.Container;
         var age = container.ExitAgeSeconds is { } seconds ? $" {Readable.Duration(Math.Max(1, seconds))} ago" : "";
+        var cause = string.IsNullOrEmpty(container.Cause) ? "" : $": {container.Cause}";
         var text = container.Judge().Condition switch
         {
             ServiceCondition.Crashed when container.ExitReason == "out_of_memory" => $"ran out of memory{age}",
@@ -103,17 +104,20 @@ internal static class CheckRun
             ServiceCondition.Crashed => $"crashed{age} with exit code {container.ExitCode}",
             ServiceCondition.FailedToStart => $"failed to start: {container.StartError}",
             ServiceCondition.NotBack => "has not come back after a restart of the host or the engine",
+            ServiceCondition.Ended when objection.IsUnit => "has ended by itself, and systemd does not restart it",
             ServiceCondition.Ended => $"ended by itself{age} with exit code 0, although it is a server",
             ServiceCondition.Removed => $"was removed without a planned stop or a success. {container.Remedy}",
             ServiceCondition.Created => "is created, and has not started",
-            ServiceCondition.Starting => "is still starting",
+            ServiceCondition.Starting => $"is still starting{cause}",
+            ServiceCondition.Unknown when objection.IsUnit && cause.Length > 0 => $"may not be working{cause}",
             ServiceCondition.Unknown when objection.IsUnit => "is being stopped or restarted",
+            ServiceCondition.Unknown when container.ExitCode.Length == 0 => $"has the state {container.State}",
             ServiceCondition.Unknown =>
                 $"has exited with code {container.ExitCode}, and Weir has not seen why: start it, or remove it",
             ServiceCondition.Failed => $"has failed: {container.Cause}",
             _ when string.IsNullOrEmpty(container.Condition) =>
                 "cannot be checked, because that node runs a release before 0.8.0",
-            _ => $"is {container.Condition}",
+            _ => $"is {container.Condition}{cause}",
         };
         return $"{objection.Service.GetId()}: {container.Name} on {container.Host} {text}";
     }

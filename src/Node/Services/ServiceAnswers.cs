@@ -61,6 +61,9 @@ internal sealed record ServiceRow(string Name)
     /// <summary>One of <see cref="TroubleWords"/>, or "".</summary>
     public string Trouble { get; init; } = "";
 
+    /// <summary>All its trouble began before Weir watched the platform, and raises no alert.</summary>
+    public bool IsTroubleInherited { get; init; }
+
     public int HostCount { get; init; }
 
     public IReadOnlyList<string> Hosts { get; init; } = [];

@@ -186,6 +186,7 @@ internal static class ServiceRows
         var containers = all.TrueForAll(known => known.IsOneOff) ? all : all.FindAll(known => !known.IsOneOff);
         var findings = shares.SelectMany(share => share.Findings).OrderBy(GetTrouble);
         var troubles = findings.Select(GetTrouble).Concat(containers.Select(ServiceJudge.GetTrouble));
+        var troubled = containers.FindAll(known => ServiceJudge.GetTrouble(known) != ServiceTrouble.None);
         var rate = Sum(parts.Where(part => part.HasLinesPerMinute).Select(part => part.LinesPerMinute));
         var labels = parts.SelectMany(part => part.ContainerLabels);
         return AddErrors(shares, new ServiceRow(name)
@@ -193,6 +194,7 @@ internal static class ServiceRows
             State = containers.Select(container => container.State).MinBy(state => Rank(States, state))
                 ?? rate switch { null => "unknown", > 0 => "logging", _ => "quiet" },
             Trouble = TroubleWords.Format(troubles.Append(ServiceTrouble.None).Min()),
+            IsTroubleInherited = !findings.Any() && troubled.Count > 0 && troubled.All(known => known.IsInherited),
             HostCount = hosts.Count,
             Hosts = [.. hosts.Take(ServiceLimits.NamesMax)],
             ContainerCount = containers.Count,

@@ -67,6 +67,47 @@ public sealed class UnitAlertTests
         "HostCheckOptions { DiskPercent = 90, InodePercent = 90, ContainerCrashes = 3, ProbeFor = 00:01:00, "
         + "CertificateDays = 14 }", new HostCheckOptions().Digest);
 
+    [Fact]
+    public void A_crash_loop_replaces_a_failure_without_a_resolution()
+    {
+        var state = new AlertState(new AlertSnapshot(), "w", _time);
+        Start(state, "units", "");
+        var receiver = state.Settings.Receivers[0];
+        var sent = new List<AlertRecord>();
+
+        foreach (var check in new[] { HostCheck.UnitFailed, HostCheck.UnitCrashes, HostCheck.UnitCrashes })
+        {
+            Judge(state, hasFailed: true, reading => reading.Check = check);
+            while (state.FindDue(receiver) is { } message)
+            {
+                sent.AddRange(message.Alerts);
+                state.NoteAnswer(receiver, message);
+            }
+
+            _time.Advance(TimeSpan.FromMinutes(10));
+        }
+
+        Assert.Equal(["UnitFailed", "UnitCrashing"], sent.Select(alert => alert.Name));
+        Assert.Single(state.List().Active);
+    }
+
+    [Fact]
+    public void The_silence_that_is_offered_after_a_reboot_does_not_cover_the_next_failure()
+    {
+        var state = new AlertState(new AlertSnapshot(), "w", _time);
+        Start(state, "units", "");
+        Judge(state, hasFailed: true, reading => reading.Detail = "earlier-boot");
+        var silence = new SilenceRecord { EndsAt = long.MaxValue, KeptUntil = long.MaxValue };
+        var words = Assert.Single(state.List().Active).Commands.Single().Split(' ').Select(word => word.Split('='));
+        silence.Matchers.Add(words.Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => pair[1]));
+
+        state.TryAddSilence("id", silence);
+        Assert.False(IsDue(state));
+
+        Judge(state, hasFailed: true);
+        Assert.True(IsDue(state));
+    }
+
     private static bool IsDue(AlertState state) => state.FindDue(state.Settings.Receivers[0]) is not null;
 
     private static void Start(AlertState state, string topics, string block)
@@ -81,10 +122,11 @@ public sealed class UnitAlertTests
         state.StartTerm();
     }
 
-    private static void Judge(AlertState state, bool hasFailed)
+    private static void Judge(AlertState state, bool hasFailed, Action<HostReading>? change = null)
     {
         var report = new HostReport();
         var failure = new HostReading { Check = HostCheck.UnitFailed, Subject = "nginx.service", Value = 1 };
+        change?.Invoke(failure);
         if (hasFailed) report.Readings.Add(failure);
         var input = new RoundInput([], [], () => new(heard: [], inventory: null, now: default));
         state.Evaluate(new LogDestinations(new Dictionary<string, string>()), input);

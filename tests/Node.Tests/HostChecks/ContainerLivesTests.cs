@@ -110,6 +110,7 @@ public sealed class ContainerLivesTests
     [Theory]
     [InlineData("start 9 stop start b:start cut start stop destroy start", "")]
     [InlineData("off start stop b:start=2 on", "")]
+    [InlineData("start 9 stop hook:start=9 hook:die=0 hook:destroy start", "")]
     [InlineData("start 9 b:create=2 b:break b:start 20", "")]
     [InlineData("start 9 b:start=2 stop start stop destroy start=2", "db:1>db:2")]
     [InlineData("start 9 stop destroy start=1.b", "db:1>db:1")]
@@ -130,7 +131,7 @@ public sealed class ContainerLivesTests
     public void Only_crashes_that_began_after_a_deploy_name_it(string steps, long? seconds) =>
         Assert.All(Play(steps), life =>
         {
-            var reading = ServiceJudge.CreateReading(life.FindOutage()!, life.Now, isConnected: true)!;
+            var reading = ServiceJudge.CreateReading(life.FindOutage()!, life.Now, isConnected: true);
 
             new ServiceHistory(life.Record).AddTo(reading);
 

@@ -13,7 +13,7 @@ namespace Weir.Node.Tests.HostChecks;
 /// <summary>An engine that behaves as Docker 26 does, and a Weir that keeps its record, without I/O.</summary>
 /// <remarks>The containers <c>a</c> and <c>b</c> belong to the service under test. <c>web</c>, <c>x</c> and <c>y</c>
 /// are other services of its project, and only <c>web</c> has a restart policy. <c>next</c> awaits the success of
-/// the service.</remarks>
+/// the service, and <c>hook</c> is its <c>pre_start</c> hook.</remarks>
 internal sealed class SimulatedLife
 {
     private readonly List<Container> _containers = [];
@@ -122,6 +122,13 @@ internal sealed class SimulatedLife
             case "start":
                 Start(container);
                 break;
+            case "state": // without an event
+                container.State = value!;
+                break;
+            case "health":
+                container.Health = value;
+                if (value != "starting") Send(container, $"health_status: {value}");
+                break;
             case "break":
                 container.IsBroken = true;
                 break;
@@ -151,8 +158,10 @@ internal sealed class SimulatedLife
         var labels = isTested ? _labels : $"com.docker.compose.project=shop com.docker.compose.service={name}";
         if (name == "next") labels += " com.docker.compose.depends_on=db:service_completed_successfully:false";
         var parts = $"{version}.".Split('.');
+        labels += $" com.docker.compose.config-hash={parts[1]}";
+        if (name == "hook") labels = $"{_labels} com.docker.compose.version=5.5.0";
         var container = new Container(
-            $"id{_created++}", name, $"db:{parts[0]}", $"{labels} com.docker.compose.config-hash={parts[1]}",
+            $"id{_created++}", name, $"db:{parts[0]}", labels,
             isTested ? _policy : name == "web" ? "always" : "no", _now);
         _containers.Insert(0, container);
         Send(container, "create");
@@ -280,6 +289,8 @@ internal sealed class SimulatedLife
 
         public string Error { get; set; } = "";
 
+        public string? Health { get; set; }
+
         public bool HasFailed { get; set; }
 
         public bool IsBroken { get; set; }
@@ -296,12 +307,22 @@ internal sealed class SimulatedLife
         {
             ID = Id, Names = [$"/{Name}"], Image = Image, ImageID = Image, Labels = ParseLabels(Labels), State = State,
             Created = CreatedAt.UtcDateTime,
-            Status = State switch { "exited" => $"Exited ({Code})", "restarting" => $"Restarting ({Code})", _ => "" },
+            Status = State switch
+            {
+                "exited" => $"Exited ({Code})",
+                "restarting" => $"Restarting ({Code})",
+                "running" when Health == "starting" => "Up (health: starting)",
+                "running" when Health is not null => $"Up ({Health})",
+                _ => "",
+            },
         };
 
         public ContainerDetails Inspect() => new(
             CreatedAt.UtcDateTime, 0, new InspectedConfig(false, null, Image),
-            new InspectedState(State, State == "running", 1, $"{StartedAt:O}", $"{FinishedAt:O}", Error),
+            new InspectedState(State, State == "running", 1, $"{StartedAt:O}", $"{FinishedAt:O}", Error)
+            {
+                Health = new InspectedHealth(Health),
+            },
             new InspectedHostConfig(null, RestartPolicy: new InspectedRestartPolicy(Policy)), Name, Image);
     }
 }

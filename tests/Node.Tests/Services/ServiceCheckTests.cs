@@ -39,7 +39,17 @@ public sealed class ServiceCheckTests
     /// <summary>Another service runs throughout, and Weir restarts after each step.</summary>
     [Theory]
     [InlineData("start stop destroy start=2 die=0", 1)]
-    [InlineData("start stop destroy start=2 die=0 destroy start=3 900 die=0 60", 1)]
+    [InlineData("start stop destroy start=2 die=0 destroy start=3 900 die=0", 0)]
+    [InlineData("start stop destroy start die=0", 0)]
+    [InlineData("start stop destroy start 900 die=0", 0)]
+    [InlineData("start stop start die=0 destroy start=2 die=0", 0)]
+    [InlineData("start stop destroy start=1.b die=0", 1)]
+    [InlineData("start stop destroy start=2 die=0 start die=0", 1)]
+    [InlineData("start stop destroy create=2 b:create=2 start die=0 b:start b:die=0", 1)]
+    [InlineData("start stop destroy start=2 die=0 destroy start stop destroy start=3 die=0", 1)]
+    [InlineData("create hook:start=9 hook:die=0 hook:destroy start stop destroy start=2 die=0", 1)]
+    [InlineData("create hook:start=9 hook:die=1", 2)]
+    [InlineData("create hook:start=9 hook:die=0 start", 0)]
     [InlineData("start off stop destroy start=2 die=0 on", 1)]
     [InlineData("start stop destroy off start=2 die=0 forget on", 2)]
     [InlineData("start stop destroy start=2 stop", 0)]
@@ -49,7 +59,7 @@ public sealed class ServiceCheckTests
     [InlineData("start stop destroy 601 start die=0", 0)]
     [InlineData("start die=1 prune 3599", 1)]
     [InlineData("start b:start die=1 prune", 1)]
-    [InlineData("start stop start die=0 prune", 1)]
+    [InlineData("start stop destroy start=2 die=0 prune", 1)]
     [InlineData("start stop destroy create=2 prune", 2)]
     [InlineData("start die=1 prune 3601", 0)]
     [InlineData("start die=1 prune start", 0)]
@@ -62,6 +72,10 @@ public sealed class ServiceCheckTests
     public void The_expected_services_decide(string steps, int exitCode) => Assert.All(
         ContainerLivesTests.Play($"web:start {steps}"),
         life => Assert.Equal(exitCode, ServiceCheck.Decide(List(life), isNamed: true).ExitCode));
+
+    [Fact]
+    public void A_server_with_a_restart_policy_does_not_become_a_job() =>
+        Assert.Equal(1, ServiceCheck.Decide(Play("start stop start die=0", "on-failure"), isNamed: true).ExitCode);
 
     [Fact]
     public void A_long_start_error_keeps_its_cause()

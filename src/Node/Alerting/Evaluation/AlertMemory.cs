@@ -41,7 +41,15 @@ internal sealed class AlertMemory
     public bool HostsHaveSeveralTenants { get; set; }
 
     public static bool Mutes(SilenceRecord silence, AlertRecord alert, long now) => silence.EndsAt > now
-        && silence.Matchers.All(matcher => alert.Labels.GetValueOrDefault(matcher.Key, "") == matcher.Value);
+        && silence.Matchers.All(matcher => GetMatched(matcher.Key, alert.Labels, alert.Annotations) == matcher.Value);
+
+    /// <returns>The value of an alert with which a silence's matcher of this name is compared.</returns>
+    public static string GetMatched(
+        string name, IReadOnlyDictionary<string, string> labels, IReadOnlyDictionary<string, string> annotations)
+    {
+        var fallback = name == HostFinding.FailedAtAnnotation ? annotations.GetValueOrDefault(name, "") : "";
+        return labels.GetValueOrDefault(name, fallback);
+    }
 
     public bool IsSilenced(AlertRecord alert, long now) =>
         Snapshot.Silences.Values.Any(silence => Mutes(silence, alert, now));

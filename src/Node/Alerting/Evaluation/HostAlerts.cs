@@ -113,6 +113,7 @@ internal sealed class HostAlerts(
         if (kind.Check == HostCheck.Down)
             MarkRemoved(active.Values.Where(alert => !isMeasured.ContainsKey(alert.Key) && !IsHeld(alert)));
         _tracker.Update(policy, conditions);
+        if (kind.Check == HostCheck.UnitFailed) SupersedeByCrashLoops(active.Values);
         foreach (var alert in active.Values.Where(alert => alert is { HeldAt: > 0, ResolvedAt: 0 })) Review(alert);
         foreach (var alert in active.Values.Where(alert => !IsHeld(alert)))
         {
@@ -137,6 +138,21 @@ internal sealed class HostAlerts(
         {
             var path = $"{alert.Labels.GetValueOrDefault("project")}/{alert.Labels.GetValueOrDefault("service")}";
             alert.IsRemoved = nodes[alert.HostId].Report.RemovedServices.Contains(path);
+        }
+    }
+
+    /// <summary>A crash loop that follows a failure is no recovery. Only an Alertmanager gets the end of the failure,
+    /// because it would otherwise show both.</summary>
+    private void SupersedeByCrashLoops(IEnumerable<AlertRecord> failures)
+    {
+        foreach (var alert in failures.Where(alert => alert.ResolvedAt > 0))
+        {
+            var unit = alert.Labels.GetValueOrDefault("service");
+            var readings = nodes.GetValueOrDefault(alert.HostId)?.Report.Readings ?? [];
+            if (!readings.Any(reading => reading.Check == HostCheck.UnitCrashes && reading.Subject == unit)) continue;
+            alert.IsSuperseded = true;
+            foreach (var receiver in settings.Receivers.Where(receiver => receiver.Type != ReceiverType.Alertmanager))
+                alert.Owed.Remove(receiver.Name);
         }
     }
 

@@ -13,6 +13,9 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <param name="now">Milliseconds since the epoch.</param>
 internal sealed class HostFinding(CheckedNode node, HostReading reading, HostCheckOptions options, long now)
 {
+    /// <summary>An annotation that a silence can match, so that it covers one failed run and not the next.</summary>
+    public const string FailedAtAnnotation = "failed_at";
+
     private const int ClearPercentBelow = 10, CriticalPercent = 98;
     private const long CriticalFreeBytes = 5_000_000_000;
 
@@ -69,6 +72,11 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             + $"{Amount.Time(HostCheckLimits.KillWindow)}, and the kernel has killed a process.",
         HostCheck.Crashes => $"{Service} on {node.Name} has crashed {Amount.Of(reading.Value, "time")} in "
             + $"{Amount.Time(HostCheckLimits.CrashWindow)}, last with exit code {Cut(reading.Detail)}.",
+        HostCheck.Down or HostCheck.Health when reading.IsShortfall =>
+            $"{Service} on {node.Name} has a container that has not worked for {ShortfallTime}: "
+            + $"{Cut(reading.Container)}, {Cut(reading.StartError)}.",
+        HostCheck.UnitFailed when reading.IsShortfall =>
+            $"{Subject} on {node.Name} has not worked for {ShortfallTime}: {Cut(reading.StartError)}.",
         HostCheck.Absent => $"{Service} on {node.Name} has not come back after a restart of the host or the engine.",
         HostCheck.Down when reading.StartError.Length > 0 =>
             $"{Service} on {node.Name} is down: it failed to start: {Cut(reading.StartError)}",
@@ -84,6 +92,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         _ => string.Create(CultureInfo.InvariantCulture,
             $"The certificate of {Subject}, probed from {node.Name}, {Expiry}, on {ExpiresAt:yyyy-MM-dd HH:mm} UTC."),
     };
+
+    private static string ShortfallTime => Amount.Time(HostCheckLimits.ShortfallAfter);
 
     private string Subject => Cut(reading.Subject);
 
@@ -134,6 +144,14 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
     private SuggestedCommand SearchCommand =>
         new SuggestedCommand("weir logs").With(Filter, "--limit", "50").WithOption("--node", StoredOn);
 
+    private bool IsOfEarlierBoot => reading.Check == HostCheck.UnitFailed && reading.Detail == UnitRemedy.EarlierBoot;
+
+    private string FailedAt =>
+        (reading.LastAt / TimeSpan.MillisecondsPerSecond).ToString(CultureInfo.InvariantCulture);
+
+    private SuggestedCommand DismissCommand => new SuggestedCommand("weir alerts")
+        .With("silence", $"service={Subject}", $"{FailedAtAnnotation}={FailedAt}", "--for", "365d");
+
     private string Remedy
     {
         get
@@ -148,7 +166,11 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                     $"Find the folders with the most files with `sudo du -x --inodes -d 3 {subject} | sort -n | tail`.",
                 HostCheck.Hang => "Check its device or its FUSE process, and `sudo journalctl -k -n 50`.",
                 HostCheck.Memory when Subject.Length == 0 =>
-                    "Find the process with `sudo journalctl -k | grep -i 'killed process'`.",
+                    "Find the process with `sudo journalctl -k | grep -i 'killed process'`. If that line says "
+                    + "\"Memory cgroup\", a container or unit has reached its own limit, and the host may have enough.",
+                HostCheck.Down or HostCheck.Health when reading.IsShortfall =>
+                    $"Read its last lines with {LogsCommand}; fix the cause, and run `docker restart {container}` on "
+                    + $"{node.Name}; if it is no longer needed, remove the container.",
                 HostCheck.Memory => "Raise its memory limit or the host's memory, or reduce what it uses.",
                 HostCheck.Down or HostCheck.Absent when reading.IsPruned =>
                     "Its container was pruned, so deploy it again; otherwise this ends an hour after the prune.",
@@ -164,6 +186,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                 HostCheck.Health =>
                     "Read the output of its health check with `docker inspect -f '{{json .State.Health}}' "
                     + $"{container}`.",
+                HostCheck.UnitFailed when IsOfEarlierBoot =>
+                    $"Read its last lines with {LogsCommand}. {UnitRemedy.ForFailure(Subject, reading.Detail)} "
+                    + $"To dismiss only this failure, run {DismissCommand}.",
                 HostCheck.UnitFailed =>
                     $"Read its last lines with {LogsCommand}. {UnitRemedy.ForFailure(Subject, reading.Detail)}",
                 HostCheck.UnitCrashes => $"Read its last lines with {LogsCommand}. {UnitRemedy.ForCrashes(Subject)}",
@@ -185,6 +210,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
         var threshold = Threshold;
         if (reading.Check == HostCheck.Certificate)
             return CertificateExpiry.IsDue(Validity, ShareLeft, threshold);
+        if (reading.Check == HostCheck.Crashes)
+            return CrashLoop.Holds(reading.Value, hasBegun: alert?.Threshold == threshold, threshold);
         if (alert?.Threshold != threshold) return reading.Value >= threshold;
         return reading.Check is not (HostCheck.Disk or HostCheck.Inodes)
             || reading.Value >= Math.Max(threshold - ClearPercentBelow, (threshold + 1) / 2);
@@ -203,6 +230,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             alert.Annotations["summary"] = Summary;
             alert.Annotations["remedy"] = Remedy;
             if (Filter.Length > 0) alert.Commands.Add(SearchCommand.Line);
+            if (!IsOfEarlierBoot) return;
+            alert.Annotations[FailedAtAnnotation] = FailedAt;
+            alert.Commands.Add(DismissCommand.Line);
         })
         {
             Annotate = alert =>

@@ -9,10 +9,7 @@ namespace Weir.Node.HostChecks.Containers;
 /// <summary>Finds the condition of one container. It is pure.</summary>
 internal static class ContainerConditions
 {
-    /// <summary>A container in a crash loop runs part of the time, so a crash counts for this long.</summary>
-    private const long RecentMs = TimeSpan.MillisecondsPerMinute;
-
-    public static bool HasJustCrashed(InstancePart part) => HasCrashReason(part) && part.ExitAgeMs < RecentMs;
+    public static bool HasJustCrashed(InstancePart part) => HasCrashReason(part) && part.ExitAgeMs < CrashLoop.RecentMs;
 
     /// <param name="phase">Null if the node has no record of the container yet.</param>
     public static ServiceCondition Decide(
@@ -62,7 +59,7 @@ internal static class ContainerConditions
         var wasStartedByHand = part.HasRestarts && part.Restarts == 0;
         if (listed.IsUnhealthy()) return Unhealthy;
         if (HasJustCrashed(part) && !wasStartedByHand) return RecentlyCrashed;
-        return listed.Status?.Contains("starting)", StringComparison.Ordinal) == true ? Starting : Up;
+        return ContainerShortfalls.IsAwaitingHealth(listed) ? Starting : Up;
     }
 
     private static ServiceCondition DecideExited(InstancePart part, ContainerPhase? phase, bool isPodman)

@@ -59,21 +59,38 @@ internal sealed class ContainerHistory(EngineRecord record)
         [
             .. from incident in recent.Concat(unhealthy)
                group incident by (incident.Check, incident.Project, incident.Service) into same
-               let latest = same.Last()
-               select new HostReading
-               {
-                   Check = latest.Check, Subject = latest.Service, Project = latest.Project,
-                   Container = latest.Container, Detail = latest.ExitCode, Value = same.Count(),
-                   FirstAt = same.First().At, LastAt = latest.At,
-               },
+               select CreateReading([.. same], now.ToUnixTimeMilliseconds()),
         ];
+    }
+
+    /// <param name="incidents">Of one check and service.</param>
+    private static HostReading CreateReading(List<IncidentRecord> incidents, long now)
+    {
+        var latest = incidents[^1];
+        // The kernel may have killed only a child process, so a kill is no condition of the service.
+        if (latest.Check == HostCheck.Memory)
+        {
+            return new HostReading
+            {
+                Check = latest.Check, Subject = latest.Service, Project = latest.Project, Container = latest.Container,
+                Value = incidents.Count, FirstAt = incidents[0].At, LastAt = latest.At,
+            };
+        }
+
+        var service = new ServiceKey(latest.Project, latest.Service);
+        var condition = latest.Check == HostCheck.Crashes ? ServiceCondition.Crashing : ServiceCondition.Unhealthy;
+        var outage = new Outage(PlatformKind.Containers, service, latest.Container, condition, now)
+        {
+            Detail = latest.ExitCode, Count = incidents.Count, FirstAt = incidents[0].At, LastAt = latest.At,
+        };
+        return ServiceJudge.CreateReading(outage, now, isConnected: true);
     }
 
     /// <summary>An incident lies in the future if the clock was set back.</summary>
     private static bool IsRecent(IncidentRecord incident, DateTimeOffset now)
     {
-        var window = incident.Check == HostCheck.Memory ? HostCheckLimits.KillWindow : HostCheckLimits.CrashWindow;
-        return Math.Abs(now.ToUnixTimeMilliseconds() - incident.At) < window.TotalMilliseconds;
+        if (incident.Check != HostCheck.Memory) return CrashLoop.IsInWindow(incident.At, now.ToUnixTimeMilliseconds());
+        return Math.Abs(now.ToUnixTimeMilliseconds() - incident.At) < HostCheckLimits.KillWindow.TotalMilliseconds;
     }
 
     private static IncidentRecord CreateIncident(

@@ -61,6 +61,8 @@ internal sealed class ContainerListing
     /// <summary>Judges the containers, after the caller has added their details.</summary>
     public List<InstancePart> Complete()
     {
+        var stalled = ContainerShortfalls.List(_record).Where(outage => ServiceJudge.IsLasting(outage.Since, _now))
+            .Select(outage => outage.Instance).ToHashSet();
         foreach (var (listed, part, known) in Containers)
         {
             var isMeant = known is not null && OutageRules.IsTakenAsMeant(known, _now);
@@ -72,9 +74,11 @@ internal sealed class ContainerListing
             {
                 part.Condition = ServiceCondition.Ended;
                 part.Remedy = "It used to run until it was stopped. Fix the cause, and deploy it again. If it is a job "
-                    + "now, remove its container, and wait 10 minutes before its next run.";
+                    + "now, the check passes when its next container also finishes with 0.";
             }
 
+            var isPending = part.Condition is ServiceCondition.Starting or ServiceCondition.Unknown;
+            if (isPending && stalled.Contains(part.Name)) part.Condition = ServiceCondition.Stalled;
             // Swarm replaces a task that has crashed, so its crash loop shows only in former tasks.
             if (known?.Kind == OwnerKind.Swarm && ContainerConditions.HasJustCrashed(part))
                 part.IsOptional = IsReplaced(listed);
@@ -115,11 +119,13 @@ internal sealed class ContainerListing
     {
         var owner = ContainerOwner.Find(container);
         var isRunning = container.IsRunning();
-        var isOneOff = owner.Kind == OwnerKind.ComposeRun || (owner.Kind == OwnerKind.Swarm && !isRunning);
+        var isBeside = owner.Kind == OwnerKind.None && ContainerOwner.IsBesideService(container.Labels);
+        var isHook = isBeside && known?.LacksRestartPolicy != false;
+        var isOneOff = isHook || owner.Kind == OwnerKind.ComposeRun || (owner.Kind == OwnerKind.Swarm && !isRunning);
         var part = new InstancePart
         {
             Name = ContainerOwner.GetName(container), Owner = owner.Service,
-            Project = ContainerOwner.GetProject(container), Image = container.Image ?? "",
+            Project = isBeside && !isHook ? "" : ContainerOwner.GetProject(container), Image = container.Image ?? "",
             State = container.State ?? "", ExitCode = container.GetExitCode(),
             IsOneOff = isOneOff, IsOptional = isOneOff,
         };
@@ -128,6 +134,7 @@ internal sealed class ContainerListing
             var isFormer = IsReplaced(container) && !_causes.Contains(part.Name);
             part.IsOptional |= known?.MayBeService() == false || isFormer;
             part.Cause = known?.StartError ?? "";
+            part.IsInherited = known?.PhaseSince <= _record.Since;
         }
 
         if (known is null || known.ExitAt == 0) return part;

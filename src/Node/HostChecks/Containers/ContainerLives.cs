@@ -117,6 +117,9 @@ internal sealed class ContainerLives(EngineRecord record)
             case "kill" when message.FindAttribute("signal") is "1" or "10" or "12": // SIGHUP, SIGUSR1 and SIGUSR2
                 known?.WasReloaded = true;
                 return true;
+            case "health_status: healthy" or "health_status: unhealthy" when known?.PendingSince > 0:
+                ContainerShortfalls.NoteState(known, "", at);
+                break;
             case "destroy" or "remove":
                 Stops.Forget(id);
                 Removed.TakeRemoval(message, at, _isPodman);
@@ -143,6 +146,8 @@ internal sealed class ContainerLives(EngineRecord record)
         ContainerPhase.Stopping => container.PhaseSince + PhaseRules.ConfirmAfterMs,
         ContainerPhase.Created when IsAwaited(container) =>
             Math.Max(container.PhaseSince, _lookedAt) + PhaseRules.ConfirmAfterMs,
+        // The watch gets no event for a pause, so the engine has to confirm a shortfall.
+        _ when container.PendingSince > 0 && container.MayBeService() => GetConfirmationAt(container),
         _ => (long?)null,
     });
 
@@ -152,6 +157,14 @@ internal sealed class ContainerLives(EngineRecord record)
         container.PhaseSince = at;
         container.StartError = "";
         container.IsStopPlanned = false;
+        ContainerShortfalls.NoteState(container, "", at);
+    }
+
+    /// <returns>Shortly before its finding is due, and then once a minute.</returns>
+    private long GetConfirmationAt(ContainerRecord pending)
+    {
+        var dueAt = pending.PendingSince + (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds;
+        return Math.Max(dueAt - PhaseRules.ConfirmAfterMs, _lookedAt + TimeSpan.MillisecondsPerMinute);
     }
 
     private ContainerRecord? Find(string id) => record.Containers.GetValueOrDefault(id);
@@ -174,10 +187,13 @@ internal sealed class ContainerLives(EngineRecord record)
 
     private void TakeListed(ContainerListResponse listed, EngineLook look)
     {
+        var isNew = Find(listed.ID) is null;
         var container = GetOrAdd(listed.ID, ContainerOwner.Find(listed), look.At);
+        if (isNew) container.CreatedAt = listed.Created.ToMoment().ToUnixTimeMilliseconds();
         var details = look.Details.GetValueOrDefault(listed.ID);
         if (details is not null) container.LacksRestartPolicy = !details.HasRestartPolicy();
         container.PhaseSince = Math.Min(container.PhaseSince, look.At); // the clock can be set back
+        container.Version ??= Deploys.CreateVersion(listed.Image, listed.ImageID, listed.Labels);
         var phase = PhaseRules.Decide(container, listed, look, record.LeftAt);
         var code = listed.GetExitCode();
         // The replacement of a server has come and gone unseen, and may have ended by itself.
@@ -203,6 +219,8 @@ internal sealed class ContainerLives(EngineRecord record)
             if (phase == ContainerPhase.FailedToStart) container.StartError = ContainerConditions.GetCause(details);
         }
 
+        ContainerShortfalls.NoteListed(container, listed, look);
+        ServiceRoles.NoteListed(record, container);
         if (container.IsUp()) _services.NoteRunning(container, look.At);
         if (container.HasRun || listed.State == "created") return;
         container.HasRun = true;
@@ -216,6 +234,8 @@ internal sealed class ContainerLives(EngineRecord record)
         const long EventDelayMsMax = 10_000;
         SetPhase(container, ContainerPhase.Running, at);
         container.WasReloaded = false;
+        container.HasHealthCheck |= !_isPodman && details?.State?.Health?.Status?.Length > 0;
+        if (container.HasHealthCheck) ContainerShortfalls.NoteState(container, ContainerShortfalls.AwaitingHealth, at);
         if (container.FirstStartAt == 0) container.FirstStartAt = at;
         // A container can log before the engine reports its start. A larger difference is that of two clocks.
         var delayMs = at - details?.GetStartedAt().ToUnixTimeMilliseconds();
@@ -226,6 +246,7 @@ internal sealed class ContainerLives(EngineRecord record)
         container.HasRun = true;
         container.LacksRestartPolicy = !details.HasRestartPolicy();
         var version = Deploys.CreateVersion(details.Config?.Image, details.Image, start.Actor?.Attributes);
+        container.Version = version;
         _services.NoteFirstStart(container, version, startedAt);
     }
 
@@ -236,8 +257,7 @@ internal sealed class ContainerLives(EngineRecord record)
         // A server also exits with 0 and without a signal from the engine if systemd stops it in a shutdown.
         var isJob = exit.Verdict == ExitVerdict.Finished && at - container.PhaseSince < JobMsMax;
         SetPhase(container, container.MayBeService() && !isJob ? phase : ContainerPhase.Ended, at);
-        container.IsInCrashLoop =
-            exit.HasRestartPolicy && at - container.ExitAt < HostCheckLimits.CrashWindow.TotalMilliseconds;
+        container.IsInCrashLoop = exit.HasRestartPolicy && CrashLoop.IsInWindow(container.ExitAt, at);
         container.ExitAt = at;
         container.ExitCode = exit.Message.GetExitCode();
         container.ExitReason = exit.Verdict switch
@@ -248,6 +268,7 @@ internal sealed class ContainerLives(EngineRecord record)
             _ => "crashed",
         };
         if (exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory) _services.NoteCrash(container, at);
+        ServiceRoles.NoteExit(record, container);
         if (isJob || exit.Verdict == ExitVerdict.Intended) ServiceRoles.NoteEnd(record, container);
         _services.NoteExit(container, at);
         _events.NoteExit(container, exit, at);
@@ -260,7 +281,7 @@ internal sealed class ContainerLives(EngineRecord record)
         {
             if (all.Count >= ContainersMax)
                 all.Remove(all.MinBy(known => known.Value.Phase != ContainerPhase.Ended).Key);
-            container = new ContainerRecord { PhaseSince = now };
+            container = new ContainerRecord { PhaseSince = now, CreatedAt = now };
             all[id] = container;
             record.Removed.Remove(id); // its events are being replayed
         }

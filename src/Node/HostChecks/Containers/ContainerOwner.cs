@@ -31,11 +31,19 @@ internal sealed record ContainerOwner(OwnerKind Kind, string Service, string Pro
     public static ContainerOwner Find(Message message) =>
         Find(message.Actor?.Attributes, message.FindAttribute("name") ?? message.GetContainerId());
 
+    /// <summary>Compose gives the container of a <c>pre_start</c> hook only some labels of its service. A container of
+    /// <c>docker run</c> inherits the same ones from an image that Compose has built.</summary>
+    public static bool IsBesideService(IDictionary<string, string>? labels) =>
+        labels?.ContainsKey("com.docker.compose.version") == true && !labels.ContainsKey("com.docker.compose.oneoff")
+        && !labels.ContainsKey("com.docker.compose.container-number")
+        && !labels.ContainsKey("com.docker.compose.config-hash");
+
     private static ContainerOwner Find(IDictionary<string, string>? labels, string name)
     {
         if (FindLabel("com.docker.swarm.service.name") is { } swarm) return new(OwnerKind.Swarm, swarm, "", "");
         // The containers of `docker compose run` have the labels of the service, and are not part of it.
         if (FindLabel("com.docker.compose.oneoff") == "True") return new(OwnerKind.ComposeRun, name, "", name);
+        if (IsBesideService(labels)) return new(OwnerKind.None, name, "", name);
         return FindLabel("com.docker.compose.service") is { } service
             ? new(OwnerKind.Compose, service, FindLabel("com.docker.compose.project") ?? "", name)
             : new(OwnerKind.None, name, "", name);

@@ -19,6 +19,10 @@ internal static class ContainerRecords
     public static bool MayBeService(this ContainerRecord container) => container.Kind == OwnerKind.Compose
         || (container.Kind == OwnerKind.None && !container.LacksRestartPolicy);
 
+    /// <returns>False if either version is unknown.</returns>
+    public static bool HasVersion(this ContainerRecord container, ServiceVersion? version) =>
+        container.Version is not null && version is not null && Deploys.IsSame(container.Version, version);
+
     public static ServiceRecord? FindService(this EngineRecord record, ServiceKey key) =>
         record.Services.GetValueOrDefault(key.Path);
 

@@ -129,7 +129,8 @@ internal sealed class EngineWatch : IServicePlatform
     {
         lock (_gate)
         {
-            var alertAt = ServiceJudge.FindNextAlert(OutageRules.Decide(_record, Now), after);
+            var outages = OutageRules.Decide(_record, Now).Concat(ContainerShortfalls.List(_record));
+            var alertAt = ServiceJudge.FindNextAlert(outages, after);
             var decidedAt = DateTimeOffset.FromUnixTimeMilliseconds(_lives.Removed.UndecidedUntil);
             return decidedAt <= after || alertAt < decidedAt ? alertAt : decidedAt;
         }
@@ -185,9 +186,12 @@ internal sealed class EngineWatch : IServicePlatform
         foreach (var outage in Enumerable.Reverse(OutageRules.Decide(_record, now)))
         {
             if (ServiceJudge.GetAlertAt(outage) == ServiceJudge.Never && ++unexplained > UnexplainedMax) continue;
-            var reading = ServiceJudge.CreateReading(outage, now, isConnected: _connectedAt is not null);
-            if (reading is not null) yield return reading;
+            yield return ServiceJudge.CreateReading(outage, now, isConnected: _connectedAt is not null);
         }
+
+        var lasting = ContainerShortfalls.List(_record).Where(outage => ServiceJudge.IsLasting(outage.Since, now));
+        foreach (var outage in lasting)
+            yield return ServiceJudge.CreateReading(outage, now, isConnected: _connectedAt is not null);
     }
 
     private async Task FollowAsync(Action opened, CancellationToken cancel)
@@ -306,7 +310,7 @@ internal sealed class EngineWatch : IServicePlatform
             var rest = _file.Error is null ? Timeout.InfiniteTimeSpan : RetryAfter;
             if (dueInMs > 0) rest = TimeSpan.FromMilliseconds(Math.Min(dueInMs.Value, PhaseRules.ConfirmAfterMs));
             var hasChanged = await _recordChanged.WaitAsync(rest, _time, cancel);
-            if (!hasChanged && dueInMs > 0) await LookAgainAsync(cancel);
+            if (!hasChanged && dueInMs <= PhaseRules.ConfirmAfterMs) await LookAgainAsync(cancel);
         }
     }
 

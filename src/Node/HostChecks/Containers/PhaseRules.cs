@@ -35,6 +35,10 @@ internal static class PhaseRules
         var details = look.IsPodman ? null : look.Details.GetValueOrDefault(listed.ID);
         if (details.GetStartError().Length > 0) return ContainerPhase.FailedToStart;
         if (listed.State == "created") return WasUp(known) ? ContainerPhase.Ended : known.Phase;
+        // Only an exit that the node has seen can explain such a state.
+        var hasSeenExit = !known.IsUp() && known.Phase != ContainerPhase.Created;
+        if (!ContainerShortfalls.IsKnownState(listed.State) && known.Phase != ContainerPhase.Stopping)
+            return hasSeenExit ? known.Phase : ContainerPhase.Unexplained;
 
         var code = listed.GetExitCode();
         var finishedAt = details?.GetFinishedAt() ?? default;

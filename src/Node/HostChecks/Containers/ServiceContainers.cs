@@ -23,6 +23,7 @@ internal sealed class ServiceContainers(EngineWatch watch, TimeProvider time)
             await engine.AddHealthAsync(all, late.Token);
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             listing = new ContainerListing(all, watch.CopyRecord(), now, engine.Kind == EngineKind.Podman);
+            if (!all.All(listed => ContainerShortfalls.IsKnownState(listed.State))) watch.RequestLook();
             var wanted = listing.Containers.Where(container => container.IsUnclear || needsDetails(container.Part));
             await Task.WhenAll(wanted.OrderBy(container => (container.Part.IsOptional, !container.IsUnclear))
                 .Take(InspectedMax)

@@ -25,9 +25,8 @@ internal sealed class ServiceEvents(EngineRecord record)
     public void NoteExit(ContainerRecord container, ClassifiedEvent exit, long at)
     {
         if (exit.Verdict == ExitVerdict.Intended) return;
-        var key = container.Kind == OwnerKind.ComposeRun
-            ? ContainerOwner.GetServiceOfRun(exit.Message) : container.GetServiceKey();
         var isRun = !container.MayBeService() && container.Kind != OwnerKind.Swarm;
+        var key = isRun ? ContainerOwner.GetServiceOfRun(exit.Message) : container.GetServiceKey();
         if (isRun) SupersedeLastRun(key);
         if (exit.Verdict == ExitVerdict.Finished) return;
         var kind = exit.Verdict == ExitVerdict.OutOfMemory ? ServiceEventKind.OutOfMemory : ServiceEventKind.Crash;

@@ -3,13 +3,33 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Containers;
 
-/// <summary>Tells servers from jobs, which Compose does not declare. The first end of a service decides.</summary>
+/// <summary>Tells servers from jobs, which Compose does not declare. The first end of a service decides, unless
+/// later runs show that it was an interrupted job.</summary>
 internal static class ServiceRoles
 {
+    public static void NoteExit(EngineRecord record, ContainerRecord container)
+    {
+        var service = record.FindService(container.GetServiceKey());
+        if (service is null) return;
+        // The replicas of one broken release also end one after another, but Compose creates them together.
+        container.FollowsSuccess = service.FinishedAt > 0 && container.CreatedAt >= service.FinishedAt;
+        service.FinishedAt = container.ExitReason == "finished" ? container.ExitAt : 0;
+        if (container.ExitReason == "stopped") service.StoppedVersion = container.Version;
+    }
+
+    /// <summary>Release 0.9.0 has recorded a success only with its container.</summary>
+    public static void NoteListed(EngineRecord record, ContainerRecord container)
+    {
+        var service = record.FindService(container.GetServiceKey());
+        if (service?.LastExitAt == container.ExitAt && container.ExitReason == "finished")
+            service.FinishedAt = container.ExitAt;
+    }
+
     /// <summary>Call it when the container's exit is known not to be part of a shutdown, or to be requested.</summary>
     public static void NoteEnd(EngineRecord record, ContainerRecord container)
     {
         var service = record.FindService(container.GetServiceKey());
+        if (IsInterruptedJob(record, container)) service?.Role = ServiceRole.Job;
         if (service?.Role != ServiceRole.Unknown) return;
         if (container.ExitReason == "stopped") service.Role = ServiceRole.Server;
         if (container.ExitReason == "finished") service.Role = ServiceRole.Job;
@@ -34,5 +54,13 @@ internal static class ServiceRoles
     /// holds only for Docker.</summary>
     public static bool HasEndedByItself(EngineRecord record, ContainerRecord container) =>
         container.Phase is ContainerPhase.Stopping or ContainerPhase.Ended && container.ExitReason == "finished"
-        && IsServer(record, container);
+        && IsServer(record, container) && !IsInterruptedJob(record, container);
+
+    /// <summary>Whether the very version that was stopped has now finished, or two containers in a row have.</summary>
+    private static bool IsInterruptedJob(EngineRecord record, ContainerRecord container)
+    {
+        if (container.ExitReason != "finished" || !container.LacksRestartPolicy) return false;
+        var stopped = record.FindService(container.GetServiceKey())?.StoppedVersion;
+        return container.FollowsSuccess || container.HasVersion(stopped);
+    }
 }

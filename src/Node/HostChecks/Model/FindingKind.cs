@@ -14,6 +14,12 @@ internal sealed record FindingKind(HostCheck Check, string Id, string Name, Serv
     public static FindingKind Absent { get; } =
         new(HostCheck.Absent, "down", "ContainerDown", ServiceTrouble.NotBack, IsCritical: false);
 
+    public static FindingKind Crashing { get; } =
+        new(HostCheck.Crashes, "crashes", "ContainerCrashing", ServiceTrouble.Crashing, IsCritical: true);
+
+    public static FindingKind Unhealthy { get; } =
+        new(HostCheck.Health, "health", "ContainerUnhealthy", ServiceTrouble.Unhealthy, IsCritical: false);
+
     public static FindingKind UnitFailed { get; } =
         new(HostCheck.UnitFailed, "unit_failed", "UnitFailed", ServiceTrouble.Failed, IsCritical: false);
 
@@ -35,10 +41,10 @@ internal sealed record FindingKind(HostCheck Check, string Id, string Name, Serv
     public static IReadOnlyList<FindingKind> All { get; } =
     [
         new(HostCheck.Memory, "memory", "OutOfMemoryKill", ServiceTrouble.OutOfMemory, IsCritical: false),
-        new(HostCheck.Crashes, "crashes", "ContainerCrashing", ServiceTrouble.Crashing, IsCritical: true),
+        Crashing,
         Down,
         Absent,
-        new(HostCheck.Health, "health", "ContainerUnhealthy", ServiceTrouble.Unhealthy, IsCritical: false),
+        Unhealthy,
         UnitFailed,
         UnitCrashing,
         WorkloadCrashing,

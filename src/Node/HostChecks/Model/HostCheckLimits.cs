@@ -34,8 +34,8 @@ internal static class HostCheckLimits
     /// <summary>How long a pod may be unable to start, and how long pods that were ready may be unready.</summary>
     public static readonly TimeSpan BrokenPodAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long a pod may wait for a node, which an autoscaler may add, or take to become ready.</summary>
-    public static readonly TimeSpan SlowPodAfter = TimeSpan.FromMinutes(15);
+    /// <summary>How long a wanted instance may not work for any reason, such as a wait for an autoscaler.</summary>
+    public static readonly TimeSpan ShortfallAfter = TimeSpan.FromMinutes(15);
 
     /// <summary>How long a kill for lack of memory counts.</summary>
     public static readonly TimeSpan KillWindow = TimeSpan.FromMinutes(30);

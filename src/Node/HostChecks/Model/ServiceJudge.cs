@@ -59,6 +59,9 @@ internal static class ServiceJudge
         new(ServiceCondition.RolloutOverdue, "stuck", ServiceTrouble.Stuck, CheckResult.Failing),
         new(ServiceCondition.NoneReady, "down", ServiceTrouble.Down, CheckResult.Failing),
         new(ServiceCondition.OldPodsCrashing, "old_pods_crashing", ServiceTrouble.Crashing, CheckResult.Failing),
+        new(ServiceCondition.Stalled, "stuck", ServiceTrouble.Stuck, CheckResult.Failing),
+        new(ServiceCondition.Exited, "ended", ServiceTrouble.None, CheckResult.Failed),
+        new(ServiceCondition.PartDown, "failed", ServiceTrouble.None, CheckResult.Failed),
     ];
 
     /// <summary>A condition of a later release counts as unspecified.</summary>
@@ -80,10 +83,14 @@ internal static class ServiceJudge
     /// <returns>When it becomes a finding, or <see cref="Never"/>.</returns>
     public static long GetAlertAt(Outage outage)
     {
-        var delay = FindRule(outage)?.Delay;
+        var delay = FindRule(outage).Delay;
         if (delay is null || !outage.IsAnnounced) return Never;
         return outage.Since + (long)delay.Value.TotalMilliseconds;
     }
+
+    /// <summary>Whether a wanted instance that has not worked since then is in trouble, whatever the cause.</summary>
+    public static bool IsLasting(long since, long now) =>
+        now - since >= HostCheckLimits.ShortfallAfter.TotalMilliseconds;
 
     /// <returns>Null if none of them becomes a finding after that time.</returns>
     public static DateTimeOffset? FindNextAlert(IEnumerable<Outage> outages, DateTimeOffset after) => outages
@@ -91,22 +98,36 @@ internal static class ServiceJudge
         .Min(at => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(at));
 
     /// <summary>Until the alert is due, the reading is unknown, which raises no alert and ends none.</summary>
-    /// <returns>Null if the condition has no finding on its platform.</returns>
-    public static HostReading? CreateReading(Outage outage, long now, bool isConnected)
+    public static HostReading CreateReading(Outage outage, long now, bool isConnected)
     {
         var rule = FindRule(outage);
-        if (rule is null) return null;
         return new HostReading
         {
             Check = rule.Kind.Check, Project = outage.Service.Scope, Subject = outage.Service.Name,
             Container = outage.Instance, Detail = outage.Detail, StartError = outage.Cause, Value = outage.Count,
             FirstAt = outage.FirstAt, LastAt = outage.LastAt, IsUnknown = !isConnected || now < GetAlertAt(outage),
-            IsPruned = outage.IsPruned,
+            IsPruned = outage.IsPruned, IsShortfall = FindKnownCause(outage) is null,
         };
     }
 
-    private static FindingRule? FindRule(Outage outage) => (outage.Platform, outage.Condition) switch
+    /// <summary>Every outage that lasts is a finding. A known cause only makes that sooner.</summary>
+    private static FindingRule FindRule(Outage outage) =>
+        FindKnownCause(outage) ?? new FindingRule(GetShortfallKind(outage), HostCheckLimits.ShortfallAfter);
+
+    private static FindingKind GetShortfallKind(Outage outage) => (outage.Platform, outage.Condition) switch
     {
+        (PlatformKind.Systemd, _) => FindingKind.UnitFailed,
+        (PlatformKind.Kubernetes, ServiceCondition.Starting) => FindingKind.WorkloadDown,
+        (PlatformKind.Kubernetes, _) => FindingKind.WorkloadStuck,
+        (_, ServiceCondition.NoneReady) => FindingKind.Down,
+        _ => FindingKind.Unhealthy,
+    };
+
+    private static FindingRule? FindKnownCause(Outage outage) => (outage.Platform, outage.Condition) switch
+    {
+        // The evaluator applies CrashLoop to this count, because it has the option container_crashes.
+        (PlatformKind.Containers, ServiceCondition.Crashing) => new(FindingKind.Crashing, TimeSpan.Zero),
+        (PlatformKind.Containers, ServiceCondition.Unhealthy) => new(FindingKind.Unhealthy, TimeSpan.Zero),
         (PlatformKind.Containers, ServiceCondition.Crashed or ServiceCondition.FailedToStart) =>
             new(FindingKind.Down, HostCheckLimits.DownAfter),
         // Docker delays the restarts of a crash loop by up to a minute, which must not make the finding flap.
@@ -115,17 +136,15 @@ internal static class ServiceJudge
         (PlatformKind.Containers, ServiceCondition.NotBack) => new(FindingKind.Absent, TimeSpan.Zero),
         (PlatformKind.Containers, ServiceCondition.Unknown) => new(FindingKind.Down, Delay: null),
         (PlatformKind.Systemd, ServiceCondition.Failed) => new(FindingKind.UnitFailed, HostCheckLimits.DownAfter),
+        (PlatformKind.Systemd, ServiceCondition.Crashed) =>
+            new(FindingKind.UnitFailed, HostCheckLimits.RestartDelayMax),
         (PlatformKind.Systemd, ServiceCondition.Crashing) => new(FindingKind.UnitCrashing, TimeSpan.Zero),
         (PlatformKind.Kubernetes, ServiceCondition.Crashing) => new(FindingKind.WorkloadCrashing, TimeSpan.Zero),
         (PlatformKind.Kubernetes, ServiceCondition.CannotStart) =>
             new(FindingKind.WorkloadStuck, HostCheckLimits.BrokenPodAfter),
-        (PlatformKind.Kubernetes, ServiceCondition.Unschedulable) =>
-            new(FindingKind.WorkloadStuck, HostCheckLimits.SlowPodAfter),
         (PlatformKind.Kubernetes, ServiceCondition.RolloutOverdue) => new(FindingKind.WorkloadStuck, TimeSpan.Zero),
         (PlatformKind.Kubernetes, ServiceCondition.NoneReady) =>
             new(FindingKind.WorkloadDown, HostCheckLimits.BrokenPodAfter),
-        (PlatformKind.Kubernetes, ServiceCondition.Starting) =>
-            new(FindingKind.WorkloadDown, HostCheckLimits.SlowPodAfter),
         (PlatformKind.Kubernetes, ServiceCondition.Failed) => new(FindingKind.JobFailed, TimeSpan.Zero),
         _ => null,
     };

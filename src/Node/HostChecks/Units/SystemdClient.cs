@@ -49,15 +49,25 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         ?? throw new IOException("systemd did not list its units");
 
     /// <returns>Null if systemd rejects the request.</returns>
-    public async Task<UnitSetup?> ReadSetupAsync(string unit, CancellationToken cancel) =>
-        (await ReadPropertiesAsync(unit, cancel))?.ReadSetup();
+    public async Task<UnitSetup?> ReadSetupAsync(string unit, CancellationToken cancel)
+    {
+        var properties = await ReadPropertiesAsync(unit, cancel);
+        return properties is null ? null : await CompleteSetupAsync(properties, cancel);
+    }
+
+    /// <returns>The services that a socket activates.</returns>
+    public async Task<List<string>> ListActivatedAsync(string unit, CancellationToken cancel)
+    {
+        var properties = await ReadPropertiesAsync(unit, cancel);
+        return [.. properties?.Triggers.Where(UnitNames.IsService) ?? []];
+    }
 
     /// <inheritdoc cref="ReadSetupAsync"/>
     public async Task<UnitSnapshot?> ReadAsync(string unit, CancellationToken cancel)
     {
         var properties = await ReadPropertiesAsync(unit, cancel);
         if (properties is null) return null;
-        var snapshot = new UnitSnapshot(unit, properties.ReadStatus(), properties.ReadSetup());
+        var snapshot = new UnitSnapshot(unit, properties.ReadStatus(), await CompleteSetupAsync(properties, cancel));
         // systemd keeps no trace of a start that a dependency has prevented, as before Weir's own start in a boot.
         if (!snapshot.Setup.IsEnabled || !properties.IsUntried) return snapshot;
         if (!await IsWantedAsync(properties, cancel)) return snapshot;
@@ -82,6 +92,51 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         }
 
         return names;
+    }
+
+    private async Task<UnitSetup> CompleteSetupAsync(UnitProperties unit, CancellationToken cancel)
+    {
+        var setup = unit.ReadSetup() with { Socket = await FindSocketAsync(unit, cancel) };
+        if (setup.IsEnabled && unit.HasLeftActive)
+            setup = setup with { HasLostDependency = await HasLostBindingAsync(unit, cancel) };
+        if (unit.State != UnitState.Deactivating || !unit.HasJob) return setup;
+        var job = await _bus.GetAsync(unit.JobPath, $"{SystemdSignals.Service}.Job", "JobType", cancel)
+            .WaitAsync(CallTimeMax, time, cancel);
+        return setup with { IsRestarting = job.Type == VariantValueType.String && job.GetString() != "stop" };
+    }
+
+    private async Task<SocketFacts?> FindSocketAsync(UnitProperties unit, CancellationToken cancel)
+    {
+        SocketFacts? listening = null;
+        foreach (var name in unit.Sockets.Take(RequirementsMax))
+        {
+            var properties = await ReadPropertiesAsync(name, cancel);
+            if (properties?.State == UnitState.Failed) return new SocketFacts(name, properties.ReadStatus());
+            if (properties?.IsActive == true) listening = new SocketFacts(name, properties.ReadStatus());
+        }
+
+        return listening;
+    }
+
+    /// <summary>systemd stops a bound unit, and those that require it, with jobs that look like an operator's.
+    /// </summary>
+    private async Task<bool> HasLostBindingAsync(UnitProperties stopped, CancellationToken cancel)
+    {
+        var pending = new Queue<UnitProperties>([stopped]);
+        var reads = 0;
+        while (pending.TryDequeue(out var unit))
+        {
+            foreach (var name in unit.StoppedWith)
+            {
+                if (++reads > RequirementsMax) return false;
+                var required = await ReadPropertiesAsync(name, cancel);
+                if (required is null) continue;
+                if (unit.Bindings.Contains(name) && required.HasFailedDuring(stopped)) return true;
+                if (!required.IsActive || required.HasJob) pending.Enqueue(required);
+            }
+        }
+
+        return false;
     }
 
     /// <summary>A unit can be enabled for a target that is not part of a boot, such as <c>suspend.target</c>.</summary>

@@ -17,6 +17,7 @@ internal sealed class SystemdSignals
     private const int QueuedMax = 4 * UnitTable.UnitsMax;
 
     private readonly Channel<UnitSignal> _queue = Channel.CreateBounded<UnitSignal>(QueuedMax);
+    private readonly Dictionary<string, UnitState> _sockets = [];
 
     // systemd sends one change as two signals in a row: the properties of the service, and then those of the unit.
     private string? _changedPath;
@@ -73,11 +74,21 @@ internal sealed class SystemdSignals
     {
         var values = _changed;
         _changed = null;
-        if (values is null || signal.PathAsString != _changedPath) return;
-        var unit = UnitPaths.Parse(_changedPath ?? "");
-        if (!UnitNames.IsService(unit)) return;
+        var unit = UnitPaths.Parse(signal.PathAsString ?? "");
+        if (SocketFacts.IsSocket(unit)) ReceiveSocketChange(unit, new UnitProperties(ReadProperties(signal)));
+        if (values is null || signal.PathAsString != _changedPath || !UnitNames.IsService(unit)) return;
         foreach (var (name, value) in ReadProperties(signal)) values[name] = value;
         Add(new UnitSignal.Changed(unit, new UnitProperties(values).ReadStatus()));
+    }
+
+    /// <summary>systemd also signals each connection of some sockets, and each reload.</summary>
+    private void ReceiveSocketChange(string socket, UnitProperties properties)
+    {
+        var state = properties.IsActive ? UnitState.Running : properties.State;
+        if (_sockets.TryGetValue(socket, out var before) && before == state) return;
+        if (_sockets.Count >= UnitTable.UnitsMax) _sockets.Clear();
+        _sockets[socket] = state;
+        Add(new UnitSignal.SocketChanged(socket, []));
     }
 
     private void ReceiveJobEnd(Message signal)

@@ -6,21 +6,29 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.HostChecks.Units;
 
 /// <summary>Describes one unit in the terms of the service model. It is pure.</summary>
-/// <param name="status">Null if systemd has not reported it since the start.</param>
+/// <param name="status">Null if systemd has not reported it since the start, as is the setup.</param>
 /// <param name="now">Milliseconds since the epoch.</param>
-internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts? status, long now)
+internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts? status, UnitSetup? setup, long now)
 {
     /// <summary>A script or an operator may start a unit this long after the boot.</summary>
     private const long ReturnMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>How long a crash fails a check after the automatic restart, as for containers.</summary>
-    private const long RecentMsMax = TimeSpan.MillisecondsPerMinute;
-
     private long LastAt => Math.Max(unit.Failure?.LastAt ?? 0, unit.Crashes.LastOrDefault());
 
     /// <summary>A loop that systemd has given up is no recovery, so it lasts as long as the failure.</summary>
-    private bool IsInCrashLoop =>
-        unit.IsInCrashLoop && (IsDown || Math.Abs(now - LastAt) < UnitRules.CrashWindowMs);
+    private bool IsInCrashLoop => unit.IsInCrashLoop && (IsDown || CrashLoop.IsInWindow(LastAt, now));
+
+    /// <summary>Otherwise somebody has started this run, and the exits before a deploy must not fail its check. systemd
+    /// keeps its count if that request comes during the delay of a restart.</summary>
+    private bool WasRestartedBySystemd => status?.Restarts > unit.RestartsAtExit;
+
+    private bool KeepsEnding => unit.WasBrief && (status?.State == UnitState.AutoRestart
+        || (WasRestartedBySystemd && now - status?.ActiveSince < CrashLoop.WorkMsMin));
+
+    private string StateCause => status?.IsDown == true && status.HasJob
+        ? "its start waits for other jobs of systemd" : $"systemd shows it as {status?.StateText}";
+
+    private string SocketCause => $"{setup?.Socket?.Name} does not listen, result {setup?.Socket?.Status.Result}";
 
     private bool IsDown => unit.Failure is not null || unit.Phase == UnitPhase.Restarting;
 
@@ -31,6 +39,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     private string Cause => unit.Result switch
     {
         UnitRules.Dependency => "a dependency has failed",
+        "exit-code" when setup?.FailedProgram.Length > 0 => CauseText.Shorten(
+            $"result exit-code, status {UnitFacts.ExecFailure}: systemd cannot execute {setup.FailedProgram}"),
         "exit-code" when unit.ExitCode > 0 => $"result exit-code, status {unit.ExitCode}",
         "signal" or "core-dump" when unit.ExitCode > UnitFacts.SignalBase =>
             $"result {unit.Result}, signal {unit.ExitCode - UnitFacts.SignalBase}",
@@ -45,25 +55,25 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         UnitState.Deactivating => "stopping",
         UnitState.AutoRestart => "restarting",
         UnitState.Failed when unit.Failure is not null => "failed",
+        UnitState.Unknown => "unknown",
         _ => "inactive",
     };
 
     /// <returns>Null if the unit has no finding, and none is pending.</returns>
     public Outage? FindOutage()
     {
-        if (!IsInCrashLoop && unit.Failure is null) return null;
-        var condition = IsInCrashLoop ? ServiceCondition.Crashing : ServiceCondition.Failed;
-        var since = IsInCrashLoop ? unit.Crashes.FirstOrDefault(LastAt) : unit.Failure!.Since;
-        // After the clock was set back, a finding must not wait until it has caught up.
-        return new Outage(PlatformKind.Systemd, new ServiceKey("", name), name, condition, since > now ? 0 : since)
+        if (IsInCrashLoop)
         {
-            IsAnnounced = IsInCrashLoop || unit.Failure?.IsInherited == false,
-            Detail = Result,
-            Cause = IsInCrashLoop && unit.Failure is not null ? $"{Cause}; systemd no longer restarts it" : Cause,
-            Count = IsInCrashLoop ? Math.Max(unit.Crashes.Count, UnitRules.LoopCrashesMin) : 1,
-            FirstAt = since,
-            LastAt = LastAt,
-        };
+            return CreateOutage(ServiceCondition.Crashing, unit.Crashes.FirstOrDefault(LastAt)) with
+            {
+                Cause = unit.Failure is null ? Cause : $"{Cause}; systemd no longer restarts it",
+                Count = Math.Max(unit.Crashes.Count, CrashLoop.CrashesMin),
+            };
+        }
+
+        // They all raise UnitFailed. Of those that are due, the first explains most.
+        var earliest = now;
+        return ListFailures().MinBy(outage => Math.Max(earliest, ServiceJudge.GetAlertAt(outage)));
     }
 
     public InstancePart Describe()
@@ -71,7 +81,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         var part = new InstancePart
         {
             Platform = PlatformKind.Systemd, Name = name, Owner = name, State = State, Condition = Decide(),
-            IsJudgedByName = true, Aliases = { name[..^UnitNames.ServiceSuffix.Length] },
+            IsJudgedByName = true, Aliases = { ListAliases() }, IsInherited = FindOutage()?.IsAnnounced == false,
         };
         if (LastAt > 0 && unit.Result != UnitRules.Dependency)
         {
@@ -81,35 +91,98 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         }
 
         if (status is not null) part.Restarts = status.Restarts;
-        if (IsDown) part.Cause = Cause;
+        part.Cause = IsDown ? Cause : Explain(part.Condition);
         part.Remedy = part.Condition switch
         {
             ServiceCondition.NotBack or ServiceCondition.Awaited => UnitRemedy.ForAbsence(name),
+            ServiceCondition.Failed when unit.Failure is null => UnitRemedy.ForFailure(name, setup?.Socket?.Name ?? ""),
             ServiceCondition.Failed => UnitRemedy.ForFailure(name, Result),
+            ServiceCondition.Stalled => UnitRemedy.ForFailure(name, UnitRemedy.NotRunning),
             _ => "",
         };
         return part;
     }
 
+    private IEnumerable<string> ListAliases() => (setup?.Names ?? []).Prepend(name).Where(UnitNames.IsService)
+        .SelectMany(alias => new[] { alias, alias[..^UnitNames.ServiceSuffix.Length] }).Except([name]);
+
+    private IEnumerable<Outage> ListFailures()
+    {
+        if (unit.SocketFailure is not null && (unit.Failure is null || unit.Result == UnitRules.Dependency))
+        {
+            var outage = CreateOutage(ServiceCondition.Failed, unit.SocketFailure);
+            yield return outage with { Cause = SocketCause, Detail = setup?.Socket?.Name ?? "", LastAt = 0 };
+        }
+
+        if (unit.Failure is not null)
+        {
+            var outage = CreateOutage(ServiceCondition.Failed, unit.Failure.Since);
+            yield return outage with { IsAnnounced = !unit.Failure.IsInherited };
+        }
+
+        if (unit.RestartWait is not null && (status is null || !UnitDowntimes.HasRecovered(status, now)))
+        {
+            var state = status?.IsActive == true ? "has not stayed up for 10 minutes yet" : "waits for its restart";
+            var outage = CreateOutage(ServiceCondition.Crashed, unit.RestartWait);
+            yield return outage with { Cause = $"{Cause}; it {state}" };
+        }
+
+        if (unit.Shortfall is not null)
+        {
+            var outage = CreateOutage(ServiceCondition.Stalled, unit.Shortfall);
+            yield return outage with { Cause = StateCause };
+        }
+    }
+
+    private Outage CreateOutage(ServiceCondition condition, UnitDowntime downtime) =>
+        CreateOutage(condition, downtime.Since) with
+        {
+            IsAnnounced = !downtime.IsInherited, Detail = UnitRemedy.NotRunning,
+        };
+
+    /// <summary>After the clock was set back, a finding must not wait until it has caught up.</summary>
+    private Outage CreateOutage(ServiceCondition condition, long since)
+    {
+        // A slow start is no failure yet, and a boot is when clocks are corrected.
+        var beganAt = since > now && condition != ServiceCondition.Stalled ? 0 : since;
+        return new Outage(PlatformKind.Systemd, new ServiceKey("", name), name, condition, beganAt)
+        {
+            Detail = Result, Cause = Cause, FirstAt = since, LastAt = LastAt,
+        };
+    }
+
+    private string Explain(ServiceCondition condition) => condition switch
+    {
+        ServiceCondition.Failed => SocketCause,
+        ServiceCondition.Stalled => StateCause,
+        ServiceCondition.Unknown when status?.State == UnitState.Unknown => StateCause,
+        ServiceCondition.Unknown when KeepsEnding => "it keeps ending with 0 within a minute of its start",
+        _ => "",
+    };
+
     private ServiceCondition Decide()
     {
         if (IsDown && IsInCrashLoop) return ServiceCondition.Crashing;
-        if (unit.Failure is not null) return ServiceCondition.Failed;
+        if (unit.Failure is not null || unit.SocketFailure is not null) return ServiceCondition.Failed;
         if (unit.Phase == UnitPhase.Restarting) return ServiceCondition.Crashed;
-        // A start on request resets the count of restarts, so the crashes before a deploy do not fail its check.
-        if (status?.Restarts > 0 && Math.Abs(now - LastAt) < RecentMsMax)
+        if (unit.Shortfall is not null && ServiceJudge.IsLasting(unit.Shortfall.Since, now))
+            return ServiceCondition.Stalled;
+        if (WasRestartedBySystemd && Math.Abs(now - LastAt) < CrashLoop.RecentMs)
             return IsInCrashLoop ? ServiceCondition.Crashing : ServiceCondition.RecentlyCrashed;
         var missingMs = now - unit.MissingSince;
         if (unit.MissingSince > 0 && missingMs < ReturnMsMax + TimeSpan.MillisecondsPerDay)
             return missingMs < ReturnMsMax ? ServiceCondition.Awaited : ServiceCondition.NotBack;
         return unit.Phase switch
         {
+            _ when status?.State == UnitState.Unknown => ServiceCondition.Unknown,
+            UnitPhase.Active when KeepsEnding => ServiceCondition.Unknown,
             UnitPhase.Active when status?.State is null or UnitState.Deactivating or UnitState.Failed =>
                 ServiceCondition.Unknown,
             UnitPhase.Active => ServiceCondition.Up,
             UnitPhase.Starting => ServiceCondition.Starting,
+            _ when setup?.Socket is not null => ServiceCondition.Up,
             UnitPhase.Finished => ServiceCondition.Finished,
-            _ => ServiceCondition.Stopped,
+            _ => unit.HasExited ? ServiceCondition.Exited : ServiceCondition.Stopped,
         };
     }
 }

@@ -1,7 +1,7 @@
 namespace Weir.Node.HostChecks.Units;
 
 /// <summary>systemd's <c>ActiveState</c>, with the two substates that matter.</summary>
-internal enum UnitState { Inactive, Activating, Running, Exited, Deactivating, AutoRestart, Failed }
+internal enum UnitState { Inactive, Activating, Running, Exited, Deactivating, AutoRestart, Failed, Unknown }
 
 /// <summary>The properties of a service unit that systemd sends with each change.</summary>
 /// <param name="Run">The id of its latest invocation; "" if it has not run since it was loaded.</param>
@@ -12,6 +12,21 @@ internal sealed record UnitFacts(UnitState State, string Run = "", string Result
 
     /// <summary>Added to the number of a signal, as in a shell.</summary>
     public const int SignalBase = 128;
+
+    /// <summary>systemd's exit code for a program that it could not execute.</summary>
+    public const int ExecFailure = 203;
+
+    /// <summary>As <c>systemctl status</c> shows the state, such as <c>activating (start-pre)</c>.</summary>
+    public string StateText { get; init; } = "";
+
+    /// <summary>The signals of systemd 239 leave the invocation out.</summary>
+    public bool LacksRun { get; init; }
+
+    /// <summary>How long it was active before it last left that state; 0 if its latest run never was.</summary>
+    public long ActiveMs { get; init; }
+
+    /// <summary>When it last became active, in milliseconds since the epoch.</summary>
+    public long ActiveSince { get; init; }
 
     /// <summary>Of the main process.</summary>
     public int ExitCode { get; init; }
@@ -32,9 +47,22 @@ internal sealed record UnitFacts(UnitState State, string Run = "", string Result
 
     /// <summary>Its <c>ExecCondition</c> was not met, which is neither a success nor a failure.</summary>
     public bool WasSkipped => Result == "exec-condition";
+
+    public bool IsActive => State is UnitState.Running or UnitState.Exited;
+
+    public bool IsDown => State is UnitState.Inactive or UnitState.Failed;
+
+    public UnitFacts CompleteRun(string run) => LacksRun ? this with { Run = run, LacksRun = false } : this;
+
+    public bool HasReachedTimeLimit(UnitSetup setup) => Result == "timeout" && ActiveMs >= setup.RuntimeMsMax;
+
+    /// <summary>Whether its bad result may be that of a requested stop. systemd also stops a unit for its own reasons,
+    /// such as a watchdog or a limit, and then the result names that reason.</summary>
+    public bool MayHaveBeenStopped(UnitSetup setup) =>
+        HasExitedWhileStopping && Result is "exit-code" or "signal" or "timeout" && !HasReachedTimeLimit(setup);
 }
 
-/// <summary>How a unit is installed. systemd sends these properties only on request.</summary>
+/// <summary>How a unit is installed, and the state of related units. systemd sends these only on request.</summary>
 internal sealed record UnitSetup
 {
     public bool IsTransient { get; init; }
@@ -51,6 +79,49 @@ internal sealed record UnitSetup
     public bool HasTimer { get; init; }
 
     public bool IsOneShot { get; init; }
+
+    /// <summary>It is expected to end.</summary>
+    public bool IsJob => IsOneShot || HasTimer;
+
+    /// <summary>Another unit or a bus name starts it when it is needed.</summary>
+    public bool IsOnDemand { get; init; }
+
+    public long RuntimeMsMax { get; init; } = long.MaxValue;
+
+    public bool RestartsAlways { get; init; }
+
+    /// <inheritdoc cref="UnitFacts.LacksRun"/>
+    public string Run { get; init; } = "";
+
+    /// <summary>With its aliases.</summary>
+    public IReadOnlyList<string> Names { get; init; } = [];
+
+    public IReadOnlyList<string> PartOf { get; init; } = [];
+
+    /// <summary>The units whose start also starts it.</summary>
+    public IReadOnlyList<string> StartedBy { get; init; } = [];
+
+    /// <summary>The path that systemd could not execute, without arguments; "" if there is none.</summary>
+    public string FailedProgram { get; init; } = "";
+
+    /// <summary>The worst of the sockets that activate it; null if all are stopped, or if it has none.</summary>
+    public SocketFacts? Socket { get; init; }
+
+    /// <summary>A unit that it is bound to has failed while it ran.</summary>
+    public bool HasLostDependency { get; init; }
+
+    /// <summary>It is stopping as the first half of a restart.</summary>
+    public bool IsRestarting { get; init; }
+}
+
+/// <summary>A socket that listens, or has failed.</summary>
+internal sealed record SocketFacts(string Name, UnitFacts Status)
+{
+    public const string Suffix = ".socket";
+
+    public bool HasFailed => Status.State == UnitState.Failed;
+
+    public static bool IsSocket(string unit) => unit.EndsWith(Suffix, StringComparison.Ordinal);
 }
 
 internal sealed record UnitSnapshot(string Name, UnitFacts Status, UnitSetup Setup)
@@ -66,6 +137,9 @@ internal abstract record UnitSignal
 
     /// <param name="Result">systemd's word, such as <c>done</c>.</param>
     public sealed record JobEnded(string Unit, string Result) : UnitSignal;
+
+    /// <param name="Services">Those that it activates. The signal does not name them, so they are read later.</param>
+    public sealed record SocketChanged(string Socket, List<string> Services) : UnitSignal;
 
     /// <summary>The <see cref="UnitSetup"/> of any unit may have changed.</summary>
     public sealed record Reconfigured : UnitSignal;

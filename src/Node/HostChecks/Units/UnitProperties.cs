@@ -16,8 +16,29 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         "deactivating" => UnitState.Deactivating,
         "activating" when GetText("SubState") is "auto-restart" or "auto-restart-queued" => UnitState.AutoRestart,
         "activating" => UnitState.Activating,
-        _ => GetText("SubState") == "exited" ? UnitState.Exited : UnitState.Running,
+        "active" when GetText("SubState") == "exited" => UnitState.Exited,
+        "active" when GetText("SubState").StartsWith("running", StringComparison.Ordinal) => UnitState.Running,
+        "reloading" or "refreshing" => UnitState.Running,
+        _ => UnitState.Unknown,
     };
+
+    /// <summary>Unlike <see cref="State"/>, it also applies to sockets and mounts.</summary>
+    public bool IsActive => GetText("ActiveState") is "active" or "reloading" or "refreshing";
+
+    public string JobPath => HasJob ? values["Job"].GetItem(1).GetObjectPathAsString() : "";
+
+    public IEnumerable<string> Sockets => ListUnits("TriggeredBy").Where(SocketFacts.IsSocket);
+
+    public IEnumerable<string> Triggers => ListUnits("Triggers");
+
+    /// <summary>The units whose end stops it, whatever the reason.</summary>
+    public IEnumerable<string> Bindings => ListUnits("BindsTo");
+
+    /// <summary>The units whose stop also stops it.</summary>
+    public IEnumerable<string> StoppedWith => Requirements.Union(ListUnits("PartOf"));
+
+    /// <summary>It has been active in this boot, and no longer is.</summary>
+    public bool HasLeftActive => !IsActive && LeftActiveAt > 0;
 
     public bool HasJob => TryGet("Job", VariantValueType.Struct, out var job) && job.GetItem(0).GetUInt32() != 0;
 
@@ -31,18 +52,36 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
     /// <summary>The units whose start also starts it.</summary>
     public IEnumerable<string> Dependents => ListUnits("WantedBy", "RequiredBy", "BoundBy", "UpheldBy");
 
+    private long EnteredActiveAt => GetNumber("ActiveEnterTimestampMonotonic");
+
+    private long LeftActiveAt => GetNumber("ActiveExitTimestampMonotonic");
+
+    /// <summary>Whether it has ended with a failure during the last run of that unit.</summary>
+    public bool HasFailedDuring(UnitProperties dependent)
+    {
+        if (LeftActiveAt < dependent.EnteredActiveAt || LeftActiveAt > dependent.LeftActiveAt) return false;
+        var status = ReadStatus();
+        // An automatic restart has already cleared the result.
+        if (status.Restarts > 0 && status.State is UnitState.Activating or UnitState.Running) return true;
+        return status.Result is not ("" or UnitFacts.Success) && !status.MayHaveBeenStopped(ReadSetup());
+    }
+
     public UnitFacts ReadStatus()
     {
         var run = TryGet("InvocationID", VariantValueType.Array, out var id) ? id.GetArray<byte>() : [];
         var wasKilled = GetNumber("ExecMainCode") is Killed or Dumped;
-        var stoppingAt = GetNumber("ActiveExitTimestampMonotonic");
+        var stoppingAt = LeftActiveAt;
+        var wasActive = GetNumber("ExecMainStartTimestampMonotonic") < stoppingAt;
         return new UnitFacts(State, Convert.ToHexStringLower(run), GetText("Result"))
         {
             ExitCode = (int)GetNumber("ExecMainStatus") + (wasKilled ? UnitFacts.SignalBase : 0),
             WasKilled = wasKilled,
             HasJob = HasJob,
-            HasExitedWhileStopping = GetNumber("ExecMainStartTimestampMonotonic") < stoppingAt
-                && stoppingAt < GetNumber("ExecMainExitTimestampMonotonic"),
+            HasExitedWhileStopping = wasActive && stoppingAt < GetNumber("ExecMainExitTimestampMonotonic"),
+            StateText = $"{GetText("ActiveState")} ({GetText("SubState")})",
+            LacksRun = !values.ContainsKey("InvocationID"),
+            ActiveMs = wasActive ? Math.Max(0, stoppingAt - EnteredActiveAt) / TimeSpan.MicrosecondsPerMillisecond : 0,
+            ActiveSince = GetNumber("ActiveEnterTimestamp") / TimeSpan.MicrosecondsPerMillisecond,
             Restarts = GetNumber("NRestarts"),
             ChangedAt = GetNumber("StateChangeTimestamp") / TimeSpan.MicrosecondsPerMillisecond,
         };
@@ -51,7 +90,9 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
     public UnitSetup ReadSetup()
     {
         var triggers = ListUnits("TriggeredBy").ToList();
-        var canBeActivated = triggers.Count > 0 || Dependents.Any() || GetText("BusName").Length > 0;
+        var isOnDemand = triggers.Count > 0 || GetText("BusName").Length > 0;
+        var canBeActivated = isOnDemand || Dependents.Any();
+        var runtimeMs = GetNumber("RuntimeMaxUSec") / TimeSpan.MicrosecondsPerMillisecond;
         // A timer can also delay the start of a server, which never ends with a success.
         var isServer = GetText("Restart") == "always" || GetText("Type") is "notify" or "notify-reload" or "dbus";
         return new UnitSetup
@@ -62,7 +103,30 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
             IsManual = GetText("UnitFileState") == "disabled" && !canBeActivated,
             HasTimer = !isServer && triggers.Exists(unit => unit.EndsWith(".timer", StringComparison.Ordinal)),
             IsOneShot = GetText("Type") == "oneshot",
+            IsOnDemand = isOnDemand,
+            RuntimeMsMax = runtimeMs > 0 ? runtimeMs : long.MaxValue,
+            RestartsAlways = GetText("Restart") == "always",
+            Run = ReadStatus().Run,
+            Names = [.. ListUnits("Names")],
+            PartOf = [.. ListUnits("PartOf")],
+            StartedBy = [.. Dependents],
+            FailedProgram = FindFailedProgram("ExecStartPre") ?? FindFailedProgram("ExecStart") ?? "",
         };
+    }
+
+    /// <summary>A command is "sasbttttuii": its path, its arguments, whether it may fail, and last its status.
+    /// </summary>
+    private string? FindFailedProgram(string name)
+    {
+        if (!TryGet(name, VariantValueType.Array, out var commands)) return null;
+        for (var i = 0; i < commands.Count; i++)
+        {
+            var command = commands.GetItem(i);
+            if (command.GetItem(command.Count - 1).GetInt32() == UnitFacts.ExecFailure && !command.GetItem(2).GetBool())
+                return command.GetItem(0).GetString();
+        }
+
+        return null;
     }
 
     private bool TryGet(string name, VariantValueType type, out VariantValue value) =>

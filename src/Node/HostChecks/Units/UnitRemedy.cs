@@ -9,6 +9,10 @@ internal static class UnitRemedy
     /// nothing in systemd, so Weir cannot see it.</summary>
     public const string EarlierBoot = "earlier-boot";
 
+    /// <summary>Replaces the result while systemd is still trying to run the unit, and has no failure to reset.
+    /// </summary>
+    public const string NotRunning = "not-running";
+
     public static string ForAbsence(string unit) => "It is not enabled. To start it now and at each boot, run "
         + $"`sudo systemctl enable --now {ShellWord.Quote(unit)}`.";
 
@@ -24,6 +28,9 @@ internal static class UnitRemedy
                 + $"`sudo systemctl start {quoted}`.",
             EarlierBoot => $"It failed before the last reboot. Fix the cause, and run `sudo systemctl start {quoted}`; "
                 + "if it is no longer needed, stop and disable its timer, or remove the unit.",
+            NotRunning => $"Read its state with `systemctl status {quoted}`. {ForCrashes(unit)}",
+            _ when SocketFacts.IsSocket(result) =>
+                $"Find the cause with `sudo systemctl status {ShellWord.Quote(result)}`. {ForCrashes(result)}",
             _ => $"{ForCrashes(unit)} To dismiss the failure, run `sudo systemctl reset-failed {quoted}`.",
         };
     }

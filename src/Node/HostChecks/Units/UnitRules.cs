@@ -11,14 +11,10 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
     /// <summary>The result of a start that a required unit has prevented.</summary>
     public const string Dependency = "dependency";
 
-    public const int LoopCrashesMin = 3;
-
     private const int CrashesMax = 100;
 
     /// <summary>The JVM and many scripts answer SIGTERM with this exit code.</summary>
     private const int Terminated = UnitFacts.SignalBase + 15;
-
-    public static long CrashWindowMs => (long)HostCheckLimits.CrashWindow.TotalMilliseconds;
 
     private bool IsKnownFailure => unit.Phase == UnitPhase.Failed && unit.EndedRun == status.Run;
 
@@ -31,10 +27,12 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
     /// <param name="isBlocked">See <see cref="UnitSnapshot.IsBlocked"/>.</param>
     public void ApplyListed(bool isBlocked)
     {
-        var looksStopped = status.HasExitedWhileStopping && status.Result is "exit-code" or "signal" or "timeout";
-        if (status.State == UnitState.Failed && !IsKnownFailure && looksStopped) NoteStop();
+        if (unit.Phase == UnitPhase.Active) unit.HasLostDependency |= setup.HasLostDependency;
+        if (status.State == UnitState.Failed && !IsKnownFailure && status.MayHaveBeenStopped(setup)) NoteStop();
         if (isBlocked && unit.Failure?.IsOfEarlierBoot != false) NoteFailure(Dependency, now);
+        var hadExited = unit.HasExited;
         ApplyChange();
+        unit.HasExited &= hadExited; // an unseen end may have been a requested stop
         if (unit.Phase == UnitPhase.Stopped && unit.Failure is null) ForgetCrashes();
     }
 
@@ -43,7 +41,45 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         // Without its timer, a job has no next run that could end its failure.
         if (unit.HasTimer && !setup.HasTimer) unit.Failure?.IsOfTimer = false;
         unit.HasTimer = setup.HasTimer;
+        unit.RestartsAtExit = Math.Min(unit.RestartsAtExit, status.Restarts);
         if (status.State != UnitState.Inactive || !setup.IsManual) unit.MissingSince = 0;
+        if (status.State != UnitState.Inactive || status.HasJob) unit.HasExited = false;
+        // The dependency can be running again before a slow stop has ended.
+        if (status.IsActive || status.State == UnitState.Activating) unit.HasLostDependency = false;
+        if (unit.Phase == UnitPhase.Active && status.HasJob) unit.HasLostDependency |= setup.HasLostDependency;
+        ApplyState();
+        if (unit.HasLostDependency && status.IsDown && !status.HasJob)
+        {
+            unit.HasLostDependency = false;
+            NoteFailure(Dependency, now);
+        }
+
+        new UnitDowntimes(unit, status, setup, now).Update();
+    }
+
+    /// <summary>Applies the end of a start, stop or reload. systemd has sent the resulting status before.</summary>
+    public void ApplyJobEnd(string result)
+    {
+        switch (result)
+        {
+            // No start is "done" if it leaves the unit failed.
+            case "done" when status.State == UnitState.Failed && !IsKnownFailure:
+                NoteStop();
+                break;
+            case "done" when status.IsDown && unit.Failure is null:
+                ForgetCrashes();
+                break;
+            case "failed" when status.State == UnitState.Failed:
+                NoteFailedRun();
+                break;
+            case Dependency when status.IsDown && (setup.IsEnabled || setup.HasTimer):
+                NoteFailure(Dependency, now);
+                break;
+        }
+    }
+
+    private void ApplyState()
+    {
         switch (status.State)
         {
             case UnitState.Activating:
@@ -62,30 +98,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
             // With a job, only the job's result tells a failed start from a requested stop.
             case UnitState.Failed when !status.HasJob && !IsKnownFailure:
                 // Before version 240, systemd can report the end of a stop job ahead of the state.
-                if (status.HasExitedWhileStopping && status.ExitCode == Terminated) NoteStop();
+                if (status.MayHaveBeenStopped(setup) && status.ExitCode == Terminated) NoteStop();
                 else NoteFailedRun();
-                break;
-        }
-    }
-
-    /// <summary>Applies the end of a start, stop or reload. systemd has sent the resulting status before.</summary>
-    public void ApplyJobEnd(string result)
-    {
-        var isDown = status.State is UnitState.Inactive or UnitState.Failed;
-        switch (result)
-        {
-            // No start is "done" if it leaves the unit failed.
-            case "done" when status.State == UnitState.Failed && !IsKnownFailure:
-                NoteStop();
-                break;
-            case "done" when isDown && unit.Failure is null:
-                ForgetCrashes();
-                break;
-            case "failed" when status.State == UnitState.Failed:
-                NoteFailedRun();
-                break;
-            case Dependency when isDown && (setup.IsEnabled || setup.HasTimer):
-                NoteFailure(Dependency, now);
                 break;
         }
     }
@@ -94,7 +108,9 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
     {
         // `systemctl reset-failed` is the only direct way from failed to inactive.
         var wasReset = unit.Phase == UnitPhase.Failed && status.Result == UnitFacts.Success;
-        var hasFinished = HasSucceeded && status.Run != unit.EndedRun && (setup.IsOneShot || setup.HasTimer);
+        var hasFinished = HasSucceeded && status.Run != unit.EndedRun && setup.IsJob;
+        var hasEndedUnasked = unit.Phase == UnitPhase.Active && !status.HasJob && !status.HasExitedWhileStopping;
+        unit.HasExited |= hasEndedUnasked && !setup.IsJob && !setup.IsOnDemand;
         if (wasReset || HasSucceeded || !IsFailureKept()) Recover();
         if (status.HasJob) unit.Phase = UnitPhase.Starting;
         else unit.Phase = hasFinished ? UnitPhase.Finished : UnitPhase.Stopped;
@@ -110,9 +126,16 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private void NoteRestart()
     {
-        // Workers and gettys end with 0, and are restarted by design.
-        if (status.Result == UnitFacts.Success || status.WasSkipped)
+        // systemd counts a restart when it queues the job.
+        unit.RestartsAtExit = status.HasJob ? Math.Max(unit.RestartsAtExit, status.Restarts - 1) : status.Restarts;
+        // The start of the next run clears the result before it changes the state.
+        if (status.HasJob && status.Result == UnitFacts.Success) return;
+        unit.WasBrief = status.Result == UnitFacts.Success && status.ActiveMs < CrashLoop.WorkMsMin;
+        // Workers and gettys end with 0, and are restarted by design. So is a server that RuntimeMaxSec recycles.
+        var isRecycled = setup.RestartsAlways && status.HasReachedTimeLimit(setup);
+        if (status.Result == UnitFacts.Success || status.WasSkipped || isRecycled)
         {
+            if (unit.Failure?.FirstRun == status.Run) unit.Failure = null;
             unit.Phase = UnitPhase.Active;
             return;
         }
@@ -129,12 +152,13 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         // systemd passes through "failed" on its way to a restart.
         if (unit.Failure?.FirstRun == status.Run) unit.Failure = null;
         EndRun(UnitPhase.Restarting);
+        unit.RestartWait?.IsInherited = false;
         NoteResult(status.Result);
         ExpireCrashes();
         if (unit.Crashes.Count >= CrashesMax) unit.Crashes.RemoveAt(0);
         unit.Crashes.Add(now);
         // A unit has one finding at a time, and keeps the one that it has.
-        unit.IsInCrashLoop |= unit.Crashes.Count >= LoopCrashesMin && unit.Failure?.IsInherited != false;
+        unit.IsInCrashLoop |= CrashLoop.Holds(unit.Crashes.Count) && unit.Failure?.IsInherited != false;
     }
 
     private void NoteStop()
@@ -187,13 +211,15 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private void ExpireCrashes()
     {
-        while (unit.Crashes.Count > 0 && Math.Abs(now - unit.Crashes[0]) >= CrashWindowMs) unit.Crashes.RemoveAt(0);
+        while (unit.Crashes.Count > 0 && !CrashLoop.IsInWindow(unit.Crashes[0], now)) unit.Crashes.RemoveAt(0);
         if (unit.Crashes.Count == 0 && unit.Failure is null) unit.IsInCrashLoop = false;
     }
 
     private void ForgetCrashes()
     {
         unit.Crashes.Clear();
+        unit.RestartWait = null;
+        unit.Shortfall = null;
         unit.IsInCrashLoop = false;
     }
 }

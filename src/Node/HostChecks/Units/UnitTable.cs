@@ -12,6 +12,7 @@ internal sealed class UnitTable(SystemdRecord record)
     private const long FirstListMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
     private readonly Dictionary<string, UnitFacts> _statuses = [];
+    private readonly Dictionary<string, UnitSetup> _setups = [];
 
     /// <summary>A failure between this time and the first list is announced.</summary>
     public long NodeStartedAt { get; init; }
@@ -21,8 +22,15 @@ internal sealed class UnitTable(SystemdRecord record)
     /// <summary>A unit was left out at the limit since the last list.</summary>
     public bool IsIncomplete { get; private set; }
 
-    public IEnumerable<UnitConditions> Judge(long now) =>
-        record.Units.Select(unit => new UnitConditions(unit.Key, unit.Value, FindStatus(unit.Key), now));
+    public IEnumerable<UnitConditions> Judge(long now) => record.Units.Select(unit =>
+        new UnitConditions(unit.Key, unit.Value, FindStatus(unit.Key), _setups.GetValueOrDefault(unit.Key), now));
+
+    public List<InstancePart> Describe(long now)
+    {
+        var units = Judge(now).Select(unit => unit.Describe()).ToList();
+        new UnitParts(units, _statuses, _setups).AddToWholes();
+        return units;
+    }
 
     /// <returns>The units that matter even if systemd has unloaded them.</returns>
     public List<string> ListExpected() => [.. record.Units.Where(unit => !IsIdle(unit.Value)).Select(unit => unit.Key)];
@@ -32,8 +40,9 @@ internal sealed class UnitTable(SystemdRecord record)
     [
         .. signals.SelectMany(signal => signal switch
         {
-            UnitSignal.Changed changed => changed.Status == FindStatus(changed.Unit) ? [] : [changed.Unit],
+            UnitSignal.Changed changed => IsRepeated(changed) ? [] : [changed.Unit],
             UnitSignal.JobEnded ended => [ended.Unit],
+            UnitSignal.SocketChanged socket => socket.Services,
             _ => ListTroubled(),
         }).Distinct(),
     ];
@@ -49,8 +58,7 @@ internal sealed class UnitTable(SystemdRecord record)
         foreach (var listed in units)
         {
             Observe(listed.Name, listed.Status, listed.Setup, now)?.ApplyListed(listed.IsBlocked);
-            var isOld = listed.Status.ChangedAt < Math.Max(NodeStartedAt, now - FirstListMsMax);
-            if (isFirst && isOld) record.Units.GetValueOrDefault(listed.Name)?.Failure?.IsInherited = true;
+            if (isFirst) Inherit(listed, before: Math.Max(NodeStartedAt, now - FirstListMsMax));
         }
     }
 
@@ -60,7 +68,7 @@ internal sealed class UnitTable(SystemdRecord record)
         switch (signal)
         {
             case UnitSignal.Changed changed when setups.TryGetValue(changed.Unit, out var setup):
-                Observe(changed.Unit, changed.Status, setup, now)?.ApplyChange();
+                Observe(changed.Unit, changed.Status.CompleteRun(setup.Run), setup, now)?.ApplyChange();
                 break;
             case UnitSignal.JobEnded ended when setups.TryGetValue(ended.Unit, out var setup):
                 // systemd sends no change for a unit that it has just loaded, or is about to unload.
@@ -69,18 +77,34 @@ internal sealed class UnitTable(SystemdRecord record)
                 rules?.ApplyJobEnd(ended.Result);
                 rules?.ApplyChange();
                 break;
-            case UnitSignal.Reconfigured:
-                foreach (var name in ListTroubled().Where(setups.ContainsKey))
+            case UnitSignal.Reconfigured or UnitSignal.SocketChanged:
+                foreach (var name in ListAffected([signal]).Where(setups.ContainsKey))
                     Observe(name, GetStatus(name), setups[name], now)?.ApplyChange();
                 break;
         }
     }
 
     private static bool IsTroubled(UnitRecord unit) =>
-        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0;
+        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0 || unit.SocketFailure is not null;
 
     private static bool IsIdle(UnitRecord unit) =>
         unit.Phase is UnitPhase.Stopped or UnitPhase.Finished && !IsTroubled(unit);
+
+    private void Inherit(UnitSnapshot listed, long before)
+    {
+        if (!record.Units.TryGetValue(listed.Name, out var unit)) return;
+        unit.SocketFailure?.IsInherited = unit.SocketFailure.Since < before;
+        if (listed.Status.ChangedAt >= before) return;
+        unit.Failure?.IsInherited = true;
+        unit.RestartWait?.IsInherited = true;
+        if (unit.RestartWait is not null) unit.Shortfall?.IsInherited = true;
+    }
+
+    private bool IsRepeated(UnitSignal.Changed changed)
+    {
+        var known = FindStatus(changed.Unit);
+        return known is not null && changed.Status.CompleteRun(known.Run) == known;
+    }
 
     private UnitFacts? FindStatus(string name) => _statuses.GetValueOrDefault(name);
 
@@ -98,6 +122,11 @@ internal sealed class UnitTable(SystemdRecord record)
             if (unit.Phase == UnitPhase.Active && !unit.HasTimer && !record.HasLeftEarly) unit.MissingSince = bootedAt;
             unit.Phase = UnitPhase.Stopped;
             unit.HasTimer = false;
+            unit.HasExited = false;
+            unit.HasLostDependency = false;
+            unit.Shortfall = null;
+            // The time in which the host was off is no wait.
+            if (unit.RestartWait?.IsRecovering == false) unit.RestartWait = null;
             unit.Failure?.IsOfEarlierBoot = true;
         }
     }
@@ -105,8 +134,7 @@ internal sealed class UnitTable(SystemdRecord record)
     /// <returns>Null if the unit is not watched.</returns>
     private UnitRules? Observe(string name, UnitFacts status, UnitSetup setup, long now)
     {
-        var isDown = status.State is UnitState.Inactive or UnitState.Failed;
-        if (setup.IsTransient || (setup.IsRemoved && isDown))
+        if (setup.IsTransient || (setup.IsRemoved && status.IsDown))
         {
             Remove(name);
             return null;
@@ -128,6 +156,7 @@ internal sealed class UnitTable(SystemdRecord record)
         }
 
         _statuses[name] = status;
+        _setups[name] = setup;
         return new UnitRules(unit, status, setup, now);
     }
 
@@ -140,5 +169,6 @@ internal sealed class UnitTable(SystemdRecord record)
     {
         record.Units.Remove(name);
         _statuses.Remove(name);
+        _setups.Remove(name);
     }
 }

@@ -76,8 +76,7 @@ internal sealed class UnitWatch : IServicePlatform
     {
         var report = new HostReport();
         var disconnection = _disconnection;
-        report.Readings.Add(ListOutages().Select(unit => ServiceJudge.CreateReading(unit, Now, disconnection is null))
-            .OfType<HostReading>());
+        report.Readings.Add(ListOutages().Select(unit => ServiceJudge.CreateReading(unit, Now, disconnection is null)));
         if (disconnection is null) report.CheckedPlatforms.Add(Kind);
         else report.Unsettled.Add([HostCheck.UnitFailed, HostCheck.UnitCrashes]);
         report.Gaps.Add(ListGaps(disconnection).Select(reason => new HostGap { Subject = Subject, Reason = reason }));
@@ -92,7 +91,7 @@ internal sealed class UnitWatch : IServicePlatform
         var caughtUp = _caughtUp.Task.WaitAsync(HostCheckLimits.ListTimeMax, _context.Time);
         await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!caughtUp.IsCompletedSuccessfully || _disconnection is not null) return null;
-        lock (_gate) return [.. _table.Judge(Now).Select(unit => unit.Describe())];
+        lock (_gate) return _table.Describe(Now);
     }
 
     private IEnumerable<string> ListGaps(string? disconnection)
@@ -183,6 +182,8 @@ internal sealed class UnitWatch : IServicePlatform
 
     private async Task ApplyAsync(SystemdClient systemd, List<UnitSignal> signals, CancellationToken cancel)
     {
+        foreach (var changed in signals.OfType<UnitSignal.SocketChanged>())
+            changed.Services.AddRange(await systemd.ListActivatedAsync(changed.Socket, cancel));
         List<string> names;
         lock (_gate) names = _table.ListAffected(signals);
         if (names.Count == 0) return;

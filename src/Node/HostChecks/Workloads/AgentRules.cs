@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Workloads.Facts;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
@@ -29,10 +30,10 @@ internal sealed class AgentRules(ObjectKey daemonSet)
             var pod = pods[node.Name].OrderByDescending(pod => pod.IsLive && pod.IsReady)
                 .ThenByDescending(pod => pod.CreatedAt).FirstOrDefault();
             if (pod is null && !lacksPods) continue;
-            var trouble = pod is null ? null : PodTrouble.Find(pod, agents!.Obstacles, now);
+            var trouble = pod is null ? null : PodTrouble.Find(pod, agents!.Warnings, now);
             var isReady = pod is { IsLive: true, IsReady: true };
             var isLooping = trouble?.Condition == ServiceCondition.Crashing
-                && (!isReady || now - pod!.ReadinessSince < PodTrouble.RecentMs);
+                && (!isReady || now - pod!.ReadinessSince < CrashLoop.RecentMs);
             if (isReady && !isLooping) continue;
 
             var seenSince = before.GetValueOrDefault(node.Name, now);

@@ -45,8 +45,10 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             var isCurrent = covered.HasFlag(Coverage.Pods | (workload.IsBatch ? Coverage.Batch : Coverage.Apps));
             workload.History.Review(workload, isCurrent, now);
             if (!covered.HasFlag(Coverage.Pods)) continue;
-            var state = new WorkloadRules(workload, table.FindNode, now).Decide();
-            workload.History.NoteTroubles(state.Troubles.Select(trouble => trouble.Condition));
+            var state = new WorkloadRules(workload, now).Decide();
+            var shown = state.Troubles.Where(trouble => trouble.IsShown(now)).ToList();
+            workload.History.NoteTroubles(shown.Select(trouble => trouble.Condition));
+            state = state with { IsInherited = shown.Count > 0 && !shown.Exists(IsAnnounced) };
             var isInDoubt = !isCurrent && ServiceJudge.Judge(state.Condition).Trouble == ServiceTrouble.None;
             if (isInDoubt)
                 state = state with { Condition = ServiceCondition.Unknown, Cause = "its owner is unreadable" };
@@ -62,6 +64,9 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
         HoldUncovered("", Coverage.None);
     }
 
+    private bool IsAnnounced(Trouble trouble) =>
+        trouble.Condition != ServiceCondition.Failed || trouble.Since >= startedAt;
+
     private void NoteRemovals(List<Workload> workloads)
     {
         var existing = workloads.Select(workload => workload.Key.Service.Path).ToHashSet();
@@ -75,16 +80,10 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
     {
         var service = state.Workload.Key.Service;
         var held = state.Held.ToHashSet();
-        foreach (var trouble in state.Troubles)
+        foreach (var trouble in state.Troubles.Where(trouble => trouble.IsOutage))
         {
-            var outage = new Outage(
-                PlatformKind.Kubernetes, service, trouble.Container?.Name ?? "", trouble.Condition, trouble.Since)
-            {
-                IsAnnounced = trouble.Condition != ServiceCondition.Failed || trouble.Since >= startedAt,
-                Cause = trouble.Cause, FirstAt = trouble.Since, LastAt = trouble.Container?.LastExit?.At ?? 0,
-            };
+            var outage = trouble.CreateOutage(service) with { IsAnnounced = IsAnnounced(trouble) };
             var reading = ServiceJudge.CreateReading(outage, now, isConnected: true);
-            if (reading is null) continue;
             outages.Add(outage);
             held.Add(reading.Check);
             if (reading.IsUnknown) continue;
@@ -105,7 +104,7 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             WantedReplicas = workload.CountWanted(),
             // A crashing pod without a readiness probe is ready for moments, which must not change the severity.
             ReadyReplicas = workload.Pods.Count(pod =>
-                pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - PodTrouble.RecentMs)),
+                pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - CrashLoop.RecentMs)),
             IsOutOfMemory = trouble.Container?.LastExit?.IsOutOfMemory == true,
             KeepsBrokenPod = workload.Key.Kind == Kinds.StatefulSet && trouble.Condition != ServiceCondition.NoneReady,
         };

@@ -36,6 +36,8 @@ internal sealed partial class ClusterTable
         {
             case Kinds.Pod:
                 _pods[key] = PodFacts.Read(key, json, _pods.GetValueOrDefault(key));
+                // At once, because a StatefulSet and a DaemonSet delete an evicted pod.
+                if (_pods[key].EvictedAt > 0) GetHistory(FindTopOwner(_pods[key])).Evictions.Note(_pods[key]);
                 return true;
             case Kinds.Node:
                 var before = _nodes.GetValueOrDefault(key);
@@ -44,7 +46,7 @@ internal sealed partial class ClusterTable
             case Kinds.Event:
                 if (_warnings.Count >= WarningsMax) RemoveOlderWarnings();
                 _warnings[key] = WarningFacts.Read(json);
-                return _warnings[key].BlocksStart;
+                return _warnings[key].IsEvidence;
             default:
                 var controller = ControllerFacts.Read(key, json);
                 _controllers[key] = controller;
@@ -74,6 +76,7 @@ internal sealed partial class ClusterTable
     /// <summary>Groups all objects, and forgets the history of the workloads that are gone.</summary>
     public List<Workload> GroupWorkloads()
     {
+        AddProbeKills();
         var workloads = new Dictionary<ObjectKey, Workload>();
         foreach (var controller in _controllers.Values.Where(controller => !controller.IsDeleted))
         {
@@ -82,9 +85,10 @@ internal sealed partial class ClusterTable
         }
 
         foreach (var pod in _pods.Values) GetWorkload(FindTopOwner(pod)).Pods.Add(pod);
-        foreach (var warning in _warnings.Values.Where(warning => warning.BlocksStart))
+        foreach (var warning in _warnings.Values.Where(warning => warning.IsEvidence))
         {
-            if (_pods.TryGetValue(warning.About, out var pod)) GetWorkload(FindTopOwner(pod)).Obstacles.Add(warning);
+            if (_pods.TryGetValue(warning.About, out var pod)) GetWorkload(FindTopOwner(pod)).Warnings.Add(warning);
+            else workloads.GetValueOrDefault(FindTopOwner(warning.About))?.Warnings.Add(warning);
         }
 
         foreach (var key in _histories.Keys.Where(key => !workloads.ContainsKey(key)).ToList()) _histories.Remove(key);
@@ -93,7 +97,7 @@ internal sealed partial class ClusterTable
         Workload GetWorkload(ObjectKey key)
         {
             if (workloads.TryGetValue(key, out var known)) return known;
-            return workloads[key] = new Workload(key, FindController(key), GetHistory(key));
+            return workloads[key] = new Workload(key, FindController(key), GetHistory(key), FindNode);
         }
     }
 
@@ -138,6 +142,16 @@ internal sealed partial class ClusterTable
         var suffix = ScheduleSuffix().Match(key.Name);
         return key.Kind == Kinds.Job && suffix.Success
             ? new ObjectKey(Kinds.CronJob, key.Namespace, key.Name[..suffix.Index]) : key;
+    }
+
+    /// <summary>The event and the exit come from two watches, in any order.</summary>
+    private void AddProbeKills()
+    {
+        foreach (var same in _warnings.Values.GroupBy(warning => warning.About))
+        {
+            if (!_pods.TryGetValue(same.Key, out var pod) || !pod.IsLive || pod.LastExitAt == 0) continue;
+            _pods[pod.Key] = pod.AddProbeKills([.. same.Where(warning => warning.IsAbout(pod.Key, pod.Uid))]);
+        }
     }
 
     private WorkloadHistory GetHistory(ObjectKey key) =>

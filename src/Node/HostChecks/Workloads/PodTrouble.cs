@@ -7,20 +7,36 @@ namespace Weir.Node.HostChecks.Workloads;
 /// <summary>Something that is wrong with a workload, and the pod that shows it, if one does.</summary>
 /// <param name="Since">Milliseconds since the epoch.</param>
 internal sealed record Trouble(
-    ServiceCondition Condition, long Since, string Cause, PodFacts? Pod = null, ContainerFacts? Container = null);
+    ServiceCondition Condition, long Since, string Cause, PodFacts? Pod = null, ContainerFacts? Container = null)
+{
+    /// <summary>Every start passes through it, so the list and the check show it only when its finding is due.
+    /// </summary>
+    public bool MayBeRoutine { get; init; }
+
+    /// <summary>A single crash is no outage by itself. If its pod stays down, that is a shortfall.</summary>
+    public bool IsOutage => Condition is not (ServiceCondition.Crashed or ServiceCondition.RecentlyCrashed);
+
+    public static Trouble CreateShortfall(long since, string cause, PodFacts? pod = null) =>
+        new(ServiceCondition.Stalled, since, cause, pod) { MayBeRoutine = true };
+
+    public bool IsShown(long now) => !MayBeRoutine || now >= ServiceJudge.GetAlertAt(CreateOutage(default));
+
+    public Outage CreateOutage(ServiceKey service) =>
+        new(PlatformKind.Kubernetes, service, Container?.Name ?? "", Condition, Since)
+        {
+            Cause = Cause, FirstAt = Since, LastAt = Container?.LastExit?.At ?? 0,
+        };
+}
 
 /// <summary>Finds the trouble of one pod. It is pure.</summary>
 internal static class PodTrouble
 {
-    /// <summary>As for containers, a crash fails a check for this long.</summary>
-    public const long RecentMs = TimeSpan.MillisecondsPerMinute;
-
     /// <summary>The kubelet repeats a lasting warning at least this often.</summary>
-    private const long WarningAgeMsMax = 10 * TimeSpan.MillisecondsPerMinute;
+    public const long WarningAgeMsMax = 10 * TimeSpan.MillisecondsPerMinute;
 
-    /// <param name="obstacles">Of its workload.</param>
+    /// <param name="warnings">Of its workload.</param>
     /// <returns>Null if it has none, or has ended.</returns>
-    public static Trouble? Find(PodFacts pod, List<WarningFacts> obstacles, long now)
+    public static Trouble? Find(PodFacts pod, List<WarningFacts> warnings, long now)
     {
         if (!pod.IsLive) return null;
         if (pod.UnschedulableSince > 0)
@@ -32,23 +48,39 @@ internal static class PodTrouble
         // A Job retries its failed attempts, and says itself when it has failed.
         var crash = pod.IsServer ? FindCrash(pod, now) : null;
         if (crash?.Condition == ServiceCondition.Crashing) return crash;
-        return FindStartFailure(pod, obstacles, now) ?? crash;
+        return FindStartFailure(pod, warnings, now) ?? crash;
     }
 
     public static string DescribeExit(ContainerFacts container, ContainerExit? exit) => exit switch
     {
         null => $"container {container.Name} is in CrashLoopBackOff",
         { IsOutOfMemory: true } => $"container {container.Name} ran out of memory (OOMKilled)",
+        { FailedProbe.Length: > 0 } => $"the kubelet stopped container {container.Name}: {exit.FailedProbe}",
         { Reason: "StartError" or "ContainerCannotRun" } => $"container {container.Name} could not run its command",
         { Code: 0 } => $"container {container.Name} exited with code 0 within a minute of its start",
         _ => $"container {container.Name} exited with code {exit.Code}",
     };
 
+    /// <returns>What Kubernetes says about a pod that is not ready, after a colon; "" if it says nothing.</returns>
+    public static string Quote(PodFacts pod, List<WarningFacts> warnings)
+    {
+        // Init containers come first, and the others wait for them.
+        var container = pod.Containers.FirstOrDefault(known => !known.IsReady);
+        if (container is null) return pod.Message.Length > 0 ? $": {pod.Message}" : "";
+        if (container.Waiting.Length > 0) return $": container {container.Name} is waiting: {container.Waiting}";
+        var exit = container.IsRunning ? null : container.LastExit;
+        if (exit is not null) return $": container {container.Name} has ended: {exit.Reason}, exit code {exit.Code}";
+        var probe = warnings.Where(warning => warning.Probe != ProbeKind.None && warning.IsAbout(pod.Key, pod.Uid))
+            .Where(warning => warning.Container == container.Name).MaxBy(warning => warning.At);
+        if (probe is not null) return $": container {container.Name}: {probe.Message}";
+        return pod.Phase == PodPhase.Pending ? $": container {container.Name} is still running" : "";
+    }
+
     private static Trouble? FindCrash(PodFacts pod, long now)
     {
         var looping = pod.Containers.FirstOrDefault(container => container.IsLooping(now));
         var crashed = looping ?? pod.Containers.FirstOrDefault(
-            container => container.IsCrashed || container.HasCrashedSince(now - RecentMs));
+            container => container.IsCrashed || container.HasCrashedSince(now - CrashLoop.RecentMs));
         if (crashed is null) return null;
         var condition = crashed.IsCrashed ? ServiceCondition.Crashed : ServiceCondition.RecentlyCrashed;
         if (looping is not null) condition = ServiceCondition.Crashing;
@@ -57,7 +89,7 @@ internal static class PodTrouble
         return new Trouble(condition, Math.Min(since, now), DescribeExit(crashed, exit), pod, crashed);
     }
 
-    private static Trouble? FindStartFailure(PodFacts pod, List<WarningFacts> obstacles, long now)
+    private static Trouble? FindStartFailure(PodFacts pod, List<WarningFacts> warnings, long now)
     {
         var since = Math.Max(pod.ReadinessSince, pod.InitializedAt);
         var waiting = pod.Containers.FirstOrDefault(container => container.StartFailure.Length > 0);
@@ -70,7 +102,8 @@ internal static class PodTrouble
         if (pod.IsReady || pod.Containers.Any(container => container.IsRunning)) return null;
         // A mount that has failed once, before a slow pull, is no trouble. So the warning itself has to be late.
         var lateAt = Math.Max(since + (long)HostCheckLimits.BrokenPodAfter.TotalMilliseconds, now - WarningAgeMsMax);
-        var obstacle = obstacles.Find(warning => warning.About == pod.Key && warning.At >= lateAt);
+        var obstacle = warnings.Find(warning =>
+            warning.BlocksStart && warning.About == pod.Key && warning.At >= lateAt);
         if (obstacle is null) return null;
         return new Trouble(ServiceCondition.CannotStart, since, $"a pod cannot start: {obstacle.Message}", pod);
     }

@@ -4,15 +4,20 @@ namespace Weir.Node.HostChecks.Workloads;
 
 /// <summary>A top owner, or a bare pod, with all that belongs to it.</summary>
 /// <param name="Controller">Null for a bare pod, a custom resource, and an owner that is missing or unreadable.</param>
-internal sealed record Workload(ObjectKey Key, ControllerFacts? Controller, WorkloadHistory History)
+/// <param name="FindNode">Only for the review, which has the lock of the cluster.</param>
+internal sealed record Workload(
+    ObjectKey Key, ControllerFacts? Controller, WorkloadHistory History, Func<string, NodeFacts?> FindNode)
 {
     /// <summary>Its ReplicaSets or Jobs.</summary>
     public List<ControllerFacts> Children { get; } = [];
 
     public List<PodFacts> Pods { get; } = [];
 
-    /// <summary>The warnings that keep its pods from starting.</summary>
-    public List<WarningFacts> Obstacles { get; } = [];
+    /// <summary>The warnings about it and its pods that a rule reads.</summary>
+    public List<WarningFacts> Warnings { get; } = [];
+
+    /// <summary>The objects that create its pods or their owners.</summary>
+    public IEnumerable<ControllerFacts> Controllers => Controller is null ? Children : Children.Prepend(Controller);
 
     public bool IsGone => Controller?.IsDeleted
         ?? (Children.Count == 0 && Pods.TrueForAll(pod => pod.Phase == PodPhase.Terminating));
@@ -35,6 +40,21 @@ internal sealed record Workload(ObjectKey Key, ControllerFacts? Controller, Work
         if (sets.Count == 0) return Pods.Count(pod => pod.IsServer && pod.Phase != PodPhase.Terminating);
         return (int)Math.Min(int.MaxValue, sets.Sum(set => (long)set.Wanted));
     }
+
+    /// <summary>A DaemonSet's pod stays on a node that is down, which is not the workload's trouble.</summary>
+    public bool IsOnLostNode(PodFacts pod) => Key.Kind == Kinds.DaemonSet && FindNode(pod.Node)?.IsReady == false;
+
+    /// <summary>Whether the pod runs, and an annotation allows it to be unready.</summary>
+    public bool IsStandby(PodFacts pod) => (pod.MayBeStandby || Controller?.HasStandbys == true)
+        && pod.Phase == PodPhase.Running && FindNode(pod.Node)?.IsReady != false
+        && pod.Containers.All(container => container.IsRunning || container.IsReady);
+
+    /// <summary>Whether a live pod of a server neither works nor has an exemption.</summary>
+    public bool IsShort(PodFacts pod, long now) => !pod.IsWorking(now) && !IsOnLostNode(pod) && !IsStandby(pod);
+
+    /// <summary>After the return of its node, a DaemonSet's pod gets the time of a new one.</summary>
+    public long GetUnreadySince(PodFacts pod) =>
+        Math.Max(pod.UnreadySince, Key.Kind == Kinds.DaemonSet ? FindNode(pod.Node)?.ReadySince ?? 0 : 0);
 
     /// <summary>Whether the pod has an earlier template than its workload.</summary>
     public bool IsOutdated(PodFacts pod)

@@ -46,9 +46,17 @@ internal sealed class WorkloadHistory
     /// <summary>0 unless it wants replicas and has none that is ready.</summary>
     public long NoneReadySince { get; private set; }
 
+    public MissingReplicas Missing { get; } = new();
+
+    public EvictionSeries Evictions { get; } = new();
+
+    public ReplacedRuns Replaced { get; } = new();
+
     /// <param name="controller">The workload itself, or one of its Jobs.</param>
     public void Note(ControllerFacts controller, long now)
     {
+        var endedAt = Math.Max(controller.SucceededAt, controller.FailedAt);
+        if (endedAt > Math.Max(_succeededAt, _failedJob?.FailedAt ?? 0)) Replaced.NoteEnd();
         _succeededAt = Math.Max(_succeededAt, controller.SucceededAt);
         if (controller.Key.Kind == Kinds.Job)
         {
@@ -71,13 +79,17 @@ internal sealed class WorkloadHistory
     public void Review(Workload workload, bool isCurrent, long now)
     {
         var live = workload.Pods.FindAll(pod => pod.IsLive);
-        var isDown = isCurrent && workload.CountWanted() > 0 && !live.Exists(pod => pod.IsReady || pod.IsResting);
+        var isDown = isCurrent && workload.CountWanted() > 0 && !live.Exists(pod => pod.IsWorking(now))
+            && (live.Count == 0 || !live.TrueForAll(workload.IsOnLostNode));
         if (!isDown) NoneReadySince = 0;
         else if (NoneReadySince == 0)
-            NoneReadySince = _isReadinessKnown || live.Count == 0 ? now : live.Max(pod => pod.ReadinessSince);
+            NoneReadySince = _isReadinessKnown || live.Count == 0 ? now : live.Max(workload.GetUnreadySince);
         _isReadinessKnown = isCurrent;
         if (workload.IsBatch) LastFailedPod = live.FindLast(pod => pod.HasCrashedSince(0)) ?? LastFailedPod;
         AddCrashes(workload);
+        Missing.Review(workload, isCurrent, now);
+        Evictions.Review(workload, now);
+        if (isCurrent && workload.Controller?.ReplacesRuns == true) Replaced.Review(workload, now);
 
         if (isCurrent && !_hasEarlierRollouts) AddEarlierRollouts(workload);
         _rollouts.RemoveAll(rollout => now - rollout.At > Deploys.KeptMs);

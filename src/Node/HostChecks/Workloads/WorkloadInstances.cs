@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Workloads.Facts;
 using Weir.Protocol.Cluster;
 
@@ -16,7 +17,9 @@ internal static class WorkloadInstances
         part.Image = workload.Controller?.Template.Image ?? workload.Pods.FirstOrDefault()?.Image ?? "";
         part.State = GetState(state);
         part.Condition = state.Condition;
+        part.ConditionWord = ServiceJudge.Judge(state.Condition).Word;
         part.Cause = state.Cause;
+        part.IsInherited = state.IsInherited;
         part.IsJudgedByName = workload.IsBatch;
         part.Aliases.Add(workload.Pods.Select(pod => pod.App).Distinct());
         if (!workload.IsBatch)
@@ -67,13 +70,13 @@ internal static class WorkloadInstances
 
     private static InstancePart Describe(Workload workload, PodFacts pod, long now)
     {
-        var trouble = PodTrouble.Find(pod, workload.Obstacles, now);
+        var trouble = PodTrouble.Find(pod, workload.Warnings, now);
         var part = Create(workload, pod.Key.Name);
         part.IsOptional = true;
         part.Node = pod.Node;
         part.Image = pod.Image;
         part.State = GetState(pod);
-        part.Condition = trouble?.Condition ?? GetCondition(pod);
+        part.Condition = trouble?.Condition ?? GetCondition(pod, now);
         part.Cause = trouble?.Cause ?? pod.Message;
         part.Restarts = pod.Containers.Sum(container => (long)container.Restarts);
         var startedAt = pod.Containers.Select(container => container.StartedAt).DefaultIfEmpty().Max();
@@ -105,12 +108,12 @@ internal static class WorkloadInstances
         _ => "pending",
     };
 
-    private static ServiceCondition GetCondition(PodFacts pod) => pod.Phase switch
+    private static ServiceCondition GetCondition(PodFacts pod, long now) => pod.Phase switch
     {
         PodPhase.Terminating => ServiceCondition.Stopped,
         PodPhase.Succeeded => ServiceCondition.Finished,
         PodPhase.Failed => ServiceCondition.ExitedWithError,
-        _ when pod.IsReady || pod.IsResting => ServiceCondition.Up,
+        _ when pod.IsWorking(now) => ServiceCondition.Up,
         _ when pod.WasReady && pod.IsServer => ServiceCondition.Unhealthy,
         _ => ServiceCondition.Starting,
     };

@@ -9,17 +9,19 @@ namespace Weir.Node.HostChecks.Workloads;
 /// <param name="Troubles">Those that become findings if they last.</param>
 /// <param name="Held">The kinds of findings that it has not recovered from, if they are open.</param>
 internal sealed record WorkloadState(
-    Workload Workload, ServiceCondition Condition, string Cause, List<Trouble> Troubles, List<HostCheck> Held);
+    Workload Workload, ServiceCondition Condition, string Cause, List<Trouble> Troubles, List<HostCheck> Held)
+{
+    /// <summary>Its only trouble is a Job that failed before the watcher's start.</summary>
+    public bool IsInherited { get; init; }
+}
 
 /// <summary>Decides the state of a workload. It is pure.</summary>
 /// <seealso href="docs/reference/workloads.md"/>
-internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> findNode, long now)
+internal sealed class WorkloadRules(Workload workload, long now)
 {
     /// <summary>A pod without a readiness probe is ready until it crashes, so it has to stay ready for a while.
     /// </summary>
     private const long ProvenMs = 30_000;
-
-    private static readonly long CrashWindowMs = (long)HostCheckLimits.CrashWindow.TotalMilliseconds;
 
     /// <summary>Of the troubles of its pods, a workload shows the first.</summary>
     private static readonly ServiceCondition[] Order =
@@ -46,10 +48,17 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
             return new(workload, isUncounted ? ServiceCondition.Starting : ServiceCondition.Stopped, "", [], []);
         }
 
-        var ofPods = _live.Select(pod => PodTrouble.Find(pod, workload.Obstacles, now)).OfType<Trouble>()
+        var ofPods = _live.Where(pod => !workload.IsOnLostNode(pod))
+            .Select(pod => PodTrouble.Find(pod, workload.Warnings, now)).OfType<Trouble>()
             .OrderBy(trouble => Array.IndexOf(Order, trouble.Condition)).ThenBy(trouble => trouble.Since).ToList();
         var troubles = ofPods.DistinctBy(trouble => trouble.Condition).ToList();
+        AddIfFound(troubles, workload.History.Missing.FindUncreated(workload));
         return workload.IsBatch ? DecideBatch(troubles) : DecideServer(ofPods, troubles);
+    }
+
+    private static void AddIfFound(List<Trouble> troubles, Trouble? trouble)
+    {
+        if (trouble is not null) troubles.Add(trouble);
     }
 
     private WorkloadState DecideBatch(List<Trouble> troubles)
@@ -62,12 +71,18 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
         // A Job that was created again under its name has not failed yet.
         var isReplaced = workload.Key.Kind == Kinds.Job && failed?.Uid != _controller?.Uid;
         if (failed is not null && !isReplaced) troubles.Insert(0, DescribeFailure(failed));
-        if (troubles.Count > 0) return new(workload, troubles[0].Condition, troubles[0].Cause, troubles, held);
+        // A new watcher has not seen the runs that were replaced.
+        if (lacksSuccess && _controller?.ReplacesRuns == true) held.Add(HostCheck.WorkloadStuck);
+        AddIfFound(troubles, workload.History.Replaced.Trouble);
+        AddIfFound(troubles, FindStalledRun());
+        AddIfFound(troubles, workload.History.Missing.FindShortfall(workload));
+        var shown = troubles.Find(trouble => trouble.IsShown(now));
+        if (shown is not null) return new(workload, shown.Condition, shown.Cause, troubles, held);
 
         var isUnfinished = workload.Children.Append(_controller).Any(job =>
             job is { Key.Kind: Kinds.Job, FailedAt: 0, SucceededAt: 0 });
         if (isUnfinished || _live.Count > 0)
-            return new(workload, ServiceCondition.Starting, "it has not finished yet", [], held);
+            return new(workload, ServiceCondition.Starting, "it has not finished yet", troubles, held);
         var hasJobs = _controller is not null || workload.Children.Count > 0;
         if (!hasJobs && workload.Pods.MaxBy(pod => pod.CreatedAt)?.Phase == PodPhase.Failed)
             return new(workload, ServiceCondition.ExitedWithError, "its pod has failed", [], held);
@@ -75,6 +90,24 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
             ? new(workload, ServiceCondition.Created, "no successful latest run is known", [], held)
             : new(workload, ServiceCondition.Finished, "", [], held);
     }
+
+    /// <summary>A Job works while one of its own containers runs, and each attempt restarts the clock.</summary>
+    private Trouble? FindStalledRun() => _live
+        .Where(pod => !pod.Containers.Any(container => container.IsRunning && !container.IsSidecar))
+        .Select(pod => DescribeStall(pod, Math.Max(pod.ReadinessSince, GetLastAttempt(pod))))
+        .MinBy(trouble => trouble.Since);
+
+    private static long GetLastAttempt(PodFacts pod) =>
+        pod.Containers.Where(container => !container.IsSidecar).Max(container => container.LastExit?.At) ?? 0;
+
+    private Trouble DescribeStall(PodFacts pod, long since)
+    {
+        var state = pod.Phase == PodPhase.Pending ? "has not started" : "is not ready";
+        return Trouble.CreateShortfall(since, $"a pod {state}{Quote(pod)}", pod);
+    }
+
+    private string Quote(PodFacts pod) => workload.FindNode(pod.Node)?.IsReady == false
+        ? $": node {pod.Node} is not ready" : PodTrouble.Quote(pod, workload.Warnings);
 
     private Trouble DescribeFailure(ControllerFacts job)
     {
@@ -87,48 +120,69 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
 
     private WorkloadState DecideServer(List<Trouble> ofPods, List<Trouble> troubles)
     {
+        AddIfFound(troubles, workload.History.Evictions.FindLoop(IsUnrepaired, now));
         // Between two slow crashes, a container runs and is not ready. That is still the same crash loop.
         var isInLoop = troubles.Exists(trouble => trouble.Condition == ServiceCondition.Crashing)
             || _live.Exists(pod => !pod.IsReady && pod.Containers.Any(container => container.HasLooped(now)));
         if (IsOverdue && _controller!.IsObserved && !isInLoop)
         {
             // The default deadline passes before an unschedulable pod is a finding of its own.
+            var unready = _live.Where(pod => !pod.IsReady).MaxBy(pod => pod.CreatedAt);
             var reason = troubles.FirstOrDefault()?.Cause ?? _controller.Message;
             var cause = $"its rollout has passed its deadline (ProgressDeadlineExceeded): {reason}".TrimEnd(':', ' ');
-            var unready = _live.Where(pod => !pod.IsReady).MaxBy(pod => pod.CreatedAt);
+            if (reason.Length == 0 && unready is not null) cause += Quote(unready);
             troubles.Add(new Trouble(ServiceCondition.RolloutOverdue, _controller.FailedAt, cause, unready));
         }
 
         var isExplained = isInLoop || troubles.Exists(trouble => trouble.Condition
             is ServiceCondition.CannotStart or ServiceCondition.Unschedulable or ServiceCondition.RolloutOverdue);
         if (!isExplained && workload.History.NoneReadySince > 0) troubles.Add(DescribeOutage());
+        else if (!isInLoop) troubles.AddRange(ListShortfalls());
         var shown = Choose(ofPods, troubles);
         return new WorkloadState(workload, shown.Condition, shown.Cause, troubles, [.. ListHeld()]);
+    }
+
+    private bool IsUnrepaired(PodFacts evicted) => !IsRolledOut || !workload.IsOutdated(evicted);
+
+    /// <summary>Each pod has its own clock, so a long rollout and a busy autoscaler raise nothing.</summary>
+    private IEnumerable<Trouble> ListShortfalls()
+    {
+        var oldest = _live.Where(pod => workload.IsShort(pod, now)).MinBy(workload.GetUnreadySince);
+        if (oldest is not null) yield return DescribeStall(oldest, workload.GetUnreadySince(oldest));
+        var missing = workload.History.Missing.FindShortfall(workload);
+        if (missing is not null) yield return missing;
     }
 
     private Trouble DescribeOutage()
     {
         var since = workload.History.NoneReadySince;
-        var pod = _live.MaxBy(pod => pod.ReadinessSince);
+        var pod = _live.MaxBy(workload.GetUnreadySince);
         if (pod is null)
         {
             var lack = $"it has no pods: {_controller?.Message}".TrimEnd(':', ' ');
             return new Trouble(ServiceCondition.Starting, since, lack);
         }
 
-        var areSamePods = _live.Count >= _wanted
-            && _live.TrueForAll(known => known.WasReady && findNode(known.Node)?.IsCordoned != true);
-        if (!areSamePods) return new Trouble(ServiceCondition.Starting, since, "no pod has become ready", pod);
-        var isNodeDown = findNode(pod.Node)?.IsReady == false;
-        var cause = isNodeDown ? $"node {pod.Node} is not ready" : "its pods are no longer ready";
-        return new Trouble(ServiceCondition.NoneReady, pod.ReadinessSince, cause, pod);
+        var areSamePods = _live.Count >= _wanted && _live.TrueForAll(HasBeenServing);
+        if (areSamePods)
+        {
+            var cause = $"its pods are no longer ready{Quote(pod)}";
+            return new Trouble(ServiceCondition.NoneReady, workload.GetUnreadySince(pod), cause, pod);
+        }
+
+        // A pod that was stuck beside the last ready one keeps its clock.
+        since = _live.Where(known => workload.IsShort(known, now)).Select(workload.GetUnreadySince).Append(since).Min();
+        if (_live.TrueForAll(known => known.Phase == PodPhase.Pending)) return DescribeStall(pod, since);
+        return new Trouble(ServiceCondition.Starting, since, $"no pod has become ready{Quote(pod)}", pod);
     }
+
+    private bool HasBeenServing(PodFacts pod) => pod.WasReady && workload.FindNode(pod.Node)?.IsCordoned != true;
 
     /// <summary>The rollout of a fix must not fail its check because of the pods that it is about to replace.</summary>
     private Trouble Choose(List<Trouble> ofPods, List<Trouble> troubles)
     {
         var present = ofPods.FindAll(trouble => trouble.Container?.IsReady != true
-            || trouble.Container.HasCrashedSince(now - PodTrouble.RecentMs));
+            || trouble.Container.HasCrashedSince(now - CrashLoop.RecentMs));
         var current = present.Find(trouble => IsRolledOut || !workload.IsOutdated(trouble.Pod!));
         if (current is not null) return current;
         if (present.Count > 0)
@@ -137,27 +191,42 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
             return hasCrashed ? present[0] with { Condition = ServiceCondition.OldPodsCrashing } : present[0];
         }
 
-        var own = troubles.Find(trouble => trouble.Container is null);
+        var own = troubles.Find(trouble => trouble.Container is null && trouble.IsShown(now) && !IsPast(trouble));
         if (own is null) return DescribeProgress();
-        var isLate = own.Condition == ServiceCondition.Starting
-            && now - own.Since >= HostCheckLimits.SlowPodAfter.TotalMilliseconds;
+        var isLate = own.Condition == ServiceCondition.Starting && ServiceJudge.IsLasting(own.Since, now);
         return isLate ? own with { Condition = ServiceCondition.NoneReady } : own;
+    }
+
+    /// <summary>An eviction fails a check for as long as a crash does.</summary>
+    private bool IsPast(Trouble trouble) => trouble.Pod?.EvictedAt > 0
+        && (now - trouble.Pod.EvictedAt >= CrashLoop.RecentMs || workload.IsOutdated(trouble.Pod));
+
+    /// <summary>Weir cannot read the status of a custom controller, such as whether it has aborted a canary.</summary>
+    private Trouble DescribeAvailable()
+    {
+        var sets = _controller is null ? workload.Children.FindAll(child => child.Key.Kind == Kinds.ReplicaSet) : [];
+        var newest = sets.MaxBy(set => (set.RolloutRevision, set.CreatedAt));
+        if (newest is null || newest.Wanted >= _wanted) return new Trouble(ServiceCondition.Up, now, "");
+        return new Trouble(ServiceCondition.Unknown, now,
+            $"its newest ReplicaSet {newest.Key.Name} has {newest.Wanted} of {_wanted} replicas, so its rollout is "
+            + "unfinished or was aborted");
     }
 
     private Trouble DescribeProgress()
     {
-        var resting = _live.Count(pod => pod.IsResting);
+        var lacking = _live.FindAll(pod => workload.IsShort(pod, now));
         var ready = _live.Count(pod => pod.IsReady);
+        var exempt = _live.Exists(pod => pod.IsWorking(now)) ? _live.Count - ready - lacking.Count : 0;
         var available = Math.Min(ready, _controller?.Available ?? ready);
-        if (IsRolledOut && available + resting >= _wanted) return new Trouble(ServiceCondition.Up, now, "");
+        if (IsRolledOut && available + exempt >= _wanted && lacking.Count == 0) return DescribeAvailable();
         if (_controller?.IsObserved == false)
             return new Trouble(ServiceCondition.Starting, now, "Kubernetes has not acted on its latest change");
         var cause = $"{available} of {_wanted} replicas are available";
         if (!IsRolledOut) cause += $", and {_controller!.Updated} up to date";
         if (_controller?.IsPaused == true) cause += "; its rollout is paused";
         if (_controller?.Message.Length > 0) cause += $": {_controller.Message}";
-        var hasLostPod = _live.Exists(pod =>
-            pod.WasReady && !pod.IsReady && !pod.IsResting && findNode(pod.Node)?.IsCordoned != true);
+        else if (lacking.Count > 0) cause += Quote(lacking[0]);
+        var hasLostPod = lacking.Exists(HasBeenServing);
         return new Trouble(hasLostPod ? ServiceCondition.Unhealthy : ServiceCondition.Starting, now, cause);
     }
 
@@ -165,16 +234,18 @@ internal sealed class WorkloadRules(Workload workload, Func<string, NodeFacts?> 
     private IEnumerable<HostCheck> ListHeld()
     {
         var lacksPods = _live.Count < _wanted;
-        var hasNoneReady = !_live.Exists(pod => pod.IsReady || pod.IsResting);
+        var hasNoneReady = !_live.Exists(pod => pod.IsWorking(now));
         if (hasNoneReady) yield return HostCheck.WorkloadDown;
-        if (lacksPods || hasNoneReady || _live.Exists(MayStillCrash)) yield return HostCheck.WorkloadCrashes;
-        if (lacksPods || IsOverdue || _live.Exists(pod => pod.Phase == PodPhase.Pending))
+        var mayStillCrash = _live.Exists(MayStillCrash) || workload.History.Evictions.Contains(IsUnrepaired);
+        if (lacksPods || hasNoneReady || mayStillCrash) yield return HostCheck.WorkloadCrashes;
+        if (lacksPods || hasNoneReady || IsOverdue || _live.Exists(pod => pod.Phase == PodPhase.Pending))
             yield return HostCheck.WorkloadStuck;
     }
 
     private bool MayStillCrash(PodFacts pod)
     {
         var isProven = pod.IsReady && now - pod.ReadinessSince >= ProvenMs;
-        return pod.HasCrashedSince(now - CrashWindowMs) || (!isProven && now - pod.CreatedAt < CrashWindowMs);
+        return pod.HasCrashedSince(now - CrashLoop.WindowMs)
+            || (!isProven && now - pod.CreatedAt < CrashLoop.WindowMs);
     }
 }

@@ -1,29 +1,11 @@
-using Google.Protobuf;
 using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Units;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Tests.HostChecks.Units;
 
-/// <summary>The life of one unit, with the signals in the order of systemd 252.</summary>
-public sealed class UnitTableTests
+public sealed class UnitTableTests : UnitLife
 {
-    private const string Name = "orders.service";
-
-    private UnitTable _table = new(new SystemdRecord());
-    private UnitFacts _status = new(UnitState.Inactive);
-    private UnitSetup _setup = new() { IsEnabled = true };
-    private long _now = 1_800_000_000_000;
-    private int _runs, _boots;
-
-    public UnitTableTests() => RestartWeir();
-
-    private ServiceCondition Condition => _table.Judge(_now).Single().Describe().Condition;
-
-    private HostCheck? Finding => _table.Judge(_now).Select(unit => unit.FindOutage()).OfType<Outage>()
-        .Select(outage => ServiceJudge.CreateReading(outage, _now, isConnected: true)!)
-        .SingleOrDefault(reading => !reading.IsUnknown)?.Check;
-
     [Fact]
     public void A_failure_is_listed_at_once_and_is_a_finding_from_30_seconds_until_the_unit_runs()
     {
@@ -46,7 +28,7 @@ public sealed class UnitTableTests
     public void The_result_of_the_job_tells_a_stop_from_a_failed_start(string result, bool isFailure)
     {
         Start();
-        Change(_status with { State = UnitState.Failed, Result = "exit-code", ExitCode = 143, HasJob = true });
+        Change(Status with { State = UnitState.Failed, Result = "exit-code", ExitCode = 143, HasJob = true });
         Assert.Equal(ServiceCondition.Unknown, Condition);
 
         EndJob(result);
@@ -65,7 +47,7 @@ public sealed class UnitTableTests
         string result, bool wasStopping, bool isFailure)
     {
         Start();
-        _status = _status with { State = UnitState.Failed, Result = result, HasExitedWhileStopping = wasStopping };
+        Status = Status with { State = UnitState.Failed, Result = result, HasExitedWhileStopping = wasStopping };
 
         RestartWeir();
         Pass(seconds: 60);
@@ -96,8 +78,8 @@ public sealed class UnitTableTests
     public void A_loop_that_systemd_gives_up_keeps_its_finding_until_the_unit_runs()
     {
         for (var i = 0; i < 5; i++) Crash();
-        Change(_status with { State = UnitState.Inactive, HasJob = true });
-        Change(_status with { State = UnitState.Failed });
+        Change(Status with { State = UnitState.Inactive, HasJob = true });
+        Change(Status with { State = UnitState.Failed });
         EndJob("failed");
         Pass(seconds: 3600);
         RestartWeir();
@@ -112,29 +94,34 @@ public sealed class UnitTableTests
     {
         for (var i = 0; i < 3; i++) Crash();
 
-        Change(_status with { State = UnitState.Inactive, HasJob = true });
+        Change(Status with { State = UnitState.Inactive, HasJob = true });
         EndJob("done");
 
         AssertState(ServiceCondition.Stopped, null);
     }
 
-    [Fact]
-    public void Restarts_after_an_exit_with_0_do_not_count()
+    [Theory]
+    [InlineData(60_000, true)]
+    [InlineData(59_000, false)]
+    public void Restarts_after_an_exit_with_0_do_not_count_but_short_runs_prove_nothing(int activeMs, bool isUp)
     {
         for (var i = 0; i < 5; i++)
         {
-            Start();
-            Change(_status with { State = UnitState.Inactive });
-            Change(_status with { State = UnitState.AutoRestart });
+            Start(restarts: i);
+            Change(Status with { State = UnitState.Inactive, ActiveMs = activeMs });
+            Change(Status with { State = UnitState.AutoRestart });
         }
 
+        Start(restarts: 5);
+        AssertState(isUp ? ServiceCondition.Up : ServiceCondition.Unknown, null);
+        Pass(seconds: 60);
         AssertState(ServiceCondition.Up, null);
     }
 
     [Fact]
     public void The_failure_of_a_timers_job_outlasts_its_next_runs_and_a_reboot_until_a_success()
     {
-        _setup = new UnitSetup { HasTimer = true };
+        Setup = new UnitSetup { HasTimer = true };
         for (var i = 0; i < 4; i++)
         {
             Start();
@@ -144,13 +131,13 @@ public sealed class UnitTableTests
 
         Reboot();
         Start();
-        Change(_status with { State = UnitState.Inactive, WasKilled = true });
+        Change(Status with { State = UnitState.Inactive, WasKilled = true });
         Start();
-        Change(_status with { State = UnitState.Inactive, Result = "exec-condition" });
+        Change(Status with { State = UnitState.Inactive, Result = "exec-condition" });
         Start();
         AssertState(ServiceCondition.Failed, HostCheck.UnitFailed);
 
-        Change(_status with { State = UnitState.Inactive });
+        Change(Status with { State = UnitState.Inactive });
         AssertState(ServiceCondition.Finished, null);
     }
 
@@ -159,17 +146,17 @@ public sealed class UnitTableTests
     [InlineData(false)]
     public void A_timers_job_has_failed_until_a_retry_succeeds_but_a_server_has_only_crashed(bool isOneShot)
     {
-        _setup = new UnitSetup { HasTimer = true, IsOneShot = isOneShot };
+        Setup = new UnitSetup { HasTimer = true, IsOneShot = isOneShot };
         Crash();
         RestartWeir();
         Pass(seconds: 60);
         Assert.Equal(isOneShot, Finding == HostCheck.UnitFailed);
 
-        Change(_status with { State = UnitState.Inactive, HasJob = true });
+        Change(Status with { State = UnitState.Inactive, HasJob = true });
         Start();
         Assert.Equal(isOneShot, Finding == HostCheck.UnitFailed);
 
-        Change(_status with { State = UnitState.Inactive });
+        Change(Status with { State = UnitState.Inactive });
         AssertState(ServiceCondition.Finished, null);
     }
 
@@ -180,7 +167,7 @@ public sealed class UnitTableTests
     [InlineData("removal of the timer")]
     public void An_operator_can_end_the_failure_of_a_job(string action)
     {
-        _setup = new UnitSetup { HasTimer = true };
+        Setup = new UnitSetup { HasTimer = true };
         Start();
         Fail();
         Pass(seconds: 60);
@@ -188,15 +175,15 @@ public sealed class UnitTableTests
         switch (action)
         {
             case "reset":
-                Change(_status with { State = UnitState.Inactive, Result = UnitFacts.Success });
+                Change(Status with { State = UnitState.Inactive, Result = UnitFacts.Success });
                 break;
             case "unseen reset":
-                _status = new UnitFacts(UnitState.Inactive);
+                Status = new UnitFacts(UnitState.Inactive);
                 RestartWeir();
                 break;
             default:
                 Reboot();
-                _setup = new UnitSetup { IsRemoved = action == "removal" };
+                Setup = new UnitSetup { IsRemoved = action == "removal" };
                 Send(new UnitSignal.Reconfigured());
                 break;
         }
@@ -209,9 +196,9 @@ public sealed class UnitTableTests
     [InlineData(false)]
     public void A_failed_dependency_is_a_finding_of_an_enabled_unit(bool isEnabled)
     {
-        _setup = new UnitSetup { IsEnabled = isEnabled };
+        Setup = new UnitSetup { IsEnabled = isEnabled };
         Start();
-        Change(_status with { State = UnitState.Inactive });
+        Change(Status with { State = UnitState.Inactive });
 
         EndJob("dependency");
         RestartWeir();
@@ -225,7 +212,7 @@ public sealed class UnitTableTests
     {
         Start();
         Fail();
-        _table = new UnitTable(new SystemdRecord());
+        Table = new UnitTable(new SystemdRecord());
         RestartWeir();
         RestartWeir();
         Send(new UnitSignal.Reconfigured());
@@ -245,9 +232,9 @@ public sealed class UnitTableTests
     public void A_unit_that_nothing_starts_is_missed_from_five_minutes_after_the_boot_for_a_day(
         bool isManual, bool hasLeftEarly, bool isMissed)
     {
-        _setup = new UnitSetup { IsManual = isManual };
+        Setup = new UnitSetup { IsManual = isManual };
         Start();
-        _table.Record.HasLeftEarly = hasLeftEarly;
+        Table.Record.HasLeftEarly = hasLeftEarly;
 
         Reboot();
         Pass(seconds: 299);
@@ -265,10 +252,10 @@ public sealed class UnitTableTests
     [InlineData(3600, 600, false)]
     public void A_failure_during_the_first_start_is_announced(int uptime, int age, bool isAnnounced)
     {
-        _table = new UnitTable(new SystemdRecord()) { NodeStartedAt = _now - uptime * 1000 };
-        var failed = new UnitFacts(UnitState.Failed, "run", "exit-code") { ChangedAt = _now - age * 1000 };
+        Table = new UnitTable(new SystemdRecord()) { NodeStartedAt = Now - uptime * 1000 };
+        var failed = new UnitFacts(UnitState.Failed, "run", "exit-code") { ChangedAt = Now - age * 1000 };
 
-        _table.ApplyList([new UnitSnapshot(Name, failed, _setup)], "boot", _now, _now);
+        Table.ApplyList([new UnitSnapshot(Name, failed, Setup)], "boot", Now, Now);
         Pass(seconds: 60);
 
         Assert.Equal(isAnnounced, Finding == HostCheck.UnitFailed);
@@ -277,60 +264,11 @@ public sealed class UnitTableTests
     [Fact]
     public void A_transient_unit_is_not_watched()
     {
-        _setup = new UnitSetup { IsTransient = true };
+        Setup = new UnitSetup { IsTransient = true };
 
         Start();
         Fail();
 
-        Assert.Empty(_table.Record.Units);
-    }
-
-    private void AssertState(ServiceCondition condition, HostCheck? finding) =>
-        Assert.Equal((condition, finding), (Condition, Finding));
-
-    private void Pass(int seconds) => _now += seconds * 1000L;
-
-    private void Start()
-    {
-        Change(new UnitFacts(_status.State, $"run {++_runs}") { HasJob = true });
-        Change(_status with { State = UnitState.Running });
-        EndJob("done");
-    }
-
-    private void Fail() => Change(_status with { State = UnitState.Failed, Result = "exit-code", ExitCode = 1 });
-
-    private void Crash()
-    {
-        Start();
-        Fail();
-        Change(_status with { State = UnitState.AutoRestart });
-    }
-
-    private void Change(UnitFacts status)
-    {
-        _status = status;
-        Send(new UnitSignal.Changed(Name, status));
-    }
-
-    private void EndJob(string result)
-    {
-        Send(new UnitSignal.JobEnded(Name, result));
-        Change(_status with { HasJob = false });
-    }
-
-    private void Send(UnitSignal signal) =>
-        _table.Apply(signal, _table.ListAffected([signal]).ToDictionary(name => name, _ => _setup), _now);
-
-    private void Reboot()
-    {
-        _boots++;
-        _status = new UnitFacts(UnitState.Inactive);
-        RestartWeir();
-    }
-
-    private void RestartWeir()
-    {
-        _table = new UnitTable(SystemdRecord.Parser.ParseFrom(_table.Record.ToByteArray()));
-        _table.ApplyList([new UnitSnapshot(Name, _status, _setup)], $"boot {_boots}", _now, _now);
+        Assert.Empty(Table.Record.Units);
     }
 }

@@ -7,6 +7,7 @@ namespace Weir.Node.Tests.HostChecks.Workloads;
 internal static class ClusterObjects
 {
     public const string Running = "'ready': true, 'state': {'running': {}}";
+    public const string Unready = "'state': {'running': {}}";
 
     public static string Ago(this ClusterRig rig, int seconds) => $"'{rig.Time.GetUtcNow().AddSeconds(-seconds):s}Z'";
 
@@ -38,6 +39,26 @@ internal static class ClusterObjects
             'phase': 'Running', 'startTime': {{rig.Ago(age)}}, {{rig.Condition("Ready", container == Running)}}
             'containerStatuses': [{'name': 'app', {{container}} }]
             """);
+
+    /// <summary>The StatefulSet db, which is rolled out, and its ready pods from db-1 on.</summary>
+    public static void PutSet(this ClusterRig rig, int wanted, int ready, string metadata = "")
+    {
+        rig.Put("StatefulSet", "db", metadata, $"'replicas': {wanted}",
+            $"'updatedReplicas': {wanted}, 'availableReplicas': {ready}");
+        for (var i = 1; i <= ready; i++) rig.PutPod($"db-{i}", Owner("StatefulSet", "db"), Running);
+    }
+
+    /// <param name="about">As KIND/NAME, and optionally /CONTAINER.</param>
+    public static void Warn(this ClusterRig rig, string about, string reason, string text, int ago = 0, int count = 1)
+    {
+        var parts = $"{about}/".Split('/');
+        var json = $$"""
+            {'kind': 'Event', 'metadata': {'name': '{{about}}{{text}}'}, 'reason': '{{reason}}', 'message': '{{text}}',
+             'count': {{count}}, 'lastTimestamp': {{rig.Ago(ago)}}, 'involvedObject': {'kind': '{{parts[0]}}',
+               'namespace': 'shop', 'name': '{{parts[1]}}', 'fieldPath': 'spec.containers{{{parts[2]}}}'} }
+            """;
+        rig.Put(JsonElement.Parse(json.Replace('\'', '"')));
+    }
 
     public static void Remove(this ClusterRig rig, string kind, string name) =>
         rig.Remove(new ObjectKey(kind, "shop", name));

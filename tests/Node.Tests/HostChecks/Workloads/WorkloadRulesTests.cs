@@ -10,8 +10,6 @@ namespace Weir.Node.Tests.HostChecks.Workloads;
 /// <summary>The situations that the recording of <see cref="RecordedClusterTests"/> lacks.</summary>
 public sealed class WorkloadRulesTests
 {
-    private const string Unready = "'state': {'running': {}}";
-
     private readonly ClusterRig _rig = new();
 
     [Theory]
@@ -126,6 +124,7 @@ public sealed class WorkloadRulesTests
         _rig.Put("Job", "migrate", status: _rig.Condition("Failed", true, ago));
         _rig.Run();
         Assert.Equal(ServiceCondition.Failed, _rig["migrate"].Condition);
+        Assert.Equal(sent.Length == 0, _rig["migrate"].IsInherited);
 
         _rig.Remove("Job", "migrate");
         _rig.Run();
@@ -170,7 +169,7 @@ public sealed class WorkloadRulesTests
     [Theory]
     [InlineData("Unschedulable", 890, "")]
     [InlineData("Unschedulable", 900, "WorkloadStuck critical")]
-    [InlineData("SchedulingGated", 900, "WorkloadDown critical")]
+    [InlineData("SchedulingGated", 900, "WorkloadStuck critical")]
     public void A_pod_may_wait_15_minutes_for_a_node(string reason, int seconds, string sent)
     {
         _rig.Put("Pod", "p", $"'creationTimestamp': {_rig.Ago(0)}",

@@ -7,8 +7,18 @@ namespace Weir.Node.HostChecks.Workloads.Facts;
 /// <param name="Reason">The kubelet's word.</param>
 internal sealed record ContainerExit(int Code, string Reason, long At, bool IsCrash)
 {
-    /// <summary>A worker that exits with 0 after this time has done its work.</summary>
-    private const long WorkMsMin = TimeSpan.MillisecondsPerMinute;
+    public long StartedAt { get; private init; }
+
+    /// <summary>Its pod was ready at some time of this run.</summary>
+    public bool WasReady { get; init; }
+
+    /// <summary>The kubelet's message about the probe that has ended it; "" if none has.</summary>
+    public string FailedProbe { get; init; } = "";
+
+    public long RunMs => At - StartedAt;
+
+    /// <summary>It was a worker's run, which has done its work.</summary>
+    public bool HasWorked => Code == 0 && Reason == "Completed" && !IsCrash && WasReady;
 
     public bool IsOutOfMemory => Reason == "OOMKilled";
 
@@ -26,19 +36,22 @@ internal sealed record ContainerExit(int Code, string Reason, long At, bool IsCr
             // The runtime has lost the container, as in a reboot, and the exit code is made up.
             "Unknown" or "ContainerStatusUnknown" => false,
             "OOMKilled" => true,
-            _ => code != 0 || (isServer && at - end.ReadTime("startedAt") < WorkMsMin),
+            _ => code != 0 || (isServer && at - end.ReadTime("startedAt") < CrashLoop.WorkMsMin),
         };
-        return new ContainerExit(code, reason, at, isCrash);
+        return new ContainerExit(code, reason, at, isCrash) { StartedAt = end.ReadTime("startedAt") };
     }
 }
+
+/// <summary>What the exit of a container means in its pod.</summary>
+/// <param name="IsServer">The kubelet restarts it after any exit.</param>
+/// <param name="IsBeingStopped">The kubelet ends it because its pod is over.</param>
+/// <param name="ReadyUntil">When its pod was last ready, in milliseconds since the epoch; 0 if it never was.</param>
+internal readonly record struct ContainerPlace(bool IsServer, bool IsBeingStopped, long ReadyUntil);
 
 /// <summary>The status of one container of a pod. Times are milliseconds since the epoch.</summary>
 internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning, bool IsReady)
 {
-    private const int LoopCrashesMin = 3;
-    private const int CrashesMax = 10;
-
-    private static readonly long WindowMs = (long)HostCheckLimits.CrashWindow.TotalMilliseconds;
+    private const int ExitsMax = 10;
 
     private static readonly string[] StartFailures =
     [
@@ -53,9 +66,19 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
     /// <summary>Kubernetes' reason and message; "" unless its image or configuration keeps it from starting.</summary>
     public string StartFailure { get; private init; } = "";
 
-    public ContainerExit? LastExit { get; private init; }
+    /// <summary>Kubernetes' reason and message; "" unless it is waiting.</summary>
+    public string Waiting { get; private init; } = "";
+
+    public bool IsSidecar { get; init; }
+
+    /// <summary>It has exited, and only the kubelet's delay keeps it from running again.</summary>
+    public bool AwaitsRestart { get; private init; }
 
     /// <summary>The latest ones, the oldest first. A status has at most two, so the others are remembered.</summary>
+    public IReadOnlyList<ContainerExit> Exits { get; private init; } = [];
+
+    public ContainerExit? LastExit => Exits.Count > 0 ? Exits[^1] : null;
+
     public IReadOnlyList<ContainerExit> Crashes { get; private init; } = [];
 
     /// <summary>The first crash of the latest series, as far as it was seen.</summary>
@@ -66,50 +89,66 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
     private bool WasLooping { get; init; }
 
     /// <param name="before">The previous status of the same container.</param>
-    public static ContainerFacts Read(JsonElement status, bool isServer, ContainerFacts? before)
+    public static ContainerFacts Read(JsonElement status, ContainerPlace place, ContainerFacts? before)
     {
         var state = status.Find("state");
         var reason = state.Find("waiting").ReadText("reason");
-        var earlierExit = ContainerExit.Read(status.Find("lastState"), isServer);
-        var exit = ContainerExit.Read(state, isServer);
-        var crashes = before?.Crashes ?? [];
-        var beganAt = before?.CrashesBeganAt ?? 0;
-        foreach (var end in new[] { earlierExit, exit })
+        var waiting = $"{reason}: {state.Find("waiting").ReadMessage()}".TrimEnd(':', ' ');
+        var exit = ContainerExit.Read(state, place.IsServer);
+        if (place.IsBeingStopped && exit?.IsOutOfMemory == false) exit = null;
+        var exits = before?.Exits ?? [];
+        foreach (var end in new[] { ContainerExit.Read(status.Find("lastState"), place.IsServer), exit })
         {
-            var lastAt = crashes.Count > 0 ? crashes[^1].At : 0;
-            if (end is null || !end.IsCrash || end.At <= lastAt) continue;
-            if (end.At - lastAt > WindowMs) beganAt = end.At;
-            crashes = [.. crashes.TakeLast(CrashesMax - 1), end];
+            if (end is null || exits.Any(known => known.At == end.At)) continue;
+            exits = [.. exits.TakeLast(ExitsMax - 1), end with { WasReady = place.ReadyUntil > end.StartedAt }];
         }
 
         var running = state.Find("running");
-        return new ContainerFacts(
+        var container = new ContainerFacts(
             status.ReadText("name"), status.ReadNumber("restartCount"), running.IsObject(), status.IsTrue("ready"))
         {
             StartedAt = running.ReadTime("startedAt"),
             IsBackingOff = reason == "CrashLoopBackOff",
-            StartFailure = StartFailures.Contains(reason)
-                ? $"{reason}: {state.Find("waiting").ReadMessage()}".TrimEnd(':', ' ') : "",
-            LastExit = exit ?? earlierExit,
-            Crashes = crashes,
-            CrashesBeganAt = beganAt,
-            WasLooping = beganAt > 0 && before?.CrashesBeganAt == beganAt
-                && (before.WasLooping || before.IsLooping(crashes[^1].At)),
+            Waiting = waiting,
+            StartFailure = StartFailures.Contains(reason) ? waiting : "",
+            AwaitsRestart = exit is not null || reason is "CrashLoopBackOff" or "ContainerCreating",
+        };
+        return container.WithExits(exits, before);
+    }
+
+    /// <inheritdoc cref="Read"/>
+    public ContainerFacts WithExits(IReadOnlyList<ContainerExit> exits, ContainerFacts? before)
+    {
+        var crashes = exits.Where(exit => exit.IsCrash && exit.At > 0).ToArray();
+        var beganAt = before?.CrashesBeganAt ?? 0;
+        var lastAt = before?.Crashes.Count > 0 ? before.Crashes[^1].At : 0;
+        foreach (var crash in crashes)
+        {
+            if (crash.At - lastAt > CrashLoop.WindowMs) beganAt = crash.At;
+            lastAt = Math.Max(lastAt, crash.At);
+        }
+
+        var isSameSeries = crashes.Length > 0 && before?.CrashesBeganAt == beganAt;
+        return this with
+        {
+            Exits = exits, Crashes = crashes, CrashesBeganAt = beganAt,
+            WasLooping = isSameSeries && (before!.WasLooping || before.IsLooping(lastAt)),
         };
     }
 
     public bool HasCrashedSince(long time) => Crashes.Count > 0 && Crashes[^1].At > time;
 
     /// <summary>It was seen in a crash loop, and has crashed within the window.</summary>
-    public bool HasLooped(long now) => HasCrashedSince(now - WindowMs) && WasLooping;
+    public bool HasLooped(long now) => HasCrashedSince(now - CrashLoop.WindowMs) && WasLooping;
 
     public bool IsLooping(long now)
     {
         // The kubelet also backs off from a worker that keeps finishing.
         if (IsBackingOff) return LastExit?.IsCrash != false;
         if (Crashes.Count == 0) return false;
-        var recent = Crashes.Count(crash => now - crash.At < WindowMs);
+        var recent = CrashLoop.Count(Crashes.Select(crash => crash.At), now);
         // During a back-off, the status can stay "terminated" with only the last two exits.
-        return recent >= LoopCrashesMin || (recent > 1 && IsCrashed && Restarts > 1);
+        var unseen = IsCrashed && Restarts > 1 ? 1 : 0;
+        return CrashLoop.Holds(recent + unseen);
     }
 }

@@ -41,7 +41,7 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
     /// <summary>When a Job has failed, or a rollout has passed its deadline.</summary>
     public long FailedAt { get; private init; }
 
-    /// <summary>Why a Job has failed, or why a Deployment cannot create pods.</summary>
+    /// <summary>Why a Job has failed, or why a Deployment or ReplicaSet cannot create pods.</summary>
     public string Message { get; private init; } = "";
 
     /// <summary>Of a Job, or of a CronJob's latest successful run.</summary>
@@ -49,6 +49,20 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
 
     /// <summary>Of a CronJob's latest run.</summary>
     public long ScheduledAt { get; private init; }
+
+    /// <summary>The revision of a ReplicaSet of Argo Rollouts; otherwise 0.</summary>
+    public int RolloutRevision { get; private init; }
+
+    public bool HasStandbys { get; private init; }
+
+    /// <summary>A Job that has not ended, and that should have a pod in this cluster.</summary>
+    public bool IsActiveJob { get; private init; }
+
+    /// <summary>A pod of this Job has failed. The pod may be gone.</summary>
+    public bool HasFailedAttempt { get; private init; }
+
+    /// <summary>A CronJob that deletes an unfinished Job when the next is due.</summary>
+    public bool ReplacesRuns { get; private init; }
 
     public static ControllerFacts Read(ObjectKey key, JsonElement json)
     {
@@ -71,13 +85,16 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
             Updated = status.ReadNumber("updatedReplicas"),
             Revision = annotations.ReadText("deployment.kubernetes.io/revision"),
             IsReused = annotations.ReadText("deployment.kubernetes.io/revision-history").Length > 0,
+            RolloutRevision = int.TryParse(annotations.ReadText("rollout.argoproj.io/revision"), out var own) ? own : 0,
+            HasStandbys = metadata.HasStandbys(),
+            Message = status.FindCondition("ReplicaFailure", isTrue: true).ReadMessage(),
         };
         return key.Kind switch
         {
             Kinds.Deployment => common.AddDeployment(status),
             Kinds.StatefulSet => common.AddStrategy(spec) with { Revision = status.ReadText("updateRevision") },
             Kinds.DaemonSet => common.AddDaemonSet(annotations, status).AddStrategy(spec),
-            Kinds.Job or Kinds.CronJob => common.AddRuns(status),
+            Kinds.Job or Kinds.CronJob => common.AddRuns(spec, status),
             _ => common with { IsRolledOut = true },
         };
     }
@@ -90,7 +107,6 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
         {
             IsRolledOut = Updated >= Wanted && Existing <= Updated,
             FailedAt = isOverdue ? ReadTimeOf(stalled) : 0,
-            Message = status.FindCondition("ReplicaFailure", isTrue: true).ReadMessage(),
         };
     }
 
@@ -110,10 +126,14 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
         return this with { IsRolledOut = strategy.ReadText("type") == "OnDelete" || Updated >= Wanted - partition };
     }
 
-    private ControllerFacts AddRuns(JsonElement status)
+    private ControllerFacts AddRuns(JsonElement spec, JsonElement status)
     {
         var failed = status.FindCondition("Failed", isTrue: true);
         var complete = status.FindCondition("Complete", isTrue: true);
+        var isHeld = IsPaused
+            || (spec.Find("parallelism").ValueKind == JsonValueKind.Number && spec.ReadNumber("parallelism") == 0);
+        // MultiKueue runs the pods of a Job in another cluster.
+        var isLocal = spec.ReadText("managedBy") is "" or "kubernetes.io/job-controller";
         return this with
         {
             IsObserved = true,
@@ -122,6 +142,9 @@ internal sealed record ControllerFacts(ObjectKey Key, string Uid, ObjectKey? Own
             Message = $"{failed.ReadText("reason")}: {failed.ReadMessage()}".Trim(':', ' '),
             SucceededAt = Math.Max(ReadTimeOf(complete), status.ReadTime("lastSuccessfulTime")),
             ScheduledAt = status.ReadTime("lastScheduleTime"),
+            IsActiveJob = Key.Kind == Kinds.Job && !failed.IsObject() && !complete.IsObject() && !isHeld && isLocal,
+            HasFailedAttempt = status.ReadNumber("failed") > 0,
+            ReplacesRuns = spec.ReadText("concurrencyPolicy") == "Replace",
         };
     }
 

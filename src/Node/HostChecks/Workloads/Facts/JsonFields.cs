@@ -21,6 +21,10 @@ internal static class JsonFields
 
     public static string ReadMessage(this JsonElement json) => CauseText.Shorten(json.ReadText("message").Trim());
 
+    /// <summary>Whether the annotations say that pods are unready by design, as the standbys of Vault are.</summary>
+    public static bool HasStandbys(this JsonElement metadata) =>
+        metadata.Find("annotations").ReadText("weir/standby") == "true";
+
     public static int ReadNumber(this JsonElement json, string name)
     {
         var field = json.Find(name);

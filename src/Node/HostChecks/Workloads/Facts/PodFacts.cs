@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Weir.Node.HostChecks.Model;
 
 namespace Weir.Node.HostChecks.Workloads.Facts;
 
@@ -10,6 +11,8 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 {
     /// <summary>The kubelet's first status of a pod has "not ready" within this time of the start.</summary>
     private const long FirstStatusMsMax = 3000;
+
+    private const int DefaultGraceSeconds = 30;
 
     private static readonly string[] RevisionLabels =
         ["pod-template-generation", "pod-template-hash", "controller-revision-hash"];
@@ -47,15 +50,27 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
     /// <summary>Why it cannot be scheduled, or why it was evicted.</summary>
     public string Message { get; private init; } = "";
 
+    /// <summary>0 unless the kubelet has evicted it. A drain and a preemption delete a pod instead.</summary>
+    public long EvictedAt { get; private init; }
+
+    /// <summary>When the grace period of its deletion ends; 0 unless it is terminating.</summary>
+    public long EndsAt { get; private init; }
+
+    public long GraceMs { get; private init; }
+
+    public bool MayBeStandby { get; private init; }
+
     /// <summary>With init containers and sidecars.</summary>
     public IReadOnlyList<ContainerFacts> Containers { get; private init; } = [];
 
     public bool IsLive => Phase is PodPhase.Pending or PodPhase.Running;
 
-    /// <summary>It is unready only because a worker has finished, and waits for its next start.</summary>
-    public bool IsResting => WasReady && Containers.Any(container => !container.IsReady)
-        && Containers.All(container => container.IsReady
-            || container is { IsRunning: false, StartFailure: "", LastExit: { Code: 0, IsCrash: false } });
+    public long LastExitAt => Containers.Max(container => container.LastExit?.At) ?? 0;
+
+    /// <summary>A worker's pause between two runs does not count.</summary>
+    public long UnreadySince => Containers
+        .Where(container => !container.IsReady && container.LastExit?.HasWorked == true)
+        .Select(container => container.StartedAt).Append(ReadinessSince).Max();
 
     /// <param name="before">The previous version of the pod, or an earlier pod with that name.</param>
     public static PodFacts Read(ObjectKey key, JsonElement json, PodFacts? before)
@@ -67,7 +82,9 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
         if (before?.Uid != uid) before = null;
         var createdAt = metadata.ReadTime("creationTimestamp");
         var startedAt = status.ReadTime("startTime");
-        var ready = status.FindCondition("Ready", isTrue: true);
+        var phase = status.ReadText("phase");
+        var isKnownPhase = phase is "" or "Pending" or "Running" or "Succeeded" or "Failed";
+        var ready = isKnownPhase ? status.FindCondition("Ready", isTrue: true) : default;
         var changedAt = (ready.IsObject() ? ready : status.FindCondition("Ready", isTrue: false)).ReadTransition();
         var unscheduled = status.FindCondition("PodScheduled", isTrue: false);
         var isUnschedulable = unscheduled.ReadText("reason") == "Unschedulable";
@@ -87,10 +104,32 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
             WasReady = ready.IsObject() || before?.WasReady == true
                 || (startedAt > 0 && changedAt - startedAt > FirstStatusMsMax),
             UnschedulableSince = isUnschedulable ? FindFirst(unscheduled.ReadTransition(), createdAt) : 0,
-            Message = (isUnschedulable ? unscheduled : status).ReadMessage(),
+            Message = (unscheduled.IsObject() ? unscheduled : status).ReadMessage(),
+            EndsAt = metadata.ReadTime("deletionTimestamp"),
+            GraceMs = Math.Max(spec.ReadNumber("terminationGracePeriodSeconds"), DefaultGraceSeconds)
+                * TimeSpan.MillisecondsPerSecond,
+            MayBeStandby = metadata.HasStandbys(),
         };
-        return pod with { Containers = [.. ReadContainers(json, pod.IsServer, before)] };
+        if (phase == "Failed" && status.ReadText("reason") == "Evicted")
+        {
+            var evictedAt = status.FindCondition("DisruptionTarget", isTrue: true).ReadTransition();
+            pod = pod with { EvictedAt = Math.Max(createdAt, FindFirst(evictedAt, pod.ReadinessSince)) };
+        }
+
+        return pod with { Containers = [.. pod.ReadContainers(json, before)] };
     }
+
+    /// <summary>Whether it is unready only because a worker has finished, and waits for its next start.</summary>
+    public bool IsResting(long now) => Containers.Any(container => !container.IsReady)
+        && Containers.All(container => container.IsReady
+            || (container.AwaitsRestart && container.LastExit?.HasWorked == true))
+        && !ServiceJudge.IsLasting(LastExitAt, now);
+
+    public bool IsWorking(long now) => IsReady || IsResting(now);
+
+    /// <param name="warnings">All about this pod.</param>
+    public PodFacts AddProbeKills(List<WarningFacts> warnings) =>
+        this with { Containers = [.. Containers.Select(new ProbeKills(warnings, GraceMs).AddTo)] };
 
     public bool HasCrashedSince(long time) => Containers.Any(container => container.HasCrashedSince(time));
 
@@ -117,17 +156,25 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
             .ListItems("values").FirstOrDefault().AsText();
     }
 
-    private static IEnumerable<ContainerFacts> ReadContainers(JsonElement json, bool isServer, PodFacts? before)
+    private IEnumerable<ContainerFacts> ReadContainers(JsonElement json, PodFacts? before)
     {
+        var main = json.Find("status").ListItems("containerStatuses");
+        var isOver = !IsLive || (!IsServer && main.Count > 0
+            && main.TrueForAll(status => status.Find("state").Find("terminated").IsObject()));
+        // Such as a preemption, or the shutdown of its node.
+        var isDisrupted = !IsLive && json.Find("status").FindCondition("DisruptionTarget", isTrue: true).IsObject();
+        var readyUntil = WasReady ? ReadinessSince : 0;
+        var place = new ContainerPlace(IsServer, isDisrupted && EvictedAt == 0, IsReady ? long.MaxValue : readyUntil);
         foreach (var status in json.Find("status").ListItems("initContainerStatuses"))
         {
             var isSidecar = json.Find("spec").ListItems("initContainers").Exists(spec =>
                 spec.ReadText("name") == status.ReadText("name") && spec.ReadText("restartPolicy") == "Always");
-            yield return ContainerFacts.Read(status, isServer && isSidecar, FindBefore(status));
+            // The kubelet stops the sidecars of a Job when its work is done.
+            var own = isSidecar ? place with { IsBeingStopped = isOver } : place with { IsServer = false };
+            yield return ContainerFacts.Read(status, own, FindBefore(status)) with { IsSidecar = isSidecar };
         }
 
-        foreach (var status in json.Find("status").ListItems("containerStatuses"))
-            yield return ContainerFacts.Read(status, isServer, FindBefore(status));
+        foreach (var status in main) yield return ContainerFacts.Read(status, place, FindBefore(status));
 
         ContainerFacts? FindBefore(JsonElement status) =>
             before?.Containers.FirstOrDefault(container => container.Name == status.ReadText("name"));

@@ -1,0 +1,72 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
+
+namespace Weir.Node.HostChecks.Containers;
+
+/// <summary>Finds the wanted containers that do not work, and that <see cref="OutageRules"/> does not explain. It has
+/// no I/O and no clock.</summary>
+internal static class ContainerShortfalls
+{
+    public const string AwaitingHealth = "running (health: starting)";
+
+    /// <summary>Docker's <c>dead</c> is left out, because it says nothing about an exit. The last four are Podman's.
+    /// </summary>
+    public static bool IsKnownState(string? state) => state is "created" or "running" or "paused" or "restarting"
+        or "removing" or "exited" or "configured" or "initialized" or "stopping" or "stopped";
+
+    /// <summary>Whether it runs, and its health check has neither passed nor failed.</summary>
+    public static bool IsAwaitingHealth(ContainerListResponse listed) =>
+        listed.State == "running" && GetHealth(listed) is not ("" or "healthy" or "unhealthy");
+
+    /// <summary>Call it after the phase was updated.</summary>
+    public static void NoteListed(ContainerRecord container, ContainerListResponse listed, EngineLook look)
+    {
+        // Without systemd's timers, Podman never runs a health check.
+        if (!look.IsPodman && listed.State == "running") container.HasHealthCheck = GetHealth(listed).Length > 0;
+        var isUnknown = !IsKnownState(listed.State) && container.Phase == ContainerPhase.Unexplained;
+        var state = isUnknown || listed.State == "restarting" ? listed.State ?? "" : "";
+        if (container.HasHealthCheck && IsAwaitingHealth(listed)) state = $"running ({GetHealth(listed)})";
+        NoteState(container, CauseText.Shorten(state), look.At);
+    }
+
+    /// <param name="state">See <see cref="ContainerRecord.PendingState"/>.</param>
+    public static void NoteState(ContainerRecord container, string state, long at)
+    {
+        container.PendingState = state;
+        if (state.Length == 0) container.PendingSince = 0;
+        else if (container.PendingSince == 0 || container.PendingSince > at) container.PendingSince = at;
+    }
+
+    /// <returns>Also those that have not lasted yet.</returns>
+    public static IEnumerable<Outage> List(EngineRecord record)
+    {
+        var wanted = record.Containers.Values.Where(container => container.MayBeService() && record.Expects(container));
+        foreach (var service in wanted.GroupBy(ContainerRecords.GetServiceKey))
+        {
+            var running = service.Where(container => container.Phase == ContainerPhase.Running).ToList();
+            var condition = running.Count > 0 ? ServiceCondition.Stalled : ServiceCondition.NoneReady;
+            foreach (var container in service)
+            {
+                var outage = new Outage(
+                    PlatformKind.Containers, service.Key, container.Name, condition, container.PhaseSince);
+                if (container.PendingSince > 0)
+                    yield return outage with { Since = container.PendingSince, Cause = container.PendingState };
+                else if (IsLostReplica(container, running))
+                    yield return outage with { Cause = DescribeExit(container), LastAt = container.ExitAt };
+            }
+        }
+    }
+
+    /// <returns>What a status such as <c>Up 2 hours (healthy)</c> has in its last parentheses, or "".</returns>
+    private static string GetHealth(ContainerListResponse running) =>
+        running.Status?.Split('(', ')') is [.., var health, ""] ? health : "";
+
+    /// <summary>A container of another version was replaced.</summary>
+    private static bool IsLostReplica(ContainerRecord container, List<ContainerRecord> running) =>
+        container.Phase is ContainerPhase.Crashed or ContainerPhase.FailedToStart or ContainerPhase.Lost
+        && running.Exists(other => container.HasVersion(other.Version));
+
+    private static string DescribeExit(ContainerRecord container) =>
+        container.StartError.Length > 0 ? container.StartError : $"exited ({container.ExitCode})";
+}

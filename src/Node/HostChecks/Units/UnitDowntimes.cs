@@ -1,0 +1,72 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>Records since when a wanted unit has not worked, although systemd does not show it as failed. It has no
+/// I/O and no clock.</summary>
+/// <param name="now">Milliseconds since the epoch.</param>
+internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSetup setup, long now)
+{
+    /// <summary>Whether systemd is trying to get it running. A job may take any time, and so may a requested stop.
+    /// </summary>
+    private bool IsWanted => status.State switch
+    {
+        UnitState.Running or UnitState.Exited => false,
+        UnitState.Unknown => true,
+        _ when setup.IsJob => false,
+        UnitState.Inactive => status.HasJob,
+        // A unit whose starts keep timing out passes through "failed" after each.
+        UnitState.Failed => unit.Shortfall is not null,
+        UnitState.AutoRestart => unit.Phase == UnitPhase.Restarting,
+        UnitState.Deactivating when status.HasJob => setup.IsRestarting || unit.Shortfall is not null,
+        _ => true,
+    };
+
+    /// <summary>Whether a unit that has had a long wait for its restart has stayed up since.</summary>
+    public static bool HasRecovered(UnitFacts status, long now) =>
+        status.State == UnitState.Running && now - status.ActiveSince >= CrashLoop.WindowMs;
+
+    /// <summary>Call it after the phase was updated.</summary>
+    public void Update()
+    {
+        // Queuing a job does not change the state, which may be months old.
+        if (IsWanted) unit.Shortfall ??= new UnitDowntime { Since = status.IsDown ? now : GetChangeTime(status) };
+        else unit.Shortfall = null;
+        if (status.State == UnitState.Activating && unit.Shortfall?.IsInherited == true)
+            unit.Shortfall = new UnitDowntime { Since = GetChangeTime(status) };
+
+        // In a container, journald runs well although its audit socket has failed.
+        if (setup.Socket?.HasFailed != true || status.IsActive) unit.SocketFailure = null;
+        else unit.SocketFailure ??= new UnitDowntime { Since = GetChangeTime(setup.Socket.Status, status) };
+
+        UpdateRestartWait();
+    }
+
+    private long GetChangeTime(params UnitFacts[] units)
+    {
+        var at = units.Max(facts => facts.ChangedAt);
+        return at > 0 ? Math.Min(at, now) : now;
+    }
+
+    private void UpdateRestartWait()
+    {
+        var hasStayedUp = HasRecovered(status, now) || (!status.IsActive && status.ActiveMs >= CrashLoop.WindowMs
+            && status.ActiveSince > unit.RestartWait?.Since);
+        if (hasStayedUp || unit.IsInCrashLoop) unit.RestartWait = null;
+        if (unit.IsInCrashLoop) return;
+        if (status.State == UnitState.AutoRestart && unit.Phase == UnitPhase.Restarting)
+        {
+            unit.RestartWait ??= new UnitDowntime { Since = GetChangeTime(status) };
+            return;
+        }
+
+        var wait = unit.RestartWait;
+        if (wait is null) return;
+        var wasLong = GetChangeTime(status) - wait.Since >= HostCheckLimits.RestartDelayMax.TotalMilliseconds;
+        var hasSucceededOrStopped = status.State is UnitState.Exited or UnitState.AutoRestart
+            || unit.Phase is UnitPhase.Stopped or UnitPhase.Finished;
+        if (wasLong && !wait.IsInherited && !hasSucceededOrStopped) wait.IsRecovering = true;
+        else unit.RestartWait = null;
+    }
+}

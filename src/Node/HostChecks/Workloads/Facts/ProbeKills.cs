@@ -1,0 +1,72 @@
+namespace Weir.Node.HostChecks.Workloads.Facts;
+
+/// <summary>Finds the exits that the kubelet has forced after a failed liveness or startup probe. A server that
+/// handles SIGTERM then reads "Completed", like a worker that has finished, and only events tell. It is pure.</summary>
+/// <param name="warnings">All about one pod.</param>
+/// <param name="graceMs">How long its containers may take to stop.</param>
+internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
+{
+    /// <summary>From the last failed probe to the exit of a container that stops at once, on a busy node.</summary>
+    private const long PromptMsMax = 10_000;
+
+    /// <summary>Workers have grace periods of hours, within which any old failure would fall.</summary>
+    private const long GraceMsMax = 2 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>Kubernetes' default for the failures in a row that end a container.</summary>
+    private const int FailureThreshold = 3;
+
+    /// <summary>After this many warnings about a pod, the kubelet sends only one in five minutes.</summary>
+    private const int EventBurst = 25;
+
+    /// <summary>The other warnings about the pod compete for that one.</summary>
+    private const long ThrottledAgeMsMax = 30 * TimeSpan.MillisecondsPerMinute;
+
+    private readonly bool _isThrottled = warnings.Sum(warning => (long)warning.Count) >= EventBurst;
+
+    public ContainerFacts AddTo(ContainerFacts container)
+    {
+        var failures = warnings.FindAll(warning =>
+            warning.Container == container.Name && warning.Probe is ProbeKind.Liveness or ProbeKind.Startup);
+        var exits = new List<ContainerExit>();
+        foreach (var exit in container.Exits)
+        {
+            var isOpen = exit.FailedProbe.Length == 0 && exit.Reason is "Completed" or "Error";
+            var probe = isOpen ? FindProbe(exit, failures, container.Restarts) : null;
+            if (isOpen) probe ??= FindRepeatedProbe(exit, exits.LastOrDefault());
+            exits.Add(probe is null ? exit : exit with { IsCrash = true, FailedProbe = probe });
+        }
+
+        return exits.SequenceEqual(container.Exits) ? container : container.WithExits(exits, container);
+    }
+
+    private string? FindProbe(ContainerExit exit, List<WarningFacts> failures, int restarts)
+    {
+        var prompt = failures.Find(failure => IsJustBefore(failure, exit, PromptMsMax));
+        if (prompt is not null) return prompt.Message;
+
+        // A startup probe also fails at the beginning of every good run.
+        var suspects = failures.FindAll(failure => failure.Probe == ProbeKind.Liveness || !exit.WasReady);
+        var count = suspects.Sum(failure => (long)failure.Count);
+        if (count < FailureThreshold) return null;
+        var slow = suspects.Find(failure => IsJustBefore(failure, exit, PromptMsMax + Math.Min(graceMs, GraceMsMax)));
+        if (slow is not null) return slow.Message;
+
+        // An event has only its first and last time, so a probe that fails in every run stands for those between.
+        if (count < 2L * Math.Max(restarts, FailureThreshold)) return null;
+        var lagMs = _isThrottled ? ThrottledAgeMsMax : 0;
+        return suspects.Find(failure => failure.FirstAt <= exit.At && exit.At <= failure.At + lagMs)?.Message;
+    }
+
+    /// <summary>A probe that keeps failing ends each run after the same time, also when its events are dropped.
+    /// </summary>
+    private string? FindRepeatedProbe(ContainerExit exit, ContainerExit? previous)
+    {
+        if (!_isThrottled || previous is null || previous.FailedProbe.Length == 0) return null;
+        return Math.Abs(exit.RunMs - previous.RunMs) <= 2 * PromptMsMax ? previous.FailedProbe : null;
+    }
+
+    /// <summary>Both times are cut to seconds, and the event is recorded beside the kill.</summary>
+    private static bool IsJustBefore(WarningFacts failure, ContainerExit exit, long withinMs) =>
+        failure.At >= Math.Max(exit.StartedAt, exit.At - withinMs)
+        && failure.At <= exit.At + (failure.Probe == ProbeKind.Liveness ? TimeSpan.MillisecondsPerSecond : 0);
+}

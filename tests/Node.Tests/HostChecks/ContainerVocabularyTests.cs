@@ -1,0 +1,52 @@
+using Weir.Node.HostChecks.Containers;
+using Weir.Node.HostChecks.Model;
+
+namespace Weir.Node.Tests.HostChecks;
+
+/// <summary>The states and health results of Docker's API, and an invented value for each.</summary>
+public sealed class ContainerVocabularyTests
+{
+    /// <param name="steps">See <see cref="SimulatedLife"/>. After a silent change, <c>on</c> makes Weir look.</param>
+    [Theory]
+    [InlineData("create", Outcome.NotStarted)]
+    [InlineData("start", Outcome.Working)]
+    [InlineData("health=starting start health=healthy", Outcome.Working)]
+    [InlineData("health=starting start", Outcome.Finding)]
+    [InlineData("health=starting start health=healthy health=starting stop start", Outcome.Finding)]
+    [InlineData("health=starting start health=unhealthy", Outcome.Finding)]
+    [InlineData("health=starting start health=invented on", Outcome.Finding)]
+    [InlineData("health=starting start state=paused", Outcome.Paused)]
+    [InlineData("start state=paused on", Outcome.Paused)]
+    [InlineData("start state=restarting on", Outcome.Finding)]
+    [InlineData("start stop 11 state=removing on", Outcome.Stopped)]
+    [InlineData("start stop", Outcome.Stopped)]
+    [InlineData("start die=1", Outcome.Finding)]
+    [InlineData("start b:start die=1", Outcome.Finding)]
+    [InlineData("start b:start stop=1", Outcome.Stopped)]
+    [InlineData("off start die=1 forget on", Outcome.Unseen)]
+    [InlineData("start stop 11 state=dead on", Outcome.Stopped)]
+    [InlineData("start state=dead on", Outcome.Finding)]
+    [InlineData("start state=invented on", Outcome.Finding)]
+    public void A_container_works_or_is_exempt_or_has_a_finding_within_15_minutes(string steps, Outcome outcome) =>
+        Assert.All(ContainerLivesTests.Play($"{steps} 450 450"), life =>
+        {
+            var listed = new ContainerListing(life.List(), life.Record.Clone(), life.Now, isPodman: false).Complete();
+
+            outcome.AssertIs(listed.Single(part => part.Name == "a").Condition, HasFinding(life));
+        });
+
+    [Theory]
+    [InlineData("health=starting start 890")]
+    [InlineData("start b:start die=1 890")]
+    [InlineData("start die=1 b:start=2 9000")]
+    public void A_slow_start_and_a_replaced_container_raise_nothing(string steps) =>
+        Assert.All(ContainerLivesTests.Play(steps), life => Assert.False(HasFinding(life)));
+
+    private static bool HasFinding(SimulatedLife life)
+    {
+        var history = new ContainerHistory(new());
+        history.TakeList(life.List());
+        return life.IsAlerting || history.Read(DateTimeOffset.FromUnixTimeMilliseconds(life.Now)).Count > 0
+            || ContainerShortfalls.List(life.Record).Any(outage => ServiceJudge.GetAlertAt(outage) <= life.Now);
+    }
+}
