@@ -4,6 +4,7 @@ import { useAnswer } from '../api.js';
 import { many } from '../format.js';
 import { createPrefixes } from '../scopes.js';
 import { errorsPathOf } from './errors-model.js';
+import { describeExcused, listTroubled } from './flow-troubles.js';
 import { describePlatforms, idOfService, notBack } from './services-table.js';
 
 /**
@@ -12,8 +13,9 @@ import { describePlatforms, idOfService, notBack } from './services-table.js';
  * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
  * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the worst first
  * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
- *   absent: string[], checked: string, isLoading: boolean, prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
- *   `doubts` says what did not answer, and `absent` names the services that have not come back and raise no alert
+ *   troubled: import('./services-table.js').Service[], checked: string, isLoading: boolean,
+ *   prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
+ *   `doubts` says what did not answer, and `troubled` has the services whose trouble has no alert
  */
 
 export const errorRange = '1h';
@@ -37,12 +39,14 @@ const phrases = {
   unit_crashes: ['keeps crashing', 'units keep crashing'],
   unit_failed: ['has failed', 'units have failed'],
   memory: ['ran out of memory', 'processes ran out of memory'],
+  kill: ['was killed for lack of memory', 'hosts had a process killed for lack of memory'],
   hang: ['does not respond', 'file systems do not respond'],
   disk: ['is nearly full', 'disks are nearly full'],
   inodes: ['is running out of inodes', 'disks are running out of inodes'],
   health: ['is unhealthy', 'containers are unhealthy'],
   probe: ['fails its probe', 'probes are failing'],
   certificate: ['has an expiring certificate', 'certificates are expiring'],
+  trouble: ['is in trouble', 'services are in trouble'],
 };
 
 /** @type {(parts: string[], word: string) => string} */
@@ -143,20 +147,6 @@ const listKinds = list => (list?.errors ?? []).map(kind => (
 const isOutdated = (finding, all) => finding.check === 'crashes' && all.some(other => other.check === 'down'
   && ['node', 'project', 'service'].every(label => other.labels[label] === finding.labels[label]));
 
-/** @param {import('./services-table.js').Service[]} services */
-const listAbsent = services => services
-  .filter(({ trouble, findings }) => trouble === notBack && !findings.some(({ check }) => check === 'down'))
-  .map(idOfService);
-
-/**
- * A finding comes after a delay, and never for a unit that had failed before Weir first saw it.
- * @param {import('./services-table.js').Service[]} services
- */
-function describeTroubled(services) {
-  const troubled = services.filter(service => service.trouble).length;
-  return troubled > 0 ? `${many(troubled, 'service is', 'services are')} in trouble: see below.` : '';
-}
-
 /**
  * @param {{ code: string }[]} problems alerts that are named after their codes would repeat them
  * @param {Answer} listing of the services
@@ -186,12 +176,12 @@ export function useSymptoms(problems, listing) {
     alerts: firing.filter(alert => !alert.check),
     findings: firing.filter(alert => alert.check && !isOutdated(alert, firing))
       .sort((one, other) => urgencyOf(one) - urgencyOf(other)),
-    absent: listAbsent(listed),
+    troubled: listTroubled(listed, alerts.data),
     failing,
     prefixOf,
     others: services.filter(service => !failing.includes(service)),
     doubts: listDoubts(alerts, errors, listing),
-    checked: [describeChecked(alerts.data, errors.data), describeTroubled(listed), describePlatforms(listing.data)]
+    checked: [describeChecked(alerts.data, errors.data), describeExcused(listed), describePlatforms(listing.data)]
       .filter(Boolean).join(' '),
     isLoading: [alerts, errors, listing].some(({ data, failure }) => !data && !failure),
   };
@@ -202,14 +192,17 @@ const nameService = ({ labels: { service, project, namespace } }, prefixOf) =>
   service && (namespace ? `${namespace}/` : prefixOf({ service, scope: project })) + service;
 
 /** @param {Symptoms} symptoms */
-function describeFindings({ findings, absent, prefixOf }) {
+function describeFindings({ findings, troubled, prefixOf }) {
   const all = findings.map(finding => {
-    const { mount, target, node } = finding.labels;
+    const { mount, target, node, service } = finding.labels;
+    // The kernel also counts the kills of containers at their own limit, so the host may have enough memory.
+    if (finding.check === 'memory' && !service) return { check: 'kill', subject: `a process on ${node}` };
     const check = finding.check === 'down' && !isCritical(finding) ? 'absent' : finding.check;
     return { check, subject: nameService(finding, prefixOf) ?? (mount ? `the disk ${mount}` : target ?? node) };
   });
   const afterDown = findings.filter(finding => finding.check === 'down').length;
-  all.splice(afterDown, 0, ...absent.map(subject => ({ check: 'absent', subject })));
+  all.splice(afterDown, 0, ...troubled.map(service => (
+    { check: service.trouble === notBack ? 'absent' : 'trouble', subject: idOfService(service) })));
   return [...new Set(all.map(finding => finding.check))].map(check => {
     const same = all.filter(finding => finding.check === check);
     const [{ subject }] = same;
@@ -230,8 +223,8 @@ function describeSymptoms(symptoms) {
     failing.length > 0 && !isNamed && `${services} ${isNew ? 'new ' : ''}errors`,
   ].filter(Boolean);
   const parts = [...describeFindings(symptoms).slice(0, partsMax - others.length), ...others];
-  return parts.length === 0 ? ''
-    : `${joinWords(parts, 'and').replace(/^the /, 'The ').replace(/(\d) /g, '$1\u00a0')}.`;
+  const sentence = joinWords(parts, 'and').replace(/^the /, 'The ').replace(/^a process /, 'A process ');
+  return sentence && `${sentence.replace(/(\d) /g, '$1\u00a0')}.`;
 }
 
 /**

@@ -23,7 +23,8 @@ import { html, useState } from '../preact.js';
  *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
  *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id?: string, project?: string,
  *   filter?: string[], deploys?: Deploy[], is_finished_run?: boolean, events?: ServiceEvent[],
- *   failed_run?: ServiceEvent, platform?: string, ready_replicas?: number, wanted_replicas?: number }} Service
+ *   failed_run?: ServiceEvent, platform?: string, ready_replicas?: number, wanted_replicas?: number,
+ *   is_trouble_inherited?: boolean }} Service
  * @typedef {{ services: Service[], more: number, missing: string[], notes: string[], platforms?: Platform[] }}
  *   ServiceList
  */
