@@ -11,6 +11,9 @@ internal sealed class WorkloadIndex
 {
     private readonly HashSet<ServiceKey> _workloads = [];
 
+    /// <summary>The row of each workload that has another name, as the pod of a task has.</summary>
+    private readonly Dictionary<ServiceKey, string> _rows = [];
+
     // The value is the workload's name, or null if several workloads have the key.
     private readonly Dictionary<ServiceKey, string?> _byPodGroup = [];
     private readonly Dictionary<ServiceKey, string?> _byAlias = [];
@@ -20,6 +23,8 @@ internal sealed class WorkloadIndex
         foreach (var part in shares.Where(share => share.IsOfCluster).Select(share => share.Part))
         {
             _workloads.Add(new ServiceKey(part.Project, part.Name));
+            foreach (var instance in part.Containers.Where(instance => instance.Owner != part.Name))
+                _rows[new ServiceKey(part.Project, instance.Owner)] = part.Name;
             foreach (var group in part.PodGroups) Add(_byPodGroup, group, part);
             foreach (var alias in part.Containers.SelectMany(instance => instance.Aliases)) Add(_byAlias, alias, part);
         }
@@ -47,9 +52,10 @@ internal sealed class WorkloadIndex
     /// <returns>The share, under the name of its workload if that is known.</returns>
     public Share Join(Share share)
     {
-        if (!share.IsOfKubernetes || share.IsOfCluster) return share;
-        var name = FindWorkload(share.Part) ?? share.Part.Name;
-        if (name == share.Part.Name) return share;
+        if (!share.IsOfKubernetes) return share;
+        var key = new ServiceKey(share.Part.Project, share.Part.Name);
+        var name = share.IsOfCluster ? _rows.GetValueOrDefault(key) : FindWorkload(share.Part);
+        if (name is null || name == share.Part.Name) return share;
         // The reported name still selects the row, as that of a container does.
         return share with { Part = new ServicePart(share.Part) { Name = name, ContainerLabels = { share.Part.Name } } };
     }

@@ -23,8 +23,8 @@ internal static class WorkloadParts
     public static List<ServicePart> Create(
         IEnumerable<InstancePart> instances, IEnumerable<Deploy> deploys, List<ServiceEvent> events, string wanted)
     {
-        var byWorkload = instances.DistinctBy(instance => (instance.Project, instance.Name))
-            .ToLookup(instance => new ServiceKey(instance.Project, instance.Owner));
+        var all = instances.DistinctBy(instance => (instance.Project, instance.Name)).ToList();
+        var byWorkload = GroupByRow(all, wanted);
         var rollouts = deploys.ToLookup(deploy => new ServiceKey(deploy.Project, deploy.Service));
         var parts = byWorkload.ToDictionary(own => own.Key, own => new ServicePart
         {
@@ -35,7 +35,9 @@ internal static class WorkloadParts
         });
         if (wanted.Length == 0) return [.. parts.Values];
 
-        var named = byWorkload.Where(own => own.Any(instance => ServiceSelection.IsNamed(wanted, instance)))
+        var named = byWorkload
+            .Where(own => wanted == own.Key.Name || wanted == own.Key.Path
+                || own.Any(instance => ServiceSelection.IsNamed(wanted, instance)))
             .OrderByDescending(own => own.Key.Name == wanted).Take(DetailedMax).ToList();
         foreach (var own in named)
         {
@@ -45,6 +47,30 @@ internal static class WorkloadParts
 
         EventRows.AddTo(named.Select(own => parts[own.Key]), events);
         return [.. parts.Values];
+    }
+
+    /// <summary>The pods of one task or CI runner have no owner, so each is a workload. They share only a row, which
+    /// leaves their findings apart.</summary>
+    private static ILookup<ServiceKey, InstancePart> GroupByRow(List<InstancePart> instances, string wanted)
+    {
+        var workloads = instances.Select(GetOwner).ToHashSet();
+        var tasks = new Dictionary<ServiceKey, ServiceKey>();
+        foreach (var pod in instances.Where(instance => instance.WorkloadKind == "Pod" && instance.IsJudgedByName))
+        {
+            var task = new ServiceKey(pod.Project, PodNames.FindTask(pod.Owner) ?? pod.Owner);
+            if (!workloads.Contains(task)) tasks[GetOwner(pod)] = task;
+        }
+
+        // The check of one pod must not fail because of an earlier one.
+        var narrowed = tasks.Where(task => IsWanted(task.Key)).Select(task => task.Value).ToHashSet();
+        return instances.Where(instance => IsWanted(GetOwner(instance)) || !narrowed.Contains(GetRow(instance)))
+            .ToLookup(GetRow);
+
+        ServiceKey GetRow(InstancePart instance) => tasks.GetValueOrDefault(GetOwner(instance), GetOwner(instance));
+
+        bool IsWanted(ServiceKey pod) => wanted == pod.Name || wanted == pod.Path;
+
+        static ServiceKey GetOwner(InstancePart instance) => new(instance.Project, instance.Owner);
     }
 
     /// <summary>Only the list of errors needs the pods of a rollout.</summary>

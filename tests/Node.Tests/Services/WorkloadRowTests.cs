@@ -83,6 +83,27 @@ public sealed class WorkloadRowTests
         Assert.InRange(WorkloadParts.Create(cluster, [], [], "app").Sum(part => part.CalculateSize()), 1, 300_000);
     }
 
+    [Theory]
+    [InlineData("", 2)]
+    [InlineData("shop/load", 2)]
+    [InlineData("shop/load-a1b2c3d4", 1)]
+    [InlineData("load-a1b2c3d4", 1)]
+    public void The_pods_of_a_task_share_a_row_and_each_can_be_selected(string wanted, int pods)
+    {
+        string[] names = ["load-a1b2c3d4", "load-e5f6g7h8"];
+        var cluster = names.SelectMany(name => Run("shop", name, "base", name)).ToList();
+        foreach (var workload in cluster.Where(WorkloadParts.IsWorkload))
+        {
+            workload.WorkloadKind = "Pod";
+            workload.IsJudgedByName = true;
+        }
+
+        var finding = new ServiceFinding("workload_stuck", "", names[0], "shop", "", "", "");
+        var row = Assert.Single(List(cluster, [Read("shop", "load", names[0])], wanted, finding));
+
+        Assert.Equal(("load", pods, "stuck", 1.0), (row.Name, row.ContainerCount, row.Trouble, row.LinesPerMinute));
+    }
+
     /// <returns>A workload and its pods.</returns>
     internal static List<InstancePart> Run(string space, string name, string alias, params string[] pods)
     {
