@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Weir.Cluster.Tests.Journal;
 using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Commands;
