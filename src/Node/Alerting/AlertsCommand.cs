@@ -200,6 +200,7 @@ internal static class AlertsCommand
             }
 
             table.Print(screen);
+            PrintEarlierFailures(alerts, screen);
             return;
         }
 
@@ -212,6 +213,19 @@ internal static class AlertsCommand
             var remedy = screen.CompleteRemedy(alert.Annotations.GetValueOrDefault("remedy", ""), alert.Commands);
             FiringAlerts.PrintAdvice(alert.Check, alert.Example, remedy, screen);
             screen.WriteLine();
+        }
+    }
+
+    /// <summary>The table has no remedies, and the one in the notification has stopped working with the reboot.
+    /// </summary>
+    private static void PrintEarlierFailures(IReadOnlyList<AlertView> alerts, Screen screen)
+    {
+        var earlier = alerts.Where(alert => alert.State == "firing" && alert.Check == FindingKind.UnitFailed.Id
+            && alert.Annotations.ContainsKey(HostFinding.FailedAtAnnotation));
+        foreach (var alert in earlier)
+        {
+            var remedy = screen.CompleteRemedy(alert.Annotations.GetValueOrDefault("remedy", ""), alert.Commands);
+            screen.WriteWrapped($"{alert.Labels.GetValueOrDefault("service")}: {remedy}");
         }
     }
 
