@@ -1,5 +1,6 @@
 using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
+using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
 
 namespace Weir.Node.Tests.HostChecks;
 
@@ -39,8 +40,27 @@ public sealed class ContainerVocabularyTests
     [InlineData("health=starting start 890")]
     [InlineData("start b:start die=1 890")]
     [InlineData("start die=1 b:start=2 9000")]
-    public void A_slow_start_and_a_replaced_container_raise_nothing(string steps) =>
+    [InlineData("off b:start start die=1 forget upgrade on 9000")]
+    [InlineData("off b:start break start forget upgrade on 9000")]
+    [InlineData("off b:start start state=dead forget upgrade on 9000")]
+    public void A_slow_start_a_replaced_container_and_an_inherited_failure_raise_nothing(string steps) =>
         Assert.All(ContainerLivesTests.Play(steps), life => Assert.False(HasFinding(life)));
+
+    [Theory]
+    [InlineData("version", "/name")] // a hook, or `docker run` of an image that Compose has built
+    [InlineData("version container-number", "shop/web")] // podman-compose
+    [InlineData("version oneoff config-hash", "shop/web")]
+    [InlineData("other", "shop/web")]
+    public void Only_a_container_without_the_labels_of_a_replica_is_apart_from_its_service(string more, string path)
+    {
+        var labels = more.Split(' ').ToDictionary(label => $"com.docker.compose.{label}", _ => "1");
+        labels["com.docker.compose.project"] = "shop";
+        labels["com.docker.compose.service"] = "web";
+
+        var owner = ContainerOwner.Find(new ContainerListResponse { Names = ["/name"], Labels = labels });
+
+        Assert.Equal(path, owner.Key.Path);
+    }
 
     private static bool HasFinding(SimulatedLife life)
     {

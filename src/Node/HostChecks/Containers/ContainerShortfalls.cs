@@ -46,7 +46,8 @@ internal static class ContainerShortfalls
         {
             var running = service.Where(container => container.Phase == ContainerPhase.Running).ToList();
             var condition = running.Count > 0 ? ServiceCondition.Stalled : ServiceCondition.NoneReady;
-            foreach (var container in service)
+            // A container that had already ended when the node first watched is only listed.
+            foreach (var container in service.Where(known => known.IsUp() || known.PhaseSince > record.Since))
             {
                 var outage = new Outage(
                     PlatformKind.Containers, service.Key, container.Name, condition, container.PhaseSince);

@@ -39,7 +39,12 @@ internal sealed class UnitParts(
             _ => ServiceCondition.PartDown,
         };
         if (whole.Condition == ServiceCondition.Up) return;
-        var state = worst.Condition == ServiceCondition.RecentlyCrashed ? "has just crashed" : $"is {worst.State}";
+        var state = worst.Condition switch
+        {
+            ServiceCondition.RecentlyCrashed => "has just crashed",
+            ServiceCondition.Failed => "has failed",
+            _ => $"is {worst.State}",
+        };
         whole.Cause = $"its part {worst.Name} {state}: {worst.Cause}".TrimEnd(':', ' ');
         whole.Remedy = worst.Remedy;
     }

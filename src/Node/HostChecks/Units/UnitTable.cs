@@ -125,8 +125,7 @@ internal sealed class UnitTable(SystemdRecord record)
             unit.HasExited = false;
             unit.HasLostDependency = false;
             unit.Shortfall = null;
-            // The time in which the host was off is no wait.
-            if (unit.RestartWait?.IsRecovering == false) unit.RestartWait = null;
+            if (record.HasLeftEarly) unit.RestartWait = null;
             unit.Failure?.IsOfEarlierBoot = true;
         }
     }

@@ -87,6 +87,8 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             outages.Add(outage);
             held.Add(reading.Check);
             if (reading.IsUnknown) continue;
+            if (reading.IsShortfall && state.Workload.History.MayBeRecovering(reading.Check, now)) continue;
+            state.Workload.History.NoteFinding(reading.Check, now);
             Describe(reading, state.Workload, trouble, now);
             Report.Readings.Add(reading);
         }

@@ -87,7 +87,7 @@ internal sealed class MissingReplicas
 
     /// <summary>Jobs, StatefulSets and DaemonSets have no condition for a rejected pod, but only events.</summary>
     private static WarningFacts? FindRejection(Workload workload, long after) => workload.Warnings
-        .Where(warning => warning.BlocksCreation && warning.At >= after)
+        .Where(warning => warning.BlocksCreation && warning.At > after)
         .Where(warning => workload.Controllers.Any(controller => warning.IsAbout(controller.Key, controller.Uid)))
         .MaxBy(warning => warning.At);
 }

@@ -23,6 +23,8 @@ internal sealed class WorkloadHistory
     private ControllerFacts? _deployed;
     private ControllerFacts? _failedJob;
     private long _succeededAt;
+    private HostCheck _lastFinding;
+    private long _lastFindingAt;
     private bool _hasEarlierRollouts;
     private bool _isReadinessKnown;
     private ServiceCondition[] _troubles = [];
@@ -98,6 +100,18 @@ internal sealed class WorkloadHistory
     }
 
     public void NoteTroubles(IEnumerable<ServiceCondition> troubles) => _troubles = [.. troubles];
+
+    public void NoteFinding(HostCheck check, long now)
+    {
+        _lastFinding = check;
+        _lastFindingAt = now;
+    }
+
+    /// <summary>Whether it has just had another finding. After a long outage, pods start and become ready one by one,
+    /// which must not raise a second finding on the way.</summary>
+    public bool MayBeRecovering(HostCheck check, long now) =>
+        _lastFinding != check && _lastFinding != HostCheck.JobFailed
+        && Math.Abs(now - _lastFindingAt) < HostCheckLimits.BrokenPodAfter.TotalMilliseconds;
 
     /// <param name="pod">Null if the trouble is that of the rollout itself.</param>
     /// <returns>The latest rollout, if the trouble began shortly after it, in one of its pods.</returns>

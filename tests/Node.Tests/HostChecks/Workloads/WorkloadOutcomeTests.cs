@@ -96,6 +96,35 @@ public sealed class WorkloadOutcomeTests
         Assert.Equal(sent, _rig.ListSent("db"));
     }
 
+    [Theory]
+    [InlineData(30, "WorkloadDown critical, resolved")]
+    [InlineData(120, "WorkloadDown critical, resolved, WorkloadStuck warning")]
+    public void Pods_may_recover_one_by_one_from_a_long_outage(int seconds, string sent)
+    {
+        _rig.PutSet(wanted: 2, ready: 0);
+        _rig.PutPod("db-0", OfSet, Unready);
+        _rig.PutPod("db-1", OfSet, Unready);
+        _rig.Run(3600);
+
+        _rig.PutPod("db-1", OfSet, Running);
+        _rig.Run(seconds);
+
+        Assert.Equal(sent, _rig.ListSent("db"));
+    }
+
+    [Fact]
+    public void Two_workers_in_one_pod_may_rest_in_turns()
+    {
+        var rest = _rig.BackOff(0, "Completed", ranFor: 80);
+        _rig.Put("Pod", "p", status: $$"""
+            'phase': 'Running', 'startTime': {{_rig.Ago(3600)}}, {{_rig.Condition("Ready", false, ago: 1000)}}
+            'containerStatuses': [{'name': 'a', {{rest}} }, {'name': 'b', {{Running}} }]
+            """);
+        _rig.Run(300);
+
+        Assert.Empty(_rig.Sent);
+    }
+
     [Fact]
     public void A_pod_may_take_its_grace_period_to_end()
     {

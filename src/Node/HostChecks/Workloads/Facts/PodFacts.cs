@@ -174,7 +174,14 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
             yield return ContainerFacts.Read(status, own, FindBefore(status)) with { IsSidecar = isSidecar };
         }
 
-        foreach (var status in main) yield return ContainerFacts.Read(status, place, FindBefore(status));
+        foreach (var status in main)
+        {
+            // A pod with two workers is unready whenever one of them rests, so it says little about the other.
+            var isTakenAsReady = WasReady && main.Count > 1 && !json.Find("spec").ListItems("containers").Exists(spec =>
+                spec.ReadText("name") == status.ReadText("name") && spec.Find("readinessProbe").IsObject());
+            var own = isTakenAsReady ? place with { ReadyUntil = long.MaxValue } : place;
+            yield return ContainerFacts.Read(status, own, FindBefore(status));
+        }
 
         ContainerFacts? FindBefore(JsonElement status) =>
             before?.Containers.FirstOrDefault(container => container.Name == status.ReadText("name"));
