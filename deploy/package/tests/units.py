@@ -1,6 +1,7 @@
 """Failed units are reported, and routine operations are not, also across a reboot. See ../test.sh."""
 import json
 import os
+import re
 import subprocess
 import urllib.request
 
@@ -62,9 +63,30 @@ def list_sent(status="firing"):
     return {get_unit(alert) for alert in alerts if alert["labels"]["alertname"].startswith("Unit")}
 
 
+def get_condition(name):
+    return get(f"services/status?brief=true&check=true&name={name}")["services"][0]["containers"][0]["condition"]
+
+
+def list_greener():
+    """The units that Weir calls fine, although neither they nor their socket are active."""
+    greener = []
+    for unit in json.loads(run("systemctl", "list-units", "--all", "--type=service", "--output=json")):
+        name = unit["unit"]
+        if unit["active"] == "active" or not os.path.exists(f"{UNITS}/{re.sub('@.*', '@.service', name)}"):
+            continue
+        rows = get(f"services/status?brief=true&name={name}")["services"]
+        fine = {"up"} if unit["active"] == "inactive" else {"up", "finished"}
+        is_fine = any(instance["condition"] in fine for row in rows for instance in row["containers"])
+        if is_fine and shell(f"systemctl is-active {name} {name.replace('.service', '.socket')}") != 0:
+            greener.append(name)
+    return greener
+
+
 def expect(name, read, expected):
     is_good = wait(lambda: read() == expected, every=1) is not None
     check(name, is_good, "" if is_good else str(read()))
+    is_greener = wait(lambda: not list_greener(), every=1) is None
+    check("  and Weir is not greener than systemctl", not is_greener, str(list_greener()) if is_greener else "")
 
 
 def await_watch():
@@ -145,6 +167,50 @@ def break_units():
     systemctl("enable at-boot")
 
 
+def define_related_units():
+    define("cluster", "Type=oneshot", "ExecStart=/bin/true", "RemainAfterExit=yes", "[Unit]", "Wants=cluster@main.service")
+    define("cluster@", SERVER, "[Unit]", "PartOf=cluster.service")
+    define("queue", JVM, "[Install]", "Alias=broker.service")
+    define("bound", SERVER, "[Unit]", "BindsTo=queue.service", "After=queue.service")
+    define("above", SERVER, "[Unit]", "Requires=bound.service", "After=bound.service")
+    define("idle", SERVER)
+    write(f"{UNITS}/idle.socket", "[Socket]\nListenStream=127.0.0.1:4512\nExecStartPre=/bin/test ! -e /root/taken\n")
+    define("recycled", SERVER, "RuntimeMaxSec=4", "Restart=always")
+    define("overdue", SERVER, "RuntimeMaxSec=1")
+    define("ended", "ExecStart=/bin/sleep 1")
+    define("missing", "ExecStart=/srv/gunicorn")
+    define("waiting", "ExecStart=/bin/sh -c 'test -e /root/deployed && exec sleep infinity'", "Restart=always", "RestartSec=1h")
+    define("draining", SERVER, "ExecStop=/bin/sleep 2")
+
+
+def judge_outcomes():
+    """Most of these units never read "failed"."""
+    define_related_units()
+    write(MESSAGES, "")
+    systemctl("enable --now queue bound above cluster", "start idle.socket recycled ended waiting draining")
+    systemctl("restart queue draining", "stop queue")
+    expect("a planned stop of a dependency is no trouble", lambda: list_troubles().keys() - {"manual"}, {"waiting"})
+    systemctl("start above")
+    conditions = {"cluster": "up", "broker": "up", "idle": "up", "ended": "ended", "worker": "unknown"}
+    systemctl("start worker")
+    expect("parts, aliases and sockets count", lambda: {name: get_condition(name) for name in conditions}, conditions)
+
+    write("/root/taken", "")
+    shell("systemctl kill -s KILL queue cluster@main; systemctl restart idle.socket overdue missing")
+    failed = {"above", "bound", "cluster@main", "idle", "missing", "overdue", "queue"}
+    expect("each unit that does not work is sent", lambda: list_sent() - {"waiting"}, failed)
+    expect("and so is a long wait for a restart", list_sent, failed | {"waiting"})
+    check("a missing program is named", "/srv/gunicorn" in open(MESSAGES).read())
+    check("a unit fails the check with its part", shell("weir services cluster --check") == 1)
+
+    os.rename("/root/taken", "/root/deployed")
+    systemctl("restart queue cluster idle.socket waiting", "reset-failed missing overdue")
+    expect("a bound unit stays down", list_findings, [(name, "UnitFailed") for name in ["above", "bound", "waiting"]])
+    check("the fix of a crash passes the check", shell("weir services waiting --check") == 0)
+    systemctl("start above", "stop waiting recycled worker")
+    expect("a start and a stop resolve", list_findings, [])
+
+
 def recover():
     await_watch()
     failed = ["at-boot", "backup", "database@main"]
@@ -186,6 +252,7 @@ if BOOT == 1:
     break_units()
     reboot()
 recover()
+judge_outcomes()
 if os.path.exists("/root/weir-former.deb"):
     upgrade()
 end()
