@@ -51,10 +51,7 @@ public sealed class CopiedAgentTests
         Assert.Equal(0, await first.StopAsync());
         FleetFixture.CopyStorage(fleet.StorageOf("h0"), fleet.StorageOf("h1"));
 
-        // Runs are told apart by the millisecond of their start, which two simultaneous starts can share.
-        var original = fleet.StartAgent("h0", Tenants);
-        await original.AddressAsync();
-        WeirProcess[] clones = [original, fleet.StartAgent("h1", Tenants)];
+        WeirProcess[] clones = [fleet.StartAgent("h0", Tenants), fleet.StartAgent("h1", Tenants)];
         fleet.WriteLogs("h0", Tenants, Lines, from: Lines);
         fleet.WriteLogs("h1", Tenants, 2 * Lines);
         await fleet.DeliveredAsync(4 * Lines, Patience);

@@ -19,6 +19,7 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
     private static readonly long StartedAtMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     private readonly long _startedAtMs = self.StartedAt.ToUnixTimeMilliseconds();
+    private readonly ulong _runId = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
     private readonly Channel<ReadOnlyMemory<byte>> _own = Channel.CreateBounded<ReadOnlyMemory<byte>>(
         new BoundedChannelOptions(OwnMax)
         {
@@ -41,6 +42,7 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
     {
         message.From = self.Id;
         message.StartedAtMs = _startedAtMs;
+        message.RunId = _runId;
         return message;
     }
 
@@ -77,7 +79,7 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
             var bytes = await wire.ReceiveAsync(cancel);
             if (Read(bytes) is not { } message) continue;
             if (message.From != self.Id) handle(message, bytes.Length);
-            else if (message.StartedAtMs != _startedAtMs && message.BodyCase == NodeMessage.BodyOneofCase.State)
+            else if (message.RunId != _runId && message.BodyCase == NodeMessage.BodyOneofCase.State)
             {
                 Volatile.Write(ref _twinHeardAt, time.GetTimestamp());
                 _events.NodeIdTaken(self.Id);

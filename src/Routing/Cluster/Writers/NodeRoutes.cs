@@ -48,14 +48,14 @@ internal sealed class NodeRoutes(TimeProvider time)
     public Arrival Take(Link link, NodeMessage message)
     {
         var former = _routes.GetValueOrDefault(message.From);
-        var isSameRun = former?.Last.StartedAtMs == message.StartedAtMs;
+        var isSameRun = former?.Run.HasSent(message) == true;
         if (isSameRun && message.State.Sequence < former!.Last.State.Sequence) return Arrival.Stale;
-        var isTwin = !isSameRun && former?.ReplacedRun == message.StartedAtMs;
+        var isTwin = !isSameRun && former?.ReplacedRun?.HasSent(message) == true;
         // A process that has ended does not answer this; a copy does.
         if (former is { Link.Peer.IsWriter: false } && !isSameRun && !isTwin)
             former.Link.Outbox.TryPost(new LinkMessage { Prompt = true });
         _routes[message.From] = new Route(
-            link, message, time.GetTimestamp(), isSameRun ? former!.ReplacedRun : former?.Last.StartedAtMs);
+            link, message, time.GetTimestamp(), isSameRun ? former!.ReplacedRun : former?.Run);
         if (!message.State.Clustered.Equals(former?.Last.State.Clustered) || former.Link != link
             || former.Last.State.IsDraining != message.State.IsDraining) ShareWork(link, message);
         return isTwin ? Arrival.Twin : Arrival.Known;
@@ -64,7 +64,7 @@ internal sealed class NodeRoutes(TimeProvider time)
     /// <returns>False when the node is reached over another link by now, or in another run.</returns>
     public bool TryRemove(Link link, NodeMessage goodbye)
     {
-        if (LinkOf(goodbye.From) != link || _routes[goodbye.From].Last.StartedAtMs != goodbye.StartedAtMs) return false;
+        if (LinkOf(goodbye.From) != link || !_routes[goodbye.From].Run.HasSent(goodbye)) return false;
         _routes.Remove(goodbye.From);
         if (_sharers.Remove(goodbye.From))
             foreach (var other in OwnSharers()) other.Link.TryPost("", goodbye.ToByteString());
@@ -119,5 +119,17 @@ internal sealed class NodeRoutes(TimeProvider time)
         },
     }.ToByteString();
 
-    private sealed record Route(Link Link, NodeMessage Last, long At, long? ReplacedRun);
+    private sealed record Route(Link Link, NodeMessage Last, long At, Run? ReplacedRun)
+    {
+        public Run Run => new(Last.StartedAtMs, Last.RunId);
+    }
+
+    /// <summary>One process of a node.</summary>
+    private readonly record struct Run(long StartedAtMs, ulong Id)
+    {
+        /// <summary>The messages of older releases have no run id, and neither has the report of a broken link.
+        /// </summary>
+        public bool HasSent(NodeMessage message) =>
+            message.StartedAtMs == StartedAtMs && (message.RunId == Id || message.RunId == 0);
+    }
 }
