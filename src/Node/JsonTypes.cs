@@ -132,6 +132,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(DeadLetterContent))]
 [JsonSerializable(typeof(DiscardAnswer))]
 [JsonSerializable(typeof(DrainAnswer))]
+[JsonSerializable(typeof(ReceiversAnswer))]
 [JsonSerializable(typeof(FileRestartAnswer))]
 [JsonSerializable(typeof(LaneDiscardAnswer))]
 [JsonSerializable(typeof(LaneMoveAnswer))]

@@ -61,7 +61,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         WatchDeadLetters(_unconfirmed.Note);
         SideLanes = new SideLanes(spool, _context.Committer, _lanes, time);
         SideLanes.Restore(labels);
-        Successes = new SuccessHistory(_context.Committer);
+        Successes = new SuccessHistory(_context.Committer, time);
         _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, AddStored, events, time)
         {
             Storing = _lanes.Assign,
@@ -197,6 +197,9 @@ public sealed class NodeDelivery : IAsyncDisposable
         Forget(destination);
         await _lanes.StopAsync(lane => lane.Destination == destination);
     }
+
+    /// <summary>Commits the data that is on its way to the spool, so that the lanes show it.</summary>
+    internal ValueTask FlushAsync(CancellationToken cancel) => _context.Committer.FlushAsync(cancel);
 
     /// <summary>Sends dead letters again, to the endpoints that refused them.</summary>
     /// <returns>Number of letters.</returns>

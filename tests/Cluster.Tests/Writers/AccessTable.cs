@@ -35,7 +35,7 @@ internal static class AccessTable
         .. Rows(Control, "GET", "/api/v1/", "tokens history"),
         .. Rows(View, "GET", "/api/v1/", "cluster/check"),
         .. Rows(Control, "POST", "/api/v1/", "cluster/check"),
-        .. Rows(Roles.NodeToken, "POST", "/api/v1/", "paths"),
+        .. Rows(Roles.NodeToken, "POST", "/api/v1/", "paths receivers/test"),
         .. Rows(Control, "GET", "/api/v1/", "config config/history config/history/{number}"),
         .. Rows(Control, "POST", "/api/v1/config/", "plan apply rollback pause resume"),
         .. Rows(Roles.NodeToken, "GET POST", "/api/v1/", "plan"),

@@ -9,7 +9,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
 
-/// <summary>On each wire over HTTP, an ingress loses its route while the node restarts.</summary>
+/// <summary>On each wire over HTTP, another site answers in place of the receiver.</summary>
 [Trait("Kind", "Slow")]
 public sealed class ChangedAnswerTests : FaultTrial
 {
@@ -56,6 +56,80 @@ public sealed class ChangedAnswerTests : FaultTrial
         await ExpectHealthyAsync();
         Assert.True(isAccepted || _received >= 2);
         Assert.NotEqual(0, await AskAsync(remedy));
+    }
+
+    [Theory]
+    [Provokes("endpoint.missing_path")]
+    [InlineData(Logs, "/loki/api/v1/push")]
+    [InlineData(Samples, "/api/v1/write")]
+    public async Task A_url_without_its_path_keeps_the_data_until_it_is_corrected(string component, string path)
+    {
+        await using var server = await LoopbackServer.StartAsync(context => AnswerAsync(context, component));
+        _otherSite = "OK";
+        await StartWithAsync(Configure(component, new Uri(server.Url, "/")));
+        await SendAsync(component);
+        await ExpectProblemsAsync("endpoint.missing_path");
+        await StopAsync();
+        await StartWithAsync(Configure(component, new Uri(server.Url, "/")));
+        await ExpectProblemsAsync("endpoint.missing_path");
+        Assert.Contains(path, $"{Output}");
+        await StopAsync();
+
+        _otherSite = null;
+        await StartWithAsync(Configure(component, new Uri(server.Url, path)));
+
+        await UntilAsync("the backlog", () => _received > 0 && IsEmpty);
+        await ExpectHealthyAsync();
+    }
+
+    [Fact]
+    [Provokes("endpoint.accepts_anything")]
+    public async Task A_mock_gets_its_data_with_a_warning_that_lasts_until_an_operator_accepts_it()
+    {
+        await using var server = await LoopbackServer.StartAsync(context => AnswerAsync(context, Logs));
+        _otherSite = "OK";
+        await StartWithAsync(Configure(Logs, server.Url));
+        await SendAsync(Logs);
+        await UntilAsync("the push and its test", () => server.Seen.Count == 2 && IsEmpty);
+        await StopAsync();
+        await StartWithAsync(Configure(Logs, server.Url));
+        await ExpectProblemsAsync("endpoint.accepts_anything");
+
+        Assert.Equal(0, await AskAsync(Regex.Match($"{Output}", "lanes accept [0-9a-f]{16}").Value.Split(' ')));
+
+        await ExpectHealthyAsync();
+    }
+
+    [Theory]
+    [InlineData(1, "loki.write \"w\" {\n endpoint {\n url = URL\n }\n }")]
+    [InlineData(0, "loki.write \"w\" {\n endpoint {\n url = URL\n verify_receiver = false\n }\n }")]
+    [InlineData(1, "prometheus.remote_write \"w\" {\n endpoint {\n url = URL\n }\n }")]
+    [InlineData(0, "prometheus.remote_write \"w\" {\n endpoint {\n url = URL\n verify_receiver = false\n }\n }")]
+    [InlineData(3, "otelcol.exporter.otlphttp \"w\" {\n client {\n endpoint = URL\n }\n }")]
+    [InlineData(0, "otelcol.exporter.otlphttp \"w\" {\n client {\n endpoint = URL\n verify_receiver = false\n }\n }")]
+    public async Task The_doctor_reports_a_site_that_answers_204_to_anything(int urls, string configuration)
+    {
+        await using var server = await LoopbackServer.StartAsync(_ => Task.CompletedTask);
+        await StartWithAsync(configuration.Replace("URL", $"\"{server.Url}\""));
+
+        await UntilAsync("the result of the tests", async () =>
+        {
+            using var response = await Admin.Client.PostAsync("/api/v1/receivers/test", null);
+            var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+            return Regex.Count(text, "endpoint.accepts_anything") == urls;
+        });
+
+        Assert.Equal(urls == 0, server.Seen.IsEmpty);
+    }
+
+    private static string Configure(string component, Uri url) =>
+        $"{component} \"w\" {{\n endpoint {{\n url = \"{url}\"\n remote_timeout = \"1h\"\n }}\n }}";
+
+    private Task StartWithAsync(string configuration)
+    {
+        UsesRealClients = true;
+        Step = TimeSpan.FromMilliseconds(500);
+        return StartAsync(configuration);
     }
 
     private async Task AnswerAsync(HttpContext context, string component)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
+using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
@@ -91,7 +92,30 @@ internal static class DoctorCommand
         screen.WriteLine("The running node also checked it, with its own user and sandbox: "
             + $"{Amount.Of(findings.Count, "more finding")}.");
         foreach (var finding in findings) ProblemText.Print(CreateProblem("", finding), default, screen);
-        return findings.Count;
+        var count = findings.Count;
+        await options.AskAsync(parsed, async (client, token) =>
+        {
+            var problems = await TestReceiversAsync(client, token);
+            foreach (var problem in problems) ProblemText.Print(client.CompleteRemedy(problem), default, screen);
+            count += problems.Count;
+            return ExitCodes.Done;
+        }, cancel);
+        return count;
+    }
+
+    private static async Task<IReadOnlyList<Problem>> TestReceiversAsync(AdminClient client, CancellationToken cancel)
+    {
+        try
+        {
+            return (await client.PostAsync<ReceiversAnswer>(ReceiverRoutes.Route, null, cancel)).Problems;
+        }
+        catch (AdminRefusalException refusal)
+        {
+            // An older node lacks the route, and a caller who may only read must still get the other findings.
+            if (!refusal.IsUnknownRoute)
+                client.Errors.WriteLine(Readable.Line($"weir: the endpoints were not tested: {refusal.Message}"));
+            return [];
+        }
     }
 
     private static bool IsAnotherWeirRunning() =>
@@ -118,6 +142,7 @@ internal static class DoctorCommand
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var configuration = await client.GetAsync<ConfigurationAnswer>(ConfigurationPath, cancel);
         var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
+        own = own.Concat(await TestReceiversAsync(client, cancel));
         var problems = overview.Problems.Concat(own.Select(client.CompleteRemedy))
             .OrderByDescending(problem => problem.Level).ToList();
         if (problems.Count == 0)

@@ -4,7 +4,7 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary><c>weir lanes accept</c>: an operator vouches for an endpoint whose response has changed.</summary>
+/// <summary><c>weir lanes accept</c>: an operator vouches for an endpoint whose response Weir doubts.</summary>
 internal static class AcceptCommand
 {
     private const string Question = "If another site is answering, the lane's data will be lost. Accept its response?";
@@ -13,7 +13,7 @@ internal static class AcceptCommand
     {
         var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation on a terminal." };
-        var command = new Command("accept", "Count an endpoint's changed response as a success.") { id, yes };
+        var command = new Command("accept", "Trust an endpoint's changed or unverified response.") { id, yes };
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             if (terminal is not null && !parsed.GetValue(yes))
@@ -32,10 +32,10 @@ internal static class AcceptCommand
         var path = $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/accept";
         var done = await client.PostAsync<LaneRetried>(path, null, cancel);
         if (done.Nodes.Count > 0)
-            client.Output.WriteLine($"lane {lane} accepts the new response on {string.Join(", ", done.Nodes)}");
+            client.Output.WriteLine($"lane {lane} accepts the endpoint's response on {string.Join(", ", done.Nodes)}");
         if (done.Errors.Count > 0) throw new AdminRefusalException(string.Join("; ", done.Errors));
         if (done.Nodes.Count == 0)
-            throw LanesCommand.CreateRefusal(client, $"lane {lane} is not waiting because of a changed response");
+            throw LanesCommand.CreateRefusal(client, $"lane {lane} has no changed or unverified response");
         return ExitCodes.Done;
     }
 }

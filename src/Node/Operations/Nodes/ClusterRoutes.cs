@@ -96,23 +96,26 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         var id = Id(context);
         var roster = Roster.Read(cluster.Members);
         var nodes = LanesOf(id, roster).Select(lane => lane.Node).Distinct().ToList();
-        if (nodes.Count == 0)
+        var isListed = nodes.Count > 0;
+
+        // The warning about an endpoint outlasts its idle lanes.
+        if (acceptsAnswer)
+            nodes = [.. nodes.Union(roster.Running.Where(node => node.IsWriter).Select(node => node.Id))];
+        var retry = new RetryLane { Lane = id, AcceptsAnswer = acceptsAnswer };
+        var answers = await Task.WhenAll(nodes.Select(async node => (
+            Node: node,
+            Answer: await cluster.Requests.AskAsync(node, new Request { RetryLane = retry }, context.RequestAborted))));
+        var done = answers.Where(one => !one.Answer.IsError && IsDone(NodeAnswers.Read<LaneRetryAnswer>(one.Answer)))
+            .Select(one => roster.Names.Of(one.Node)).ToList();
+        if (!isListed && done.Count == 0)
         {
             await UnknownAsync(context, id, roster);
             return;
         }
 
-        var retry = new RetryLane { Lane = id, AcceptsAnswer = acceptsAnswer };
-        var answers = await Task.WhenAll(nodes.Select(async node => (
-            Node: node,
-            Answer: await cluster.Requests.AskAsync(node, new Request { RetryLane = retry }, context.RequestAborted))));
         NodeAnswers.NameMissing(context, roster.DescribeBacklogGaps());
         await AdminServer.JsonAsync(context, new LaneRetried(
-            id,
-            [
-                .. answers.Where(one => !one.Answer.IsError && IsDone(NodeAnswers.Read<LaneRetryAnswer>(one.Answer)))
-                    .Select(one => roster.Names.Of(one.Node)),
-            ],
+            id, done,
             [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]));
 
         bool IsDone(LaneRetryAnswer answer) => acceptsAnswer ? answer.HasAccepted : answer.HasWaited;

@@ -20,5 +20,6 @@ internal sealed class NodesFeature : Feature
         [
             new ClusterRoutes(fleet.Cluster, fleet.ReadMembership),
             new BacklogRoutes(fleet.Cluster, fleet.Directories), new FileRoutes(fleet.Cluster),
+            new ReceiverRoutes(fleet.Cluster, fleet.Delivery, fleet.Time),
         ];
 }

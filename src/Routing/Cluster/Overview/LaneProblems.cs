@@ -47,7 +47,8 @@ internal sealed class LaneProblems : IProblemKind
 
     private static bool IsLate(LaneView lane) => lane.BacklogFragments > 0 && lane.KnownState switch
     {
-        LaneState.Misconfigured or LaneState.Retrying or LaneState.Orphaned => true,
+        LaneState.Misconfigured or LaneState.Orphaned => true,
+        LaneState.Retrying when !LaneErrors.IsFirstFailure(lane.Fault) => true,
         _ when lane.BlockedSources.Count > 0 || lane.DroppedEntries > 0 => true,
         LaneState.Throttled when lane.Fault?.Kind == RejectionFaults.StreamLimit => true,
         _ when lane.IsPaused => true,

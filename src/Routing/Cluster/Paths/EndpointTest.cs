@@ -41,11 +41,9 @@ internal static class EndpointTest
         if (empty is null || large is null)
             return new PathResult { Cause = "the endpoint was reconfigured during the test" };
 
-        var shape = empty.Value.Shape;
-        if (shape is not null && endpoint.Url?.History.IsBlocking(endpoint.Url.Key, shape) == true)
-            return new PathResult { State = PathState.Failing, Cause = "another site seems to answer at its URL" };
-
         var result = Judge(empty.Value);
+        if (result.State == PathState.Working && empty.Value.Shape is not null)
+            result = await TestReceiverAsync(endpoint, tenant, empty.Value.Shape, either.Token);
         var isAnswered = large.Value.Outcome == PushOutcome.Answered;
         if (isAnswered && padded is not null) record.NoteSizeProven();
         if (isAnswered || result.State != PathState.Working) return result;
@@ -103,6 +101,34 @@ internal static class EndpointTest
                 path.Cause = "the endpoint does not serve this signal";
             }
         }
+    }
+
+    /// <summary>Treats the success of the empty push as a lane would treat that of a real one.</summary>
+    private static async Task<PathResult> TestReceiverAsync(
+        EndpointSettings endpoint, string tenant, SuccessShape shape, CancellationToken late)
+    {
+        var working = new PathResult { State = PathState.Working };
+        var url = endpoint.Url;
+        if (url is null) return working;
+        var failing = new PathResult
+        {
+            State = PathState.Failing,
+            Cause = "another site seems to answer at its URL"
+                + (url.IsRoot ? $", which probably lacks the path {KnownUrl.GetUsualPath(url.Wire)}" : ""),
+        };
+        if (url.History.IsBlocking(url, shape)) return failing;
+
+        var kind = SuccessRules.Classify(url, url.History.Read(url), url.Lane, shape);
+        if (kind == SuccessKind.Trusted) return working;
+        var test = await ReceiverProbe.SendAsync(endpoint, tenant, late);
+        if (test == UrlTest.None && kind is SuccessKind.Unproven or SuccessKind.Unusual)
+            return new PathResult { Cause = "the endpoint's response has changed, and its test was inconclusive" };
+        if (test != UrlTest.Succeeded) return working;
+        if (kind != SuccessKind.Doubtful || url.IsRoot) return failing;
+
+        url.History.NoteTest(url, shape: null, test);
+        working.Cause = "it also accepts an invalid request";
+        return working;
     }
 
     /// <returns>Null if the endpoint's client has been replaced.</returns>

@@ -177,6 +177,10 @@ internal sealed class FailureTolerance
                 yield return $"{writer.Name} cannot connect to the alert receiver {path.Endpoint} ({path.Cause}). "
                     + "Its alerts get out only through another writer that can.";
             }
+
+            var unverified = ListWorking(writer, PathKind.Endpoint).Where(path => path.Cause.Length > 0);
+            foreach (var path in unverified.DistinctBy(path => path.Endpoint))
+                yield return $"{writer.Name} cannot verify delivery to {path.Endpoint}: {path.Cause}.";
         }
 
         var down = _nodes.Where(node => node.Writer is not null && !MayBeRunning(node)).ToList();

@@ -40,6 +40,7 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Writer => $"writer/{decision.Writer.Id}",
         ClusterDecision.WhatOneofCase.Token => $"token/{decision.Token.Id}",
         ClusterDecision.WhatOneofCase.Action => $"action/{decision.Action.WriterId}/{decision.Action.Place}",
+        ClusterDecision.WhatOneofCase.Success => $"success/{decision.Success.Key}",
         // One for each state, so that the progress of a rollout never overwrites its rollback.
         ClusterDecision.WhatOneofCase.Rollout =>
             $"rollout/{decision.Rollout.Number % RolloutsMax}/{(int)decision.Rollout.State}",

@@ -1,8 +1,10 @@
+using Weir.Protocol.Fragments;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -111,19 +113,22 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (all.Any(endpoint => SplitTenants(endpoint).Tenants.Others == OtherTenants.Skip))
             RejectOverBroker("other_tenants = \"skip\"");
         var before = _endpoints.ToArray();
-        var endpoints = all.Select(endpoint =>
+        var endpoints = all.Select((endpoint, index) =>
         {
             var former = RemembersNames ? _history.FormerNamesOf(endpoint, all) : [];
             var (shared, tenants) = SplitTenants(endpoint);
             return before.FirstOrDefault(one => one.Options.Url == endpoint.Url
                     && OptionEquality.AreEqual(one.Options, shared) && one.Settings.FormerNames.SequenceEqual(former)
                     && (one.Tenants is not null) == tenants.IsSelective)
-                ?? Open(shared, former, tenants.IsSelective);
+                ?? Open(shared, CreateUrl(all, index), former, tenants.IsSelective);
         }).ToArray();
 
         var settings = settingsOf([.. endpoints.Select(one => one.Settings)]);
         if (RemembersNames)
         {
+            var urls = endpoints.Where(open => open.Settings.Url is not null).ToList();
+            Delivery.Successes.Configure(Id, urls.ConvertAll(open => open.Settings.Url!),
+                urls.Where(open => _history.Knows(open.Options)).Select(open => open.Settings.Url!));
             _history.Note(all);
             settings = settings with
             {
@@ -178,12 +183,26 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private protected virtual IEnumerable<Fault> FindGuardFaults() => [];
 
-    private OpenEndpoint Open(TEndpoint endpoint, IReadOnlyList<string> formerNames, bool isSelective)
+    private KnownUrl? CreateUrl(IReadOnlyList<TEndpoint> all, int index)
+    {
+        var endpoint = all[index];
+        if (!endpoint.VerifyReceiver) return null;
+
+        // An endpoint without a name is recognised by its place, as long as no other one is added or removed.
+        var identity = endpoint.Name.Length > 0 ? endpoint.Name : $"{EndpointName.Reserved}{index}/{all.Count}";
+        return KnownUrl.Create(Delivery.Successes, HttpAddress.Parse(endpoint.Url), FragmentKinds.Of(Id)) with
+        {
+            EndpointKey = KnownUrl.Hash($"{Id} {identity}"),
+            Lane = LanePauses.IdOf(Id, EndpointName.Of(endpoint), tenant: ""),
+        };
+    }
+
+    private OpenEndpoint Open(TEndpoint endpoint, KnownUrl? known, IReadOnlyList<string> formerNames, bool isSelective)
     {
         var url = HttpAddress.Parse(endpoint.Url);
         var settings = Open(endpoint, EndpointName.Of(endpoint), url.Authority) with
         {
-            FormerNames = formerNames, Url = Delivery.Successes.GetUrl(url),
+            FormerNames = formerNames, Url = known,
         };
         if (!isSelective) return new OpenEndpoint(endpoint, settings, null);
         var tenants = new EndpointTenants(settings, tenant => CreateClients(endpoint, tenant));
@@ -215,11 +234,27 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
         if (IsClusterWriter || !IsInCluster) yield return Tenants.Note;
         yield return FindDeliveryFault();
+        foreach (var fault in FindUnverified()) yield return fault;
         if (Delivery.HasTooManyTenants(Id)) yield return TooManyTenants;
         foreach (var label in Delivery.Cardinality.Where(IsExploding))
             yield return DestinationFaults.HighCardinality.Create(label.Label).With("limit", label.ValuesMax);
         foreach (var fault in FindGuardFaults()) yield return fault;
         yield return FindRoleWarning();
+    }
+
+    private IEnumerable<Fault> FindUnverified()
+    {
+        if (IsInCluster && !IsClusterWriter) yield break;
+        var endpoints = Delivery.Destinations.Where(destination => destination.Id == Id)
+            .SelectMany(destination => destination.Settings.Endpoints);
+        foreach (var endpoint in endpoints)
+        {
+            var facts = endpoint.Url?.History.Read(endpoint.Url);
+            if (facts?.Test != UrlTest.Succeeded) continue;
+            var fault = ReceiverProbe.ReportAcceptsAnything(endpoint);
+            var isNote = facts.Value.IsUpgraded && !endpoint.Url!.IsRoot;
+            yield return isNote ? fault with { Level = FaultLevel.Note } : fault;
+        }
     }
 
     private Fault? FindRoleWarning()
@@ -250,6 +285,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private static FaultLevel? GetLevel(LaneStatus lane) => lane switch
     {
+        { State: LaneState.Retrying, RefusedLately: 0 } when LaneErrors.IsFirstFailure(lane.Fault) => null,
         { State: LaneState.Misconfigured or LaneState.Retrying } or { RefusedLately: > 0 }
             or { State: LaneState.Orphaned, BacklogFragments: > 0 } => FaultLevel.Error,
         { State: LaneState.Throttled, Trend: not LagTrend.CatchingUp } when lane.OldestAge >= LagMax =>

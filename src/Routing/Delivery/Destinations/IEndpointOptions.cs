@@ -12,4 +12,7 @@ public interface IEndpointOptions
 
     /// <summary>Tenant of entries that have none; "" for none.</summary>
     string TenantId { get; }
+
+    /// <summary>Whether successes are checked for coming from a receiver.</summary>
+    bool VerifyReceiver => true;
 }

@@ -39,6 +39,9 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     /// <inheritdoc/>
     public string TenantId => "";
 
+    /// <summary>Over gRPC, the status of a response shows that a receiver has answered.</summary>
+    bool IEndpointOptions.VerifyReceiver => !IsGrpc && Client is not OtlpHttpClientOptions { VerifyReceiver: false };
+
     [Argument("signal")]
     public required OtlpSignal Signal { get; init; }
 

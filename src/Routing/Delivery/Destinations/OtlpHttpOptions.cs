@@ -118,6 +118,11 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
     [Range(Min = "0s")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether Weir tests a suspicious first success, and a success that differs from the earlier ones, with
+    /// an invalid request. If it is off, another site that answers in place of the receiver goes unnoticed.</summary>
+    [Argument("verify_receiver")]
+    public bool VerifyReceiver { get; init; } = true;
+
     /// <summary>Proxy URL. Defaults to the proxy set in the environment.</summary>
     [Argument("proxy_url")]
     public string ProxyUrl { get; init; } = "";

@@ -104,6 +104,11 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Argument("protobuf_message")]
     public string ProtobufMessage { get; init; } = Version1;
 
+    /// <summary>Whether Weir tests a suspicious first success, and a success that differs from the earlier ones, with
+    /// an invalid request. If it is off, another site that answers in place of the receiver goes unnoticed.</summary>
+    [Argument("verify_receiver")]
+    public bool VerifyReceiver { get; init; } = true;
+
     /// <summary>Whether exemplars are sent.</summary>
     [Argument("send_exemplars")]
     public bool SendExemplars { get; init; } = true;

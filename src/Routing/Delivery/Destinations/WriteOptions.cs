@@ -115,6 +115,11 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
+    /// <summary>Whether Weir tests a suspicious first success, and a success that differs from the earlier ones, with
+    /// an invalid request. If it is off, another site that answers in place of the receiver goes unnoticed.</summary>
+    [Argument("verify_receiver")]
+    public bool VerifyReceiver { get; init; } = true;
+
     /// <summary>Backoff after the first failed push. It doubles with each retry.</summary>
     [Argument("min_backoff_period")]
     [Wait]

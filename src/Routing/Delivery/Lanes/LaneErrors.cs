@@ -16,10 +16,16 @@ internal static partial class LaneErrors
     /// <summary>Marks a fault of which a writer has told a host only the kind and the status.</summary>
     public const string Withheld = "withheld";
 
+    /// <summary>Marks a failure whose first retry is pending. It is no problem yet, because a load balancer causes one
+    /// whenever it closes an idle connection just as a request arrives.</summary>
+    public const string FirstFailure = "is_first";
+
     /// <summary>Keeps a state with 500 failing lanes below its size limit.</summary>
     private const int FactLengthMax = 200;
 
     public static bool IsWithheld(Fault? fault) => fault?[Withheld].Length > 0;
+
+    public static bool IsFirstFailure(Fault? fault) => fault?[FirstFailure].Length > 0;
 
     public static string GetText(Fault fault) => fault[Answer] is not { Length: > 0 } answer ? fault.Message
         : IsWithheld(fault) ? $"{answer}; {LaneFaults.AskAWriter}" : answer;

@@ -1,123 +1,197 @@
-using System.Globalization;
-using Weir.Protocol.Batches;
-using Weir.Protocol.Checksums;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>The place of a URL in a node's <see cref="SuccessHistory"/>.</summary>
-/// <param name="Key">A hash, because the URL can contain a token.</param>
-internal sealed record KnownUrl(SuccessHistory History, string Key);
-
-/// <summary>Remembers across restarts how each URL reports success, and knows the lanes that now get another 2xx. It
-/// writes only when a record changes. Lanes are ids, as in <see cref="LanePauses"/>. Thread-safe.</summary>
+/// <summary>Remembers across restarts how each endpoint reports success, and knows the lanes whose last success was in
+/// question. Lanes are ids, as in <see cref="LanePauses"/>. Thread-safe.</summary>
 /// <seealso href="docs/formats/successes.md"/>
-internal sealed class SuccessHistory
+internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider time)
 {
-    /// <summary>A URL that is forgotten while in use is recorded again with its next success.</summary>
-    private const int UrlsMax = 1000;
+    private const int LanesMax = 100_000;
 
-    private const int SuspectsMax = 100_000;
-    private const string Component = "endpoint successes";
+    /// <summary>The least waits before the tests that follow an inconclusive one.</summary>
+    private static readonly TimeSpan[] RetestAfter =
+        [TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(10)];
 
-    private readonly ISourcePositions _positions;
+    /// <summary>A URL that accepts anything may get its receiver later.</summary>
+    private static readonly TimeSpan RetestSucceededAfter = TimeSpan.FromHours(1);
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, StoredRecord> _records = [];
-    private readonly Dictionary<string, Suspect> _suspects = []; // by lane
-    private long _sequence;
+    private readonly SuccessRows _rows = new(positions, time);
+    private readonly Dictionary<string, Suspect> _suspects = []; // the lanes that keep their data
+    private readonly Dictionary<string, KnownUrl> _acceptable = []; // the other lanes that an operator can accept
+    private readonly Dictionary<string, Retest> _retests = []; // by URL
 
-    public SuccessHistory(ISourcePositions positions)
+    /// <inheritdoc cref="SuccessRows.ShareWith"/>
+    /// <param name="share">Called under the lock.</param>
+    public void ShareWith(Action<SuccessRow> share)
     {
-        _positions = positions;
-        foreach (var row in positions.List(Component))
+        lock (_gate) _rows.ShareWith(share);
+    }
+
+    /// <inheritdoc cref="SuccessRows.Merge"/>
+    public void Merge(SuccessRow row)
+    {
+        lock (_gate) _rows.Merge(row);
+    }
+
+    /// <summary>A destination's configuration comes into force.</summary>
+    /// <param name="earlier">Those of its URLs that an earlier configuration has had.</param>
+    public void Configure(string destination, IReadOnlyList<KnownUrl> urls, IEnumerable<KnownUrl> earlier)
+    {
+        if (urls.Count == 0) return;
+        lock (_gate)
         {
-            var record = SuccessRecord.Read(row.Context);
-            if (record is not null) _records[row.Source.Key] = new StoredRecord(record, row.Offset);
-            _sequence = Math.Max(_sequence, row.Offset);
+            if (_rows.TryMarkConfigured(destination))
+                foreach (var url in earlier) _rows.SetUpgraded(url);
+            foreach (var url in urls)
+            {
+                var facts = _rows.Read(url);
+                var usual = facts.Record?.Usual;
+                if (usual is not null && SuccessRules.Classify(url, facts, url.Lane, usual) == SuccessKind.Trusted)
+                    _rows.SetEndpoint(url, usual);
+            }
         }
     }
 
-    public KnownUrl GetUrl(Uri url)
+    public UrlFacts Read(KnownUrl url)
     {
-        var hash = Fnv1a.Add(Fnv1a.Start, $"{url.Scheme}://{url.Authority}{url.PathAndQuery}");
-        return new KnownUrl(this, hash.ToString("x16", CultureInfo.InvariantCulture));
+        lock (_gate) return _rows.Read(url);
     }
 
     /// <summary>Records a lane's answer to a push.</summary>
     /// <param name="shape">Null for any answer but a success.</param>
-    /// <returns>Whether it is a success of an unusual shape.</returns>
-    public bool Note(string url, string lane, SuccessShape? shape)
+    public SuccessKind Note(KnownUrl url, string lane, SuccessShape? shape)
     {
         lock (_gate)
         {
             _suspects.Remove(lane);
-            if (shape is null) return false;
+            if (shape is null) return SuccessKind.Trusted;
 
-            var record = _records.GetValueOrDefault(url)?.Record;
-            if (record is null)
-            {
-                // Any site can say "OK", so such a history could not tell two servers apart.
-                if (shape.Body != SuccessBody.Other) Store(url, new SuccessRecord(shape.ToStored()));
-                return false;
-            }
+            var facts = _rows.Read(url);
+            var kind = SuccessRules.Classify(url, facts, lane, shape);
+            if (kind == SuccessKind.Trusted) Trust(url, facts, lane, shape);
+            else if (kind == SuccessKind.Unusual) AddSuspect(url, lane, shape);
+            else if (kind == SuccessKind.Doubtful) AllowAccept(url, lane);
+            return kind;
+        }
+    }
 
-            if (shape.Matches(record.Usual))
-            {
-                var rest = record.CancelLearned(lane);
-                if (!ReferenceEquals(rest, record)) Store(url, rest);
-                return false;
-            }
+    public bool IsTestDue(KnownUrl url)
+    {
+        lock (_gate)
+            return !_retests.TryGetValue(url.Key, out var retest) || time.GetElapsedTime(retest.Since) >= retest.Wait;
+    }
 
-            if (record.HasLearned(lane, shape)) return false;
+    /// <summary>Records the test of a first success.</summary>
+    /// <param name="shape">Of the push; null if there was none.</param>
+    /// <param name="result"><see cref="UrlTest.None"/> if the answer shows nothing.</param>
+    public void NoteTest(KnownUrl url, SuccessShape? shape, UrlTest result)
+    {
+        lock (_gate)
+        {
+            var facts = _rows.Read(url);
+            if (facts.Test == UrlTest.Accepted) return;
+            if (result == UrlTest.None) result = facts.Test == UrlTest.None ? CountInconclusive(url) : facts.Test;
+            if (result == UrlTest.Succeeded)
+                _retests[url.Key] = new Retest(time.GetTimestamp(), RetestSucceededAfter, Count: 0);
+            if (result != facts.Test) _rows.SetTest(url, result);
+            if (shape is null || result == UrlTest.Held) return;
 
+            if (facts.Record is null) Adopt(url, shape);
+            if (result == UrlTest.Rejected) _rows.SetEndpoint(url, shape);
+        }
+    }
+
+    /// <summary>The lane keeps its data, because the URL gives this answer.</summary>
+    public void AddSuspect(KnownUrl url, string lane, SuccessShape shape)
+    {
+        lock (_gate)
+        {
             // Discarded lanes leave their entries behind. The others add theirs again with their next attempt.
-            if (_suspects.Count >= SuspectsMax) _suspects.Clear();
+            if (_suspects.Count >= LanesMax) _suspects.Clear();
             _suspects[lane] = new Suspect(url, shape);
-            return true;
+        }
+    }
+
+    /// <summary>Lets an operator vouch for the URL by this lane's id, although the lane does not wait.</summary>
+    public void AllowAccept(KnownUrl url, string lane)
+    {
+        lock (_gate)
+        {
+            if (_acceptable.Count >= LanesMax) _acceptable.Clear();
+            _acceptable[lane] = url;
         }
     }
 
     /// <summary>The lane's last answer from this URL was unusual.</summary>
-    public bool IsSuspect(string url, string lane)
+    public bool IsSuspect(KnownUrl url, string lane)
     {
-        lock (_gate) return _suspects.GetValueOrDefault(lane)?.Url == url;
+        lock (_gate) return _suspects.GetValueOrDefault(lane)?.Url.Key == url.Key;
     }
 
     /// <summary>A lane waits because the URL gives this answer.</summary>
-    public bool IsBlocking(string url, SuccessShape shape)
+    public bool IsBlocking(KnownUrl url, SuccessShape shape)
     {
         lock (_gate) return _suspects.ContainsValue(new Suspect(url, shape));
     }
 
-    /// <summary>From now on, the lane's unusual answer is a success.</summary>
-    /// <returns>The lanes that waited because of that answer; none if this lane did not.</returns>
-    public List<string> Accept(string lane)
+    /// <summary>From now on, the answer that the lane has got is a success.</summary>
+    /// <param name="proof">An operator's word, or rejected tests.</param>
+    /// <returns>The lanes that this concerns; none if this lane's answer was not in question.</returns>
+    public List<string> Accept(string lane, UrlTest proof = UrlTest.Accepted)
     {
         lock (_gate)
         {
-            if (!_suspects.TryGetValue(lane, out var suspect)) return [];
-            var record = _records.GetValueOrDefault(suspect.Url)?.Record;
-            if (record is not null) Store(suspect.Url, record.Learn(lane, suspect.Shape));
+            _acceptable.Remove(lane, out var url);
+            var suspect = _suspects.GetValueOrDefault(lane);
+            url = suspect?.Url ?? url;
+            if (url is null) return [];
+            _rows.SetTest(url, proof);
+            if (suspect is null) return [lane];
 
+            var record = _rows.Read(url).Record;
+            if (record is not null) _rows.SetRecord(url, record.Learn(lane, suspect.Shape));
             var waiting = _suspects.Where(other => other.Value == suspect).Select(other => other.Key).ToList();
             foreach (var other in waiting) _suspects.Remove(other);
             return waiting;
         }
     }
 
-    private void Store(string url, SuccessRecord record)
+    private void Trust(KnownUrl url, in UrlFacts facts, string lane, SuccessShape shape)
     {
-        _sequence++;
-        _records[url] = new StoredRecord(record, _sequence);
-        _positions.Begin(new SourcePosition(new SourceKey(Component, url), _sequence, record.Write())).Release();
-        if (_records.Count <= UrlsMax) return;
-
-        var oldest = _records.MinBy(stored => stored.Value.Sequence).Key;
-        _records.Remove(oldest);
-        _positions.Forget(new SourceKey(Component, oldest));
+        if (facts.Test is UrlTest.Succeeded or UrlTest.Held) _rows.SetTest(url, UrlTest.None);
+        var record = facts.Record;
+        if (record is not null && shape.Matches(record.Usual))
+        {
+            var rest = record.CancelLearned(lane);
+            if (!ReferenceEquals(rest, record)) _rows.SetRecord(url, rest);
+        }
+        else if (record?.HasLearned(lane, shape) != true)
+        {
+            Adopt(url, shape);
+            if (shape.Body != SuccessBody.Other || facts.Former is not null) _rows.SetEndpoint(url, shape);
+        }
     }
 
-    private sealed record StoredRecord(SuccessRecord Record, long Sequence);
+    private void Adopt(KnownUrl url, SuccessShape shape)
+    {
+        // Any site can say "OK", so such a history could not tell two servers apart.
+        if (shape.Body != SuccessBody.Other) _rows.SetRecord(url, new SuccessRecord(shape.ToStored()));
+    }
 
-    private sealed record Suspect(string Url, SuccessShape Shape);
+    private UrlTest CountInconclusive(KnownUrl url)
+    {
+        // The first pushes of many lanes are tested at the same time, and count as one attempt.
+        if (!IsTestDue(url)) return UrlTest.None;
+        var count = _retests.GetValueOrDefault(url.Key)?.Count ?? 0;
+        if (count == RetestAfter.Length) return UrlTest.Abandoned;
+        _retests[url.Key] = new Retest(time.GetTimestamp(), RetestAfter[count], count + 1);
+        return UrlTest.None;
+    }
+
+    private sealed record Suspect(KnownUrl Url, SuccessShape Shape);
+
+    /// <param name="Count">Inconclusive tests so far.</param>
+    private sealed record Retest(long Since, TimeSpan Wait, int Count);
 }

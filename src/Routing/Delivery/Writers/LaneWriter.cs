@@ -77,10 +77,21 @@ internal sealed class LaneWriter : LaneRunner
         _driver.Metrics.SentEntries.Add(sent);
         if (sent > 0) _lane.Writer.Events.Delivered();
 
+        var unverified = _driver.IsUnverified ? ListAccepted(result, letters)
+            : result.Unverified.ConvertAll(origin => new UnverifiedLines(origin.Fragment.Account, origin.Entries));
         _lane.Queue.Acknowledge(InFlight, letters,
             fragment => result.Expired.Contains(fragment) ? LedgerOutcome.DroppedPrefix + DropReason.TooOld : null,
-            result.Unverified.ConvertAll(origin => new UnverifiedLines(origin.Fragment.Account, origin.Entries)));
+            unverified);
         InFlight.Clear();
+    }
+
+    private List<UnverifiedLines> ListAccepted(PushResult result, List<DeadLetter> letters)
+    {
+        var rejected = letters.ToLookup(letter => letter.Account, letter => letter.Facts.Entries);
+        var sent = InFlight.Except(result.Expired)
+            .GroupBy(fragment => fragment.Account, fragment => fragment.Facts.Entries);
+        return sent.Select(account => new UnverifiedLines(account.Key, account.Sum() - rejected[account.Key].Sum()))
+            .ToList();
     }
 
     private DeadLetter AddDeadLetter(RejectedEntries rejected)

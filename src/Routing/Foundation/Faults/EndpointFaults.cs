@@ -154,9 +154,31 @@ internal static class EndpointFaults
         Meaning = "The endpoint reports success in another way than before, and does not reject an invalid request. "
             + "Another site may be answering, so the backlog is kept.",
         Cause = "another site seems to answer in place of the endpoint: {answer}",
-        Remedy = "check the route of the ingress or proxy, and Weir sends the backlog when the usual response "
-            + "returns; only if the receiver was replaced and does store the data, [[{withheld:unless}run `weir lanes "
-            + "accept {subject}`]][[{withheld:if}accept its response on a writer]]",
+        Remedy = "check the URL and the route of the ingress or proxy, and Weir sends the backlog when the usual "
+            + "response returns; only if the receiver was replaced and does store the data, [[{withheld:unless}run "
+            + "`weir lanes accept {subject}`]][[{withheld:if}accept its response on a writer]]",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind MissingPath = new("endpoint.missing_path", FaultLevel.Error)
+    {
+        Meaning = "The endpoint's URL has no path, and the server does not reject an invalid request. Gateways answer "
+            + "like this without storing anything, so the backlog is kept.",
+        Cause = "the URL has no path, and the server seems to accept any request without storing it: {answer}",
+        Remedy = "add the path[[, probably {path},]] to {own_url}, then `weir reload`, which sends the backlog; only "
+            + "if this server does store the data, [[{withheld:unless}run `weir lanes accept "
+            + "{subject}`]][[{withheld:if}accept its response on a writer]]",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind AcceptsAnything = new("endpoint.accepts_anything", FaultLevel.Warning)
+    {
+        Meaning = "The endpoint reports success for an invalid request, as another site, a mock or a queueing gateway "
+            + "does. Delivery goes on. For a URL with a path that was configured before 0.10.0, this is a note.",
+        Cause = "{subject} also reports success for an invalid request, so it may not store what it is sent",
+        Remedy = "check that the data arrives; if not, correct the URL[[, which probably lacks the path {path}]]; if "
+            + "it does, run `weir lanes accept {lane}`",
+        Summary = "delivery to {count:endpoint} is unverified",
         Runbook = RefusesNode,
     };
 

@@ -47,6 +47,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>A 2xx of another shape than its URL has given before. It may be from another site.</summary>
     internal bool IsUnusual { get; init; }
 
+    /// <summary>A 2xx from a URL without a history. It counts only after a test.</summary>
+    internal bool IsUntested { get; init; }
+
     /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
     public long? Written { get; init; }
 

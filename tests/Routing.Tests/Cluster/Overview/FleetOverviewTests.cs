@@ -57,6 +57,23 @@ public sealed class FleetOverviewTests
         Assert.Contains(remedy, Assert.Single(Of(Node("a"), host).Problems).Remedy, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_lane_whose_first_retry_is_pending_is_no_problem(bool isFirst, int problems)
+    {
+        var host = Node("b");
+        var fault = new FaultState { Code = "endpoint.timeout" };
+        if (isFirst) fault.Facts[LaneErrors.FirstFailure] = "true";
+        host.State.Lanes.Add(new LaneState
+        {
+            Destination = "loki.write.default", Endpoint = "eu", State = "retrying", BacklogFragments = 1,
+            LastError = "status 408", Fault = fault,
+        });
+
+        Assert.Equal(problems, Of(Node("a"), host).Problems.Count);
+    }
+
     [Fact]
     [Trait("Kind", "Wording")]
     public void What_waited_on_a_node_that_went_silent_is_told()

@@ -1,10 +1,18 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Cluster.Paths;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using PathState = Weir.Protocol.Cluster.PathState;
 
 namespace Weir.Routing.Tests.Delivery.Writers;
 
-/// <summary>A URL changes the way in which it reports success.</summary>
+/// <summary>A URL reports success in a suspicious way, or in another way than before.</summary>
 public sealed class ReceiverCheckTests : LokiTrial, IPushClient
 {
     private static readonly SuccessShape NoContent = new(204, SuccessBody.Empty);
@@ -30,19 +38,81 @@ public sealed class ReceiverCheckTests : LokiTrial, IPushClient
     [InlineData(2, "204 OK OK OK 400 400 400 OK 204", "pptpttttp")] // one of two replicas has the route
     public void Only_an_unusual_success_is_tested(int lines, string answers, string requests)
     {
-        var script = new Queue<string>(answers.Split(' '));
-        _answer = () => Respond(script.TryDequeue(out var next) ? next : "204");
-
-        Run(CreateSettings(), async () =>
-        {
-            for (var i = 0; i < lines; i++)
-            {
-                await SendAsync(["web"], [0]);
-                await Fixture.DeliveredAsync();
-            }
-        });
+        Play(CreateUrl("/push", FragmentKind.RemoteWrite), lines, answers);
 
         Assert.Equal((requests, lines), (_requests, Ledger.Delivered.Lines));
+    }
+
+    [Theory]
+    [InlineData("/", 2, "204 204", "pp", 0)]
+    [InlineData("/", 2, "200 400 200", "ptp", 0)] // a receiver
+    [InlineData("/push", 2, "OK 422 OK", "ptp", 0)]
+    [InlineData("/push", 3, "OK OK OK OK", "ptpp", 3)] // a mock
+    [InlineData("/push", 3, "200 200 204 204", "ptpp", 1)] // the route is added later
+    [InlineData("/push", 5, "200 503 200 429 200 500 200 502 200", "ptptptptp", 0)]
+    [InlineData("/", 1, "OK OK OK OK 400 204", "pttttp", 0)] // only the test is repeated
+    [InlineData("/", 1, "OK OK 503 OK 503 OK 204 204", "pttptttp", 0)]
+    [InlineData("/", 2, "OK 503 OK OK OK 400 204", "ptptttp", 0)]
+    public void A_suspicious_first_success_is_tested(
+        string path, int lines, string answers, string requests, int unverified)
+    {
+        Play(CreateUrl(path), lines, answers);
+
+        Assert.Equal((requests, lines, unverified), (_requests, Ledger.Delivered.Lines, Ledger.Unverified));
+    }
+
+    [Theory]
+    [InlineData("204", "p")]
+    [InlineData("200 400", "pt")]
+    [InlineData("200 200 200 400 204", "ptttp")]
+    [InlineData("200 503 204", "ptp")]
+    public void The_history_follows_an_endpoint_to_a_new_url(string answers, string requests)
+    {
+        var former = CreateUrl("/old", FragmentKind.RemoteWrite);
+        former.History.Note(former, "a", NoContent);
+
+        Play(CreateUrl("/new", FragmentKind.RemoteWrite) with { EndpointKey = former.EndpointKey }, 1, answers);
+
+        Assert.Equal(requests, _requests);
+    }
+
+    [Theory]
+    [InlineData(true, "ptp", 2)]
+    [InlineData(false, "ptttpp", 0)]
+    public void Only_a_url_from_before_the_upgrade_is_never_held(bool isUpgraded, string requests, int unverified)
+    {
+        var url = CreateUrl("/");
+        url.History.Configure("loki.write.a", [url], earlier: isUpgraded ? [url] : []);
+        url.History.Configure("loki.write.a", [url], earlier: [url]);
+
+        Play(url, 2, "OK OK OK");
+
+        Assert.Equal((requests, unverified), (_requests, Ledger.Unverified));
+    }
+
+    [Fact]
+    public async Task A_restored_writer_gets_the_history_from_the_decisions_and_fails_its_check()
+    {
+        var time = new ManualTime();
+        var first = new Decisions(time);
+        var url = CreateUrl("/push");
+        SharedSuccesses.Connect(url.History, first);
+        url.History.Note(url, "a", NoContent);
+        var restored = url with { History = new SuccessHistory(new Committer([]), time) };
+        var endpoint = DeliveryFixture.Endpoint(this) with { Url = restored };
+        var events = new NodeEvents(new RecordingLog(), new MetricRegistry());
+        var writer = new WriterContext(new Supervisor("writer", "writer", events, time), events, time);
+        _answer = () => Respond("OK");
+        Assert.Equal(PathState.Working, (await EndpointTest.RunAsync(endpoint, "", writer, default)).State);
+        var root = endpoint with { Url = CreateUrl("/") };
+        Assert.Equal(PathState.Failing, (await EndpointTest.RunAsync(root, "", writer, default)).State);
+
+        var second = new Decisions(time);
+        SharedSuccesses.Connect(restored.History, second);
+        foreach (var decision in first.All) second.Merge(decision);
+
+        Assert.Equal(PathState.Failing, (await EndpointTest.RunAsync(endpoint, "", writer, default)).State);
+        Assert.Equal(SuccessKind.Unusual, restored.History.Note(restored, "a", Ok));
     }
 
     [Fact]
@@ -71,17 +141,18 @@ public sealed class ReceiverCheckTests : LokiTrial, IPushClient
         Run(CreateSettings(), async () =>
         {
             var history = Fixture.Delivery.Successes;
-            Assert.False(history.Note("url", "a", NoContent));
-            Assert.True(history.Note("url", "b", Ok));
+            var url = CreateUrl("/push");
+            Assert.Equal(SuccessKind.Trusted, history.Note(url, "a", NoContent));
+            Assert.Equal(SuccessKind.Unusual, history.Note(url, "b", Ok));
             Assert.Equal(["b"], history.Accept("b"));
             await WaitAsync(60);
 
-            var restarted = new SuccessHistory(Fixture.Delivery.Positions);
-            Assert.False(restarted.Note("url", "c", Ok));
-            Assert.False(restarted.Note("url", "a", NoContent));
-            Assert.False(restarted.Note("url", "b", Ok));
-            Assert.True(restarted.Note("url", "a", Ok));
-            Assert.False(restarted.Note("other url", "a", Ok));
+            var restarted = new SuccessHistory(Fixture.Delivery.Positions, new ManualTime());
+            Assert.Equal(SuccessKind.Trusted, restarted.Note(url, "c", Ok));
+            Assert.Equal(SuccessKind.Trusted, restarted.Note(url, "a", NoContent));
+            Assert.Equal(SuccessKind.Trusted, restarted.Note(url, "b", Ok));
+            Assert.Equal(SuccessKind.Unusual, restarted.Note(url, "a", Ok));
+            Assert.Equal(SuccessKind.Doubtful, restarted.Note(CreateUrl("/other"), "a", Ok));
         });
     }
 
@@ -120,6 +191,24 @@ public sealed class ReceiverCheckTests : LokiTrial, IPushClient
         return answer with { Shape = SuccessShape.FromText(answer.Status, answer.Detail) };
     }
 
-    private EndpointSettings CreateSettings() =>
-        DeliveryFixture.Endpoint(this) with { Url = Fixture.Delivery.Successes.GetUrl(new Uri("http://loki/push")) };
+    /// <summary>Sends one line after the other, with enough time between them for a test to be repeated.</summary>
+    private void Play(KnownUrl url, int lines, string answers)
+    {
+        var script = new Queue<string>(answers.Split(' '));
+        _answer = () => Respond(script.TryDequeue(out var next) ? next : "204");
+        Run(CreateSettings() with { Url = url }, async () =>
+        {
+            for (var i = 0; i < lines; i++)
+            {
+                await SendAsync(["web"], [0]);
+                await Fixture.DeliveredAsync();
+                if (url.ExpectsNoContent) await WaitAsync(601);
+            }
+        });
+    }
+
+    private KnownUrl CreateUrl(string path, FragmentKind wire = FragmentKind.LokiPush) =>
+        KnownUrl.Create(Fixture.Delivery.Successes, new Uri($"http://loki{path}"), wire);
+
+    private EndpointSettings CreateSettings() => DeliveryFixture.Endpoint(this) with { Url = CreateUrl("/push") };
 }

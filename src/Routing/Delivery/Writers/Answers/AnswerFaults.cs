@@ -16,6 +16,7 @@ internal static class AnswerFaults
             .With("address", answer.Address)
             .With("certificate", answer.ClientCertificate)
             .With("is_loki", kind == EndpointFaults.WrongUrl && content == FragmentKind.LokiPush)
+            .With("path", kind == EndpointFaults.MissingPath ? KnownUrl.GetUsualPath(content) : null)
             .With("is_format", answer.Status == 415 && content == FragmentKind.RemoteWrite);
         return answer.Status > 0 ? fault.With("status", answer.Status) : fault;
     }

@@ -77,7 +77,7 @@ internal static class AnswerTable
     {
         PushOutcome.NotSent => false,
         PushOutcome.Unknown => true,
-        _ when answer.IsUnusual => true,
+        _ when answer.IsUnusual || answer.IsUntested => true,
         _ when answer.Status == TooManyRequests => AnswerText.IsStreamRate(answer.Detail),
         _ => answer.Status is 408 or >= 500 && !IsBadName(answer),
     };

@@ -250,7 +250,7 @@ internal sealed class Push
     {
         // An endpoint that may be down gets one request at a time, so that a failure leaves few entries in doubt.
         var backend = _context.Backend;
-        var parts = _context.Link.IsResponsive
+        var parts = _context.Link.IsResponsive && _context.Receiver.AllowsParallel
             ? _plan.ListParallel(part => !NeedsLookup(part) && !backend.ExpectsRejection(part)) : [first];
         var wait = backend.Reserve(parts);
         if (wait > TimeSpan.Zero) _steps.Enqueue(new PushStep.Pace(wait));

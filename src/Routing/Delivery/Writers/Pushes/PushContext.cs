@@ -30,17 +30,17 @@ internal sealed class PushContext
     public bool CanLookUp => Backend.Lookup?.IsOn == true && !Receiver.IsSuspect;
 
     /// <inheritdoc cref="ReceiverCheck.Review"/>
-    public PushAnswer Review(in PushAnswer answer, TimeSpan now)
+    public PushAnswer Review(in PushAnswer answer, TimeSpan now, bool isParallel = false)
     {
         // Mimir alternates between this answer and its usual one, and no other site gives it.
         var isDeduplicated = answer.Status == 202 && AnswerText.IsOtherReplica(answer.Detail);
         var isCompared = !isDeduplicated && Backend.Decide(answer).Verdict == Verdict.Accepted;
-        return Receiver.Review(isCompared ? answer : answer with { Shape = null }, now);
+        return Receiver.Review(isCompared ? answer : answer with { Shape = null }, now, isParallel);
     }
 
     public Decision Decide(in PushAnswer answer)
     {
-        if (answer.IsUnusual) return new Decision(Verdict.Misconfigured);
+        if (answer.IsUnusual || answer.IsUntested) return new Decision(Verdict.Misconfigured);
         var decision = Backend.Decide(answer);
         // The endpoint's own tenant_id can be corrected, unlike a tenant that is stored with the data.
         return decision == TenantIds.Invalid && Lane.Tenant.Length == 0 ? new(Verdict.Misconfigured) : decision;

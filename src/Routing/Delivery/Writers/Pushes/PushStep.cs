@@ -46,6 +46,9 @@ internal abstract record PushStep
 
         /// <summary>The request that is retried afterwards, for metrics.</summary>
         public PushBody? Retried { get; init; }
+
+        /// <summary>The request has failed once, and the retry may well repair that.</summary>
+        public bool IsFirstFailure { get; init; }
     }
 
     /// <summary>After a 500, let the queue take back a stream that is set aside.</summary>

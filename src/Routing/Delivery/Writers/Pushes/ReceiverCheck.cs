@@ -1,9 +1,10 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers.Pushes;
 
-/// <summary>What the tests of an unusual success have shown so far.</summary>
+/// <summary>What the tests of a success have shown so far.</summary>
 internal enum ReceiverTest : byte
 {
     /// <summary>Another test has to be sent.</summary>
@@ -11,6 +12,9 @@ internal enum ReceiverTest : byte
 
     /// <summary>The server decodes its requests. The answer is learned if the resent push gets it again.</summary>
     Passed,
+
+    /// <summary>The first success of a URL counts, and the push is not sent again.</summary>
+    Delivered,
 
     /// <summary>The server accepts anything, or its answer shows nothing.</summary>
     Failed,
@@ -33,22 +37,43 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
     private int _rejections; // in a row
     private SuccessShape? _ofOtherSite; // the last success of a test
     private PassedTests? _passed;
+    private SuccessKind _untested; // of the last success that needed a test
+    private bool _wasAnswered;
 
     /// <summary>The last push got an unusual success, so queries may reach the other site too.</summary>
-    public bool IsSuspect => url is not null && url.History.IsSuspect(url.Key, lane);
+    public bool IsSuspect => url is not null && (url.History.IsSuspect(url, lane) || IsHeld);
 
-    /// <summary>Sees the answer to every request with entries, and marks an unusual success.</summary>
-    public PushAnswer Review(in PushAnswer answer, TimeSpan now)
+    /// <summary>The URL is known to accept anything, so it gets tests instead of data.</summary>
+    public bool IsHeld => url?.History.Read(url) is { Test: UrlTest.Held, IsUpgraded: false };
+
+    /// <summary>The URL is known to accept anything, and gets the data nevertheless.</summary>
+    public bool IsUnverified => url?.History.Read(url).Test == UrlTest.Succeeded;
+
+    /// <summary>A test vouches only for the request before it, so the first request to a URL is sent alone.</summary>
+    public bool AllowsParallel => url is null || (!IsHeld && (_wasAnswered || url.History.Read(url).Record != null));
+
+    /// <summary>Sees the answer to every request with entries, and marks a success that needs a test.</summary>
+    /// <param name="isParallel">It is one of several requests, so a test that can wait is left to a later one.</param>
+    public PushAnswer Review(in PushAnswer answer, TimeSpan now, bool isParallel)
     {
         if (url is null) return answer;
+        _wasAnswered |= answer.Status is (>= 200 and < 300) or 400;
         var passed = _passed;
         _rejections = 0;
         // Prometheus rejects the resent push as out of order. Its success comes during the search that follows.
         if (answer.Status is not (400 or 409)) _passed = null;
-        if (!url.History.Note(url.Key, lane, answer.Shape)) return answer;
+        var kind = url.History.Note(url, lane, answer.Shape);
+        if (kind == SuccessKind.Trusted) return answer;
+        if (kind != SuccessKind.Unusual)
+        {
+            _untested = kind;
+            var canWait = isParallel && kind == SuccessKind.Doubtful;
+            var isDue = kind == SuccessKind.Unproven || (!canWait && url.History.IsTestDue(url));
+            return answer with { IsUntested = isDue };
+        }
 
         var isProven = passed is not null && passed.Shape == answer.Shape && now - passed.At < PassedFor;
-        if (isProven) url.History.Accept(lane);
+        if (isProven) url.History.Accept(lane, UrlTest.Rejected);
         return answer with { IsUnusual = !isProven };
     }
 
@@ -56,7 +81,8 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
     /// <param name="test">The answer to the undecodable bytes.</param>
     public ReceiverTest NoteTest(in PushAnswer unusual, in PushAnswer test, TimeSpan now)
     {
-        if (test.Status is not (400 or 415 or 422))
+        if (unusual.IsUntested) return NoteFirstTest(url!, unusual.Shape, test);
+        if (!SuccessRules.IsRejection(test))
         {
             _ofOtherSite = test.Shape ?? _ofOtherSite;
             return ReceiverTest.Failed;
@@ -67,6 +93,30 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
         if (_rejections < needed) return ReceiverTest.Incomplete;
         _passed = new PassedTests(unusual.Shape, now);
         return ReceiverTest.Passed;
+    }
+
+    /// <summary>Makes a success the reason for which the lane keeps its data.</summary>
+    public PushAnswer Hold(in PushAnswer success)
+    {
+        url!.History.AddSuspect(url, lane, success.Shape!);
+        var failure = url.IsRoot ? EndpointFaults.MissingPath : null;
+        return success with { IsUntested = false, IsUnusual = true, Failure = failure };
+    }
+
+    private ReceiverTest NoteFirstTest(KnownUrl tested, SuccessShape? shape, in PushAnswer test)
+    {
+        var result = UrlTest.None;
+        if (SuccessRules.IsRejection(test))
+        {
+            _rejections++;
+            if (IsHeld && _rejections < RejectionsAfterOtherSiteMin) return ReceiverTest.Incomplete;
+            result = UrlTest.Rejected;
+        }
+        else if (test.Shape is not null) result = _untested == SuccessKind.Doubtful ? UrlTest.Succeeded : UrlTest.Held;
+        else if (_untested == SuccessKind.Unproven || IsHeld) return ReceiverTest.Failed;
+
+        tested.History.NoteTest(tested, shape, result);
+        return result == UrlTest.Held ? ReceiverTest.Failed : ReceiverTest.Delivered;
     }
 
     private sealed record PassedTests(SuccessShape? Shape, TimeSpan At);

@@ -42,6 +42,7 @@ internal sealed class RequestAttempts
     private Lookup _lookup;
     private bool _wasInDoubt;
     private bool _hasTestedReceiver; // since the last wait
+    private TestPurpose _test;
     private int _sent;
     private int _failures;
     private int _throttles;
@@ -75,6 +76,19 @@ internal sealed class RequestAttempts
         }
     }
 
+    /// <summary>Why a request without entries is sent.</summary>
+    private enum TestPurpose : byte
+    {
+        /// <summary>Does a gateway give the same error to every request?</summary>
+        Gateway,
+
+        /// <summary>Has the success come from a receiver?</summary>
+        Receiver,
+
+        /// <summary>Does a held URL still accept anything?</summary>
+        Hold,
+    }
+
     public PushStep Step => _steps.Peek();
 
     /// <summary>The next step sends the entries, and not a test.</summary>
@@ -99,7 +113,8 @@ internal sealed class RequestAttempts
     public void OnDone()
     {
         if (_steps.Dequeue() is not PushStep.AwaitRelease) return;
-        if (NeedsLookup) _steps.Enqueue(new PushStep.LookUp(_body, _lookup.Outcome == LookupOutcome.Failed));
+        if (_context.Receiver.IsHeld) SendTest(TestPurpose.Hold);
+        else if (NeedsLookup) _steps.Enqueue(new PushStep.LookUp(_body, _lookup.Outcome == LookupOutcome.Failed));
         else Send();
     }
 
@@ -130,19 +145,15 @@ internal sealed class RequestAttempts
     {
         var isAboutEntries = SendsEntries;
         _steps.Dequeue();
-        if (isAboutEntries)
-        {
-            Receive(answer, now);
-            return;
-        }
+        if (isAboutEntries) Receive(answer, now);
+        else if (_test == TestPurpose.Receiver) ReceiveTest(answer, now);
+        else if (_test == TestPurpose.Hold) ReceiveHoldTest(answer, now);
+        else ReceiveGatewayTest(answer, now);
+    }
 
-        if (_answer.IsUnusual)
-        {
-            ReceiveTest(answer, now);
-            return;
-        }
-
-        var decision = _context.Gateway.Review(_decision, _answer, empty: answer, now);
+    private void ReceiveGatewayTest(PushAnswer empty, TimeSpan now)
+    {
+        var decision = _context.Gateway.Review(_decision, _answer, empty, now);
         // The check has failed, and the rejection may be from a server that stores the valid entries.
         if (decision.Verdict == Verdict.Failed) NoteDoubt();
         Apply(decision, now);
@@ -164,14 +175,40 @@ internal sealed class RequestAttempts
     {
         _sent++;
         _answer = answer;
+        if (answer.IsUntested)
+        {
+            // The entries count as answered meanwhile, so a stop puts them in doubt.
+            _decision = _context.Backend.Decide(answer);
+            SendTest(TestPurpose.Receiver);
+            return;
+        }
+
         _decision = _context.Decide(answer);
         if (AnswerTable.MayBeStored(answer)) NoteDoubt();
-        if (answer.IsUnusual && !_hasTestedReceiver) SendTest(PushBody.Undecodable);
-        else if (_context.Gateway.IsNeeded(_decision, answer, now)) SendTest(PushBody.Empty);
+        if (answer.IsUnusual && !_hasTestedReceiver) SendTest(TestPurpose.Receiver);
+        else if (_context.Gateway.IsNeeded(_decision, answer, now)) SendTest(TestPurpose.Gateway);
         else Apply(_decision, now);
     }
 
-    private void SendTest(PushBody test) => _steps.Enqueue(new PushStep.Send(test, Repeats: 0));
+    private void SendTest(TestPurpose purpose)
+    {
+        _test = purpose;
+        var body = purpose == TestPurpose.Gateway ? PushBody.Empty : PushBody.Undecodable;
+        _steps.Enqueue(new PushStep.Send(body, Repeats: 0));
+    }
+
+    /// <summary>If anything has changed at the URL, the answer to the entries shows what.</summary>
+    private void ReceiveHoldTest(PushAnswer test, TimeSpan now)
+    {
+        if (test.Shape is null || test.Status == SuccessRules.NoContent) Send();
+        else Hold(test, now);
+    }
+
+    private void Hold(PushAnswer success, TimeSpan now)
+    {
+        _answer = _context.Receiver.Hold(success);
+        Apply(_context.Decide(_answer), now);
+    }
 
     private void ReceiveTest(PushAnswer test, TimeSpan now)
     {
@@ -179,11 +216,15 @@ internal sealed class RequestAttempts
         switch (_context.Receiver.NoteTest(_answer, test, now))
         {
             case ReceiverTest.Incomplete:
-                SendTest(PushBody.Undecodable);
+                SendTest(TestPurpose.Receiver);
                 break;
             case ReceiverTest.Passed:
                 // The route may have returned just before the tests, so the first answer still proves nothing.
                 Send();
+                break;
+            case ReceiverTest.Failed when _answer.IsUntested:
+                NoteDoubt();
+                Hold(_answer, now);
                 break;
             default:
                 Apply(_decision, now);
@@ -279,7 +320,11 @@ internal sealed class RequestAttempts
         // Before that time, a query may not show yet what the endpoint has stored.
         var least = NeedsLookup ? _context.Backend.Lookup!.SettleTime : TimeSpan.Zero;
         var duration = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, least.Ticks, RetryAfterMax.Ticks));
-        _steps.Enqueue(new PushStep.Wait(duration, _answer, state) { Least = least, Retried = _body });
+        _steps.Enqueue(new PushStep.Wait(duration, _answer, state)
+        {
+            Least = least, Retried = _body,
+            IsFirstFailure = state == LaneState.Retrying && _failures == 1 && !_context.Lane.IsSetAside,
+        });
     }
 
     private void NoteDoubt()

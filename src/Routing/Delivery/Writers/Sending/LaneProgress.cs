@@ -15,6 +15,9 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
     /// <summary>How long past trouble explains the lag of a lane.</summary>
     private static readonly TimeSpan TroubleExplainsFor = TimeSpan.FromMinutes(1);
 
+    /// <summary>A first failure becomes a problem if its retry has not succeeded within this time.</summary>
+    private static readonly TimeSpan FirstRetryWithin = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
     private readonly LagTracker _lag = new(time);
     private LaneState _state = LaneState.Idle;
@@ -134,8 +137,16 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
             var status = new LaneStatus(
                 lane.Key, state, fragments, bytes, oldest, _inFlight, _rate, "",
                 _wait is null ? null : time.GetUtcNow() + Left(_wait.Value)) { Trend = _lag.Trend };
-            return status.With(past?.Fault ?? _fault);
+            return status.With(ExpireFirstFailure(past?.Fault ?? _fault));
         }
+    }
+
+    private Fault? ExpireFirstFailure(Fault? fault)
+    {
+        if (fault is null || !LaneErrors.IsFirstFailure(fault)) return fault;
+        var isOverdue = _troubledAt is not null && time.GetElapsedTime(_troubledAt.Value) >= FirstRetryWithin;
+        if (!isOverdue && !(_wait?.Delay >= FirstRetryWithin)) return fault;
+        return fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.FirstFailure)] };
     }
 
     /// <summary>A failure lasts while its push is searched. Throttling lasts between 429s while the lane is late.

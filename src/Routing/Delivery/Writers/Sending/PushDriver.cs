@@ -53,6 +53,9 @@ internal sealed class PushDriver : IPushPort
     /// <summary>A stop would still let the current push send requests. Any thread may read it.</summary>
     public bool OutlastsStop => _stopRule == StopRule.Requests;
 
+    /// <inheritdoc cref="ReceiverCheck.IsUnverified"/>
+    public bool IsUnverified => _context.Receiver.IsUnverified;
+
     private PushTime Now => new(_time.GetElapsedTime(_createdAt), _time.GetUtcNow());
 
     /// <summary>Runs one push. If it does not finish, the queue gets its progress.</summary>
@@ -98,7 +101,8 @@ internal sealed class PushDriver : IPushPort
 
     public async ValueTask WaitAsync(PushStep.Wait wait, CancellationToken cancel)
     {
-        _writer.Progress.Troubled(wait.State, AnswerFaults.Create(_queue.Key, wait.Cause), wait.Duration);
+        var fault = AnswerFaults.Create(_queue.Key, wait.Cause).With(LaneErrors.FirstFailure, wait.IsFirstFailure);
+        _writer.Progress.Troubled(wait.State, fault, wait.Duration);
         await _requests.Backoff.WaitAsync(wait, cancel);
         if (wait.Retried is null) return;
         Metrics.Retries.Increment();
@@ -158,7 +162,7 @@ internal sealed class PushDriver : IPushPort
                 var bodies = all.Parts.ConvertAll(part => part.CreateBody());
                 var answers = await _requests.SendAllAsync(bodies, push.OnSent, cancel);
                 push.OnAnswers(all, answers.ConvertAll(
-                    answer => answer is null ? answer : _context.Review(answer.Value, Now.Elapsed)));
+                    answer => answer is null ? answer : _context.Review(answer.Value, Now.Elapsed, isParallel: true)));
                 break;
             case PushStep.LookUpAll lookUp:
                 push.OnLookup(lookUp, await Backend.Lookup!.FindMissingAsync(lookUp.Body, cancel));
@@ -232,7 +236,8 @@ internal sealed class PushDriver : IPushPort
             var answer = await _requests.SendAsync(PushBody.Empty, repeats: 0, onSent: null, cancel);
             if (!AnswerTable.IsDown(answer)) return;
             var delay = _context.Backoff.Delay(failures, _context.Random);
-            await WaitAsync(new PushStep.Wait(delay, answer) { Retried = PushBody.Empty }, cancel);
+            var wait = new PushStep.Wait(delay, answer) { Retried = PushBody.Empty, IsFirstFailure = failures == 1 };
+            await WaitAsync(wait, cancel);
         }
     }
 }

@@ -1,0 +1,51 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Sending;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <param name="Problems">The endpoints that accept an invalid request, unless the status reports them.</param>
+internal sealed record ReceiversAnswer(IReadOnlyList<Problem> Problems);
+
+/// <summary>Tests every URL to which this node pushes over HTTP, for <c>weir doctor</c>. Delivery itself never tests a
+/// URL that answers 204.</summary>
+internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
+{
+    public const string Route = "/api/v1/receivers/test";
+
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, AnswerAsync);
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        using var deadline = new CancellationTokenSource(AnswerWithin, time);
+        var problems = await Task.WhenAll(
+            from destination in delivery.Destinations
+            where cluster.Self.Roles.Contains(NodeSelf.Writer) // a host does not use its endpoints
+            from endpoint in destination.Settings.Endpoints
+            select TestAsync(destination.Id, endpoint, deadline.Token));
+        await AdminServer.JsonAsync(context, new ReceiversAnswer([.. problems.OfType<Problem>()]));
+    }
+
+    private async Task<Problem?> TestAsync(string destination, EndpointSettings endpoint, CancellationToken deadline)
+    {
+        var url = endpoint.Url;
+        if (url is null || url.History.Read(url).Test is UrlTest.Accepted or UrlTest.Succeeded) return null;
+        if (url.History.IsSuspect(url, url.Lane)) return null;
+
+        // A gateway may need the tenant to route the request.
+        var tenant = cluster.Members.All.SelectMany(member => member.State.Lanes)
+            .Where(lane => lane.Destination == destination).Select(lane => lane.Tenant)
+            .Concat(endpoint.Tenants?.Current.Entries.Keys ?? [])
+            .FirstOrDefault(id => endpoint.GetRule(id) == TenantRule.Send, "");
+        var test = await ReceiverProbe.SendAsync(endpoint, tenant, deadline);
+        if (test != UrlTest.Succeeded) return null;
+        var fault = ReceiverProbe.ReportAcceptsAnything(endpoint);
+        return Problem.Create(fault, cluster.Self.Name, destination, "configuration", null);
+    }
+}

@@ -1,0 +1,43 @@
+using System.Globalization;
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Fragments;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>The place of a configured URL in a node's <see cref="SuccessHistory"/>.</summary>
+/// <param name="Key">A hash, because the URL can contain a token.</param>
+internal sealed record KnownUrl(SuccessHistory History, string Key)
+{
+    /// <summary>The same for all URLs that its endpoint has over time, and on all writers.</summary>
+    public string EndpointKey { get; init; } = Key;
+
+    /// <summary>The id of the endpoint's lane for data without a tenant, by which remedies name the URL.</summary>
+    public string Lane { get; init; } = "";
+
+    public FragmentKind Wire { get; init; }
+
+    /// <summary>Its path is <c>/</c>, which the gateways in front of Loki answer with 200 "OK".</summary>
+    public bool IsRoot { get; init; }
+
+    /// <summary>Receivers answer 204 here, with few exceptions.</summary>
+    public bool ExpectsNoContent => IsRoot || Wire == FragmentKind.LokiPush;
+
+    public static KnownUrl Create(SuccessHistory history, Uri url, FragmentKind wire) =>
+        new(history, Hash($"{url.Scheme}://{url.Authority}{url.PathAndQuery}"))
+        {
+            Wire = wire, IsRoot = url.AbsolutePath.Trim('/').Length == 0,
+        };
+
+    public static string Hash(string text) =>
+        Fnv1a.Add(Fnv1a.Start, text).ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>The path at which most receivers of a wire accept pushes.</summary>
+    public static string GetUsualPath(FragmentKind wire) => wire switch
+    {
+        FragmentKind.LokiPush => "/loki/api/v1/push",
+        FragmentKind.RemoteWrite => "/api/v1/write",
+        FragmentKind.OtlpLogs => "/v1/logs",
+        FragmentKind.OtlpMetrics => "/v1/metrics",
+        _ => "/v1/traces",
+    };
+}

@@ -1,0 +1,113 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <param name="ChangedAtMs">Of two rows with one key, the later one counts.</param>
+internal sealed record SuccessRow(string Key, string Text, long ChangedAtMs)
+{
+    /// <summary>Null in rows of other kinds.</summary>
+    public SuccessRecord? Record { get; } = SuccessRecord.Read(Text);
+}
+
+/// <summary>The durable table behind a <see cref="SuccessHistory"/>, which guards it with its lock. It writes only
+/// when a row changes.</summary>
+/// <seealso href="docs/formats/successes.md"/>
+internal sealed class SuccessRows
+{
+    /// <summary>A URL has up to four. One that is forgotten while in use is recorded again with its next success.
+    /// </summary>
+    private const int RowsMax = 4000;
+
+    private const string Component = "endpoint successes";
+    private const string Version = "2 ";
+    private const string LocalSuffix = "/configured";
+
+    private readonly ISourcePositions _positions;
+    private readonly TimeProvider _time;
+    private readonly Dictionary<string, SuccessRow> _rows = [];
+    private Action<SuccessRow>? _share;
+    private long _changedAtMs;
+
+    public SuccessRows(ISourcePositions positions, TimeProvider time)
+    {
+        _positions = positions;
+        _time = time;
+        foreach (var position in positions.List(Component))
+        {
+            _rows[position.Source.Key] = new SuccessRow(position.Source.Key, position.Context, position.Offset);
+            _changedAtMs = Math.Max(_changedAtMs, position.Offset);
+        }
+    }
+
+    public UrlFacts Read(KnownUrl url)
+    {
+        var former = _rows.GetValueOrDefault($"{url.EndpointKey}/endpoint")?.Record?.Usual;
+        var text = _rows.GetValueOrDefault($"{url.Key}/test")?.Text ?? "";
+        var test = UrlTest.None;
+        if (text.StartsWith(Version, StringComparison.Ordinal)) _ = Enum.TryParse(text[Version.Length..], out test);
+
+        // Any site can say "OK", so such an answer could not tell two servers apart.
+        if (former?.Body == SuccessBody.Other) former = null;
+        return new UrlFacts(
+            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey($"{url.Key}/upgraded"));
+    }
+
+    public void SetRecord(KnownUrl url, SuccessRecord record) => Set(url.Key, record.Write());
+
+    public void SetEndpoint(KnownUrl url, SuccessShape shape) =>
+        Set($"{url.EndpointKey}/endpoint", new SuccessRecord(shape.ToStored()).Write());
+
+    public void SetTest(KnownUrl url, UrlTest test) => Set($"{url.Key}/test", Version + test);
+
+    public void SetUpgraded(KnownUrl url) => Set($"{url.Key}/upgraded", Version + "true");
+
+    /// <returns>False if this node has marked the destination before.</returns>
+    public bool TryMarkConfigured(string destination)
+    {
+        var key = KnownUrl.Hash(destination) + LocalSuffix;
+        if (_rows.ContainsKey(key)) return false;
+        Set(key, Version + "true");
+        return true;
+    }
+
+    /// <summary>Passes on the present rows, and every later change.</summary>
+    public void ShareWith(Action<SuccessRow> share)
+    {
+        _share = share;
+        foreach (var row in _rows.Values.ToList()) Share(row);
+    }
+
+    /// <summary>Takes a row that the writers have agreed on.</summary>
+    public void Merge(SuccessRow row)
+    {
+        var own = _rows.GetValueOrDefault(row.Key);
+        if (own is null || (row.ChangedAtMs >= own.ChangedAtMs && row.Text != own.Text)) Store(row);
+        _changedAtMs = Math.Max(_changedAtMs, row.ChangedAtMs);
+    }
+
+    private void Set(string key, string text)
+    {
+        if (_rows.GetValueOrDefault(key)?.Text == text) return;
+        _changedAtMs = Math.Max(_changedAtMs + 1, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        var row = new SuccessRow(key, text, _changedAtMs);
+        Store(row);
+        Share(row);
+    }
+
+    private void Share(SuccessRow row)
+    {
+        if (!row.Key.EndsWith(LocalSuffix, StringComparison.Ordinal)) _share?.Invoke(row);
+    }
+
+    private void Store(SuccessRow row)
+    {
+        _rows[row.Key] = row;
+        _positions.Begin(new SourcePosition(new SourceKey(Component, row.Key), row.ChangedAtMs, row.Text)).Release();
+        if (_rows.Count <= RowsMax) return;
+
+        var oldest = _rows.Values.MinBy(stored => stored.ChangedAtMs)!.Key;
+        _rows.Remove(oldest);
+        _positions.Forget(new SourceKey(Component, oldest));
+    }
+}
