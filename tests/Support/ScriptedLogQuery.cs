@@ -62,7 +62,9 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
     {
         var names = query.Selector.Split('(')[1].Split(')')[0].Split(',');
         var matchers = Matchers().Matches(query.Selector);
-        var step = (long)query.Step.TotalSeconds * 1_000_000_000;
+        var range = query.Selector[(query.Selector.LastIndexOf('[') + 1)..^3]; // as long as a step, or for one instant
+        var seconds = long.Parse(range[..^1], CultureInfo.InvariantCulture) * (range[^1] == 'h' ? 3600 : 1);
+        var step = seconds * 1_000_000_000;
         var series = held().Where(entry => entry.Tenant == tenant && entry.Timestamp > query.From - step
                 && entry.Timestamp <= query.To && IsMatch(matchers, LabelsOf(entry.Stream)))
             .GroupBy(entry => JsonSerializer.Serialize(

@@ -21,11 +21,14 @@ internal sealed class ClusterPart
     /// <summary>Between the answer to who asked for a drain and the end: the answer is to arrive.</summary>
     private static readonly TimeSpan StopAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often a host that drains looks at its lanes.</summary>
+    /// <summary>How often a node that drains looks at its lanes.</summary>
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan FlushWithin = TimeSpan.FromSeconds(5);
 
     private readonly ClusterLinks _ties;
     private readonly NodeDelivery _delivery;
+    private readonly ISpool _spool;
     private readonly TimeProvider _time;
     private readonly Action _stop;
     private readonly ClusterHealth _health;
@@ -42,6 +45,7 @@ internal sealed class ClusterPart
     {
         _ties = ties;
         _delivery = delivery;
+        _spool = spool;
         _time = time;
         _clock = new ClockWatch(time);
         _stop = stop;
@@ -114,6 +118,21 @@ internal sealed class ClusterPart
     public IReadOnlyList<ComponentState> Shown =>
         [.. Exits?.Shown ?? [], .. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
 
+    /// <returns>The last hour in which the node has read lines for Loki, in Unix milliseconds; 0 for none.</returns>
+    public async Task<long> FindLastLinesAsync()
+    {
+        try
+        {
+            var ledger = await _spool.ReadLedgerAsync(DateTimeOffset.UnixEpoch, CancellationToken.None);
+            return ledger.Rows.Where(AuditGaps.HasSentLines).Select(row => row.Hour.ToUnixTimeMilliseconds())
+                .DefaultIfEmpty().Max();
+        }
+        catch (IOException)
+        {
+            return _time.GetUtcNow().ToUnixTimeMilliseconds();
+        }
+    }
+
     private Dictionary<string, string> ListWriters()
     {
         var (members, names) = (Participation.Members.All, Participation.Members.Names);
@@ -130,11 +149,23 @@ internal sealed class ClusterPart
     {
         var asked = _time.GetTimestamp();
         await Task.Delay(StopAfter, _time);
-        // A host is the only one who has its lines, and its disk may go with it. The stop delivers the newest ones.
-        while (_ties.IsLinked && _delivery.Lanes.Any(lane => lane is { BacklogFragments: > 0 } and not
-            { State: LaneState.Orphaned } && (lane.State != LaneState.Sending
-                || lane.OldestAge + TimeSpan.FromSeconds(1) >= _time.GetElapsedTime(asked))))
-            await Task.Delay(DrainPoll, _time);
+        if (_ties.Broker is null)
+        {
+            using var late = new CancellationTokenSource(FlushWithin, _time);
+            await _delivery.FlushAsync(late.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // No other node has these lines, and the disk may go with this one. The stop delivers the newest ones.
+            while (_delivery.Lanes.Any(lane => IsAwaited(lane, _time.GetElapsedTime(asked))))
+                await Task.Delay(DrainPoll, _time);
+            _delivery.IsLastChance = true;
+        }
+
         _stop();
+    }
+
+    private static bool IsAwaited(LaneStatus lane, TimeSpan draining)
+    {
+        if (lane.BacklogFragments == 0 || lane.State == LaneState.Orphaned) return false;
+        return lane.State != LaneState.Sending || lane.OldestAge + TimeSpan.FromSeconds(1) >= draining;
     }
 }

@@ -125,7 +125,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public ValueTask LeaveAsync()
     {
-        _delivery!.IsLastChance = _member.ReadGrant() is { Lifetime: HostLifetime.Ephemeral };
+        _delivery!.IsLastChance |= _member.ReadGrant() is { Lifetime: HostLifetime.Ephemeral };
         _events.IsLeaving |= _delivery.IsLastChance;
         return ValueTask.CompletedTask;
     }

@@ -4,7 +4,6 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Cluster.Writers;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Paths;
@@ -55,7 +54,7 @@ internal sealed class WriterFleet : IFleet
     private readonly CancellationTokenSource _leave = new();
     private Attached? _attached;
     private Members? _members;
-    private Participation? _participation;
+    private ClusterPart? _node;
     private WriterServer? _server;
     private Task _clustering = Task.CompletedTask;
     private Task _goodbye = Task.CompletedTask;
@@ -146,7 +145,7 @@ internal sealed class WriterFleet : IFleet
     {
         var (delivery, intake, directories, router, loops) = _attached!;
         _members = node.Participation.Members;
-        _participation = node.Participation;
+        _node = node;
         _hosts.Follow(_members);
         var peers = new PeerLinks(
             _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _known.IsRunning,
@@ -183,7 +182,8 @@ internal sealed class WriterFleet : IFleet
         _hosts.RecordBacklogs();
         var hasLines = _members?.Find(_member.Id) is { } self && HostInventory.HasLines(self);
         var services = ServiceDigests.Find(_members?.Find(_member.Id));
-        if (_known.Leave(hasLines, services) is { } left) _goodbye = _sync.PublishAsync([left]);
+        var lastLinesAtMs = _node is null ? 0 : await _node.FindLastLinesAsync();
+        if (_known.Leave(hasLines, services, lastLinesAtMs) is { } left) _goodbye = _sync.PublishAsync([left]);
         await StopServingAsync();
     }
 
@@ -255,6 +255,7 @@ internal sealed class WriterFleet : IFleet
         }
 
         delivery.Pauses.Changed += Decide;
+        SharedSuccesses.Connect(delivery.Successes, _decisions);
         _decisions.Changed += decision =>
         {
             if (decision.Lane is { } lane)
@@ -274,7 +275,8 @@ internal sealed class WriterFleet : IFleet
     private Fault? DescribeStartup() => _journal.Tried.IsCompleted ? null : LinkFaults.NoOwner.Create();
 
     private Task<List<PathResult>> TestPathsAsync(CancellationToken cancel) =>
-        new WriterPaths(_attached!.Directories, _attached.Intake, _participation!, _keys, _side.Calls.ProbeAsync, _time)
+        new WriterPaths(
+                _attached!.Directories, _attached.Intake, _node!.Participation, _keys, _side.Calls.ProbeAsync, _time)
             .TestAsync(cancel);
 
     private IEnumerable<ComponentState> FindTroubles()

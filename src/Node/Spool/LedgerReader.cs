@@ -81,13 +81,21 @@ internal sealed class LedgerReader(string path) : IDisposable
     }
 
     /// <param name="since">The first hour. Earlier ones are included if lines of them were sent since.</param>
-    public StreamCounts CountStreams(int since)
+    /// <param name="commits">Held briefly, so that the counts and the edges are of the same commit.</param>
+    public StreamCounts CountStreams(int since, Lock commits, EdgeTable edgeTable, TimeProvider time)
     {
         lock (_reading)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             using var database = SqliteDatabase.Open(path);
             database.Execute("BEGIN");
+            EdgeSnapshot edges;
+            lock (commits)
+            {
+                _ = database.Number("SELECT count(*) FROM stream_changes"); // the first read fixes SQLite's snapshot
+                edges = edgeTable.Copy(time.GetUtcNow());
+            }
+
             var sinceMs = since * TimeSpan.MillisecondsPerHour;
             var late = LateHourTable.Read(database, sinceMs);
             var lateHours = late.Keys.Select(key => key.Hour).Where(hour => hour < since).ToHashSet();
@@ -120,12 +128,14 @@ internal sealed class LedgerReader(string path) : IDisposable
                     .Select(count => new CountedHour(count.Key.Hour, count.Value.Entries, count.Value.Hash)
                     {
                         Late = LateHourTable.Find(late, count.Key, destination, tenant),
+                        Edge = edges.Edges.TryGetValue(count.Key, out var edge) ? edge : null,
                     })
                     .Where(hour => hour.Hour >= since || hour.Late?.SentMs >= sinceMs)];
                 if (own.Length > 0) streams.Add(new CountedStream(destination, tenant, name.Text(3), own));
             }
 
-            return new StreamCounts(streams, hours[StreamTable.Others].Sum(count => count.Value.Entries));
+            var others = hours[StreamTable.Others].Sum(count => count.Value.Entries);
+            return new StreamCounts(streams, others) { EdgesSince = edges.Since };
         }
     }
 

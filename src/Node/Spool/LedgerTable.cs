@@ -52,6 +52,8 @@ internal sealed class LedgerTable
 
     public LateHourTable Late => _streams.Late;
 
+    public EdgeTable Edges => _streams.Edges;
+
     public LossTable RecentLosses { get; }
 
     /// <summary>Lines that this node has pushed without proof. Older releases would take them for losses.</summary>
@@ -61,6 +63,7 @@ internal sealed class LedgerTable
     public void Begin(DateTimeOffset now)
     {
         Late.Begin(now);
+        Edges.Begin(now);
         var hour = HourOf(now);
         if (hour == _hour) return;
         _accounts.Clear();

@@ -56,6 +56,8 @@ internal sealed class SpoolIndex
 
     public long LetterBytes => Volatile.Read(ref _letterBytes);
 
+    public EdgeTable Edges => _ledger.Edges;
+
     public IEnumerable<Fault> ListLosses(DateTimeOffset now) =>
         _ledger.RecentLosses.List(now).Concat(_ledger.RecentUnverified.List(now));
 

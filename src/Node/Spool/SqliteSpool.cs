@@ -134,7 +134,7 @@ public sealed class SqliteSpool : ISpool
         new(Task.Run(() => _parts.Ledger.Read(since), cancel));
 
     public ValueTask<StreamCounts> CountStreamsAsync(int since, CancellationToken cancel) =>
-        new(Task.Run(() => _parts.Ledger.CountStreams(since), cancel));
+        new(Task.Run(() => _parts.Ledger.CountStreams(since, _writing, _parts.Index.Edges, _time), cancel));
 
     public ValueTask<IReadOnlyList<StoredDeadLetter>> ListDeadLettersAsync(
         long afterId, int countMax, CancellationToken cancel) =>
@@ -381,13 +381,13 @@ public sealed class SqliteSpool : ISpool
 
     private void Close()
     {
+        _parts.Ledger.Dispose(); // it waits for a read, which may need the lock
         lock (_writing)
         {
             if (_disposed) return;
             _disposed = true;
             _watch.Dispose();
             _ledgerWatch.Dispose();
-            _parts.Ledger.Dispose();
             _parts.Reader.Dispose();
             _parts.Segments.Dispose();
             _parts.Marks.Dispose();

@@ -33,6 +33,8 @@ internal sealed class StoppedSpool : IDisposable
     /// <summary>Lines that an endpoint has not taken yet, including held ones.</summary>
     public long Waiting => _database.Number("SELECT total(entries) FROM fragments WHERE owed > 0") + Held;
 
+    public long DeadLetters => _database.Number("SELECT count(*) FROM dead_letters");
+
     /// <summary>Entries that stages hold. Spools of earlier releases have no table for them.</summary>
     public long Held => _database.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'held'") == 0
         ? 0 : _database.Number("SELECT count(*) FROM held");

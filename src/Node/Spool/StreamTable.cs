@@ -60,6 +60,8 @@ internal sealed class StreamTable
 
     public LateHourTable Late { get; }
 
+    public EdgeTable Edges { get; } = new();
+
     /// <summary>Counts a fragment that is stored for the first time.</summary>
     public void Add(Fragment fragment)
     {
@@ -67,6 +69,7 @@ internal sealed class StreamTable
         {
             var at = new StreamHour(StreamOf(fragment.Key, count.Labels), count.Hour);
             Sum(_current, at, (count.Entries, count.Hash));
+            Edges.Add(at, count.Edge);
             Late.AddRead(at, fragment.Facts.TimestampMin);
         }
 
@@ -76,6 +79,7 @@ internal sealed class StreamTable
     /// <summary>Removes the counts of entries that have moved to another tenant or stream.</summary>
     public void Subtract(FragmentKey key, IReadOnlyList<StreamCount> counts)
     {
+        if (counts.Count > 0) Edges.Clear();
         foreach (var count in counts)
             Sum(_current, new StreamHour(StreamOf(key, count.Labels), count.Hour), (-count.Entries, -count.Hash));
     }
@@ -103,6 +107,7 @@ internal sealed class StreamTable
     public void Committed()
     {
         if (_current.Count == 0) return;
+        Edges.Committed();
         _changes++;
         if (_isAddedUp)
         {
@@ -118,6 +123,7 @@ internal sealed class StreamTable
     public void Forget()
     {
         Late.Forget();
+        Edges.Forget();
         _current.Clear();
         _streams.Clear();
         _isAddedUp = false;
@@ -197,6 +203,7 @@ internal sealed class StreamTable
                 GROUP BY stream ORDER BY max(hour) LIMIT {StreamsMax / 10})
             """);
         MoveToOthers("stream > 0 AND stream NOT IN (SELECT id FROM streams)", hour);
+        Edges.Clear(); // the ids of those streams can be used again
         _rows = Unknown;
     }
 

@@ -42,7 +42,7 @@ public sealed class AuditTests : IAsyncLifetime
 
         var whole = await AuditAsync(node);
         Assert.Equal((0, "of 4500 lines in 1 streams every one is there once"),
-            (whole.ExitCode, whole.Output.Trim()));
+            (whole.ExitCode, whole.Output.Split(',')[0]));
 
         await AssertFaultsAreFoundAsync(node, node);
 

@@ -70,6 +70,7 @@ public sealed class GoodbyeTests(ITestOutputHelper output)
         await writer.ShowsAsync("/api/v1/hosts", "name", "h1", "status", "stopped", "backlog_bytes", "0");
         (await writer.AskAsync("status", "--check")).Expect(1, "[fleet.host_stopped]", "1 dead letter", "1 held line");
         Assert.Equal(1, await writer.Process.MetricAsync("weir_fleet_stranded_hosts"));
+        (await relay.ClusterAsync("leave", "--force")).Expect(0, "1 dead letter", "1 undelivered line");
 
         async Task StopBusyAsync()
         {

@@ -32,7 +32,8 @@ public sealed class InventoryTests(ITestOutputHelper output)
         Assert.Matches("stopped with undelivered data.* lines=300 ", behind.Log);
         Assert.DoesNotContain("stopped with undelivered data", clean.Log, StringComparison.Ordinal);
         (await writer.AskAsync("status", "--check")).Expect(1, "[fleet.host_stopped]", "h1");
-        (await writer.AskAsync("audit", """{host="h1"}""")).Expect(2, "node h1 is stopped", "audited: 312");
+        (await writer.AskAsync("audit", """{host="h1"}"""))
+            .Expect(2, "node h1 is stopped", "audited: 312", "h0");
         (await writer.AskAsync("ledger", "--by=node")).Expect(0, "h0 (departed)", "as of its last report");
         await ExpectLedgerAsync(writer, read: 306, waiting: 300);
         Assert.Equal("2: h1", await ListAsync(writer, "limit=1"));

@@ -36,7 +36,7 @@ public sealed class TenantExampleTests(ITestOutputHelper output)
 
         // The audit is undecided until the killed writer counts as gone.
         await Eventually.SeeAsync(
-            "the audit", () => AskAsync(example, "audit", "job=apps"), text => text.Contains("one is there once"));
+            "the audit", () => AskAsync(example, "audit", "job=apps"), text => text.Contains("judging by counts"));
         await AwaitTenantsAsync(example, @"^ads .* us +idle .* 0B .*us\.yaml: basic_auth");
         foreach (var host in example.Hosts) await host.StopAsync();
         Assert.All(example.Requests, request => Assert.Equal(request[2][5..], request[3][7..])); // user=, tenant=

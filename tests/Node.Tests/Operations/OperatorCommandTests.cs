@@ -11,6 +11,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -160,6 +161,26 @@ public sealed class OperatorCommandTests : OperatorTrial
 
         Assert.Equal((expected, output), (code, Output.ToString()));
         Assert.EndsWith(error, Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Kind", "Slow")]
+    public async Task A_standalone_node_drains_until_its_backlog_is_delivered()
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        var answer = new TaskCompletionSource<PushAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await rig.ApplyAsync(("one", new ScriptedPushClient((_, cancel) => new(answer.Task.WaitAsync(cancel)))));
+        await rig.SendAsync("acme", "a line");
+        await rig.UntilAsync("/api/v1/cluster", cluster => cluster.GetProperty("lanes").EnumerateArray()
+            .Any(lane => lane.GetProperty("lag_seconds").GetDouble() >= 1));
+
+        Assert.Equal(0, await RunAsync(rig, "drain", "--yes"));
+        await Task.Delay(TimeSpan.FromSeconds(1)); // the endpoint stays silent for longer than an idle drain takes
+
+        Assert.False(rig.Stopped.Task.IsCompleted);
+        Assert.Contains("backlog: ", Output.ToString());
+        answer.SetResult(ScriptedPushClient.Accepted);
+        await rig.Stopped.Task.WaitAsync(Signals.Patience);
     }
 
     [Fact]

@@ -46,13 +46,29 @@ public sealed class StreamTableTests : IAsyncDisposable
         Assert.Equal(StreamTable.StreamsMax + StreamTable.ChangesMax, counts.Streams.Count + counts.Others);
     }
 
+    [Fact]
+    public async Task An_edge_describes_the_entries_since_the_last_start()
+    {
+        _rig.Open();
+        await SendAsync(0, 1);
+        await _rig.ReopenAsync();
+        await SendAsync(0, 1);
+        await SendAsync(0, 1);
+
+        var counts = await _rig.Spool.CountStreamsAsync(Hour, default);
+
+        Assert.Equal(3, counts.Streams[0].Hours[0].Entries);
+        Assert.Equal(new StreamEdge(2, 5, 5, 2, 50, Unordered: 1), counts.Streams[0].Hours[0].Edge);
+        Assert.NotEqual(0, counts.EdgesSince);
+    }
+
     private async Task SendAsync(int first, int count)
     {
         var like = SpoolRig.Fragment(first);
         await _rig.CommitAsync(new Fragment(like.Key, like.Endpoints, like.Facts, like.Body)
         {
             Streams = [.. Enumerable.Range(first, count).Select(n => new StreamCount(
-                _labels.Of([new Label("n", $"{n}")]), Hour, 1, n))],
+                _labels.Of([new Label("n", $"{n}")]), Hour, 1, n) { Edge = new StreamEdge(1, 5, 5, 1, 25, 0) })],
         });
     }
 }

@@ -88,6 +88,7 @@ internal static class ClusterLeaveCommand
         var unmanaged = !ManagedSettings.AreStored(member.Folder) ? ""
             : "\nIt now uses its local configuration. To manage it again, join with --cluster.managed, and repeat its "
                 + "attributes and public key.";
+        var remainder = spool is null ? "" : DescribeRemainder(spool);
         Directory.Delete(member.Folder, recursive: true);
         return "This node has left its cluster. It needs endpoints of its own, or another cluster." + outcome switch
         {
@@ -95,7 +96,22 @@ internal static class ClusterLeaveCommand
             Outcome.Shared => "\nIts certificate is not revoked, because a copy of its storage folder uses it too. "
                 + $"If no host needs it any more, run on a writer: weir cluster revoke {member.Id}",
             _ => "",
-        } + unmanaged;
+        } + unmanaged + remainder;
+    }
+
+    /// <summary>The writers stop reporting this data when the node has left.</summary>
+    private static string DescribeRemainder(StoppedSpool spool)
+    {
+        var text = "";
+        if (spool.Waiting > 0) text += $"\nIts spool still has {Amount.Of(spool.Waiting, "undelivered line")}.";
+        if (spool.DeadLetters > 0)
+        {
+            text += $"\nIts spool still has {Amount.Of(spool.DeadLetters, "dead letter")}, which the cluster no "
+                + "longer reports. Keep the storage folder if you need them: `weir deadletters` lists them while the "
+                + "node runs.";
+        }
+
+        return text;
     }
 
     /// <summary>Has a writer revoke the host's certificate, unless another host uses it.</summary>

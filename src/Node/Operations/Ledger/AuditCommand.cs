@@ -16,6 +16,9 @@ internal static class AuditCommand
     /// <summary>Progress events come every 2 s, and a log gets a line for one of this many.</summary>
     private const int EventsPerLogLine = 5;
 
+    /// <summary>Loki keeps recent lines in its ingesters, where no retention applies.</summary>
+    private static readonly TimeSpan RetainedMin = TimeSpan.FromHours(3);
+
     public static Command Create()
     {
         var options = new AdminClient.Options();
@@ -23,8 +26,8 @@ internal static class AuditCommand
         var since = SinceOption.Create();
         var lines = new Option<bool>("--lines")
         {
-            Description = "Compare the lines themselves, even where the counts match. This finds a lost line that a "
-                + "duplicate hides.",
+            Description = "Compare the timestamps of the lines, even where the counts match. This finds a lost line "
+                + "that another one hides.",
         };
         var timeout = new Option<string>("--timeout")
         {
@@ -32,7 +35,7 @@ internal static class AuditCommand
         };
         var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command(
-            "audit", "Check that Loki has every line exactly once. Exit code 1: it does not; 2: the check is partial.")
+            "audit", "Check that Loki has every line exactly once. Exit code 1: it does not; 2: it cannot tell.")
         {
             selector, since, lines, timeout, json,
         };
@@ -52,8 +55,7 @@ internal static class AuditCommand
                 SuggestedCommand[] suggested = [CommandCatalogue.Ledger, CommandCatalogue.Audit];
                 var problems = answer.Problems.Select(text => client.Screen.Caller.AddToMessage(text, suggested));
                 foreach (var problem in problems) client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
-                code = answer.Findings.Count > 0 ? ExitCodes.Failed
-                    : answer.Problems.Count > 0 ? ExitCodes.Undecided : ExitCodes.Done;
+                code = answer.GetExitCode();
                 return ExitCodes.Done;
             }, cancel);
             return asked == ExitCodes.Done ? code : ExitCodes.Undecided;
@@ -115,16 +117,46 @@ internal static class AuditCommand
 
         if (answer.OlderNodes > 0)
             screen.WriteLine($"Not audited: any lines dated before {answer.Since:u} from nodes of 0.6.0 or earlier.");
-        if (answer.Lines == 0) return;
+        if (answer.SharedLines > 0)
+        {
+            screen.WriteLine($"Not compared: {Readable.Count(answer.SharedLines)} lines in streams that also have "
+                + "lines of departed hosts.");
+        }
+
+        if (answer.OpenLines > 0)
+        {
+            screen.WriteLine($"Not compared: {Readable.Count(answer.OpenLines)} lines that cannot be told from those "
+                + "read during the audit. An audit in the next hour compares them.");
+        }
+
+        if (answer.Lines > 0) PrintTotals(answer, screen);
+    }
+
+    private static void PrintTotals(AuditAnswer answer, Screen screen)
+    {
         var (lacking, doubled) = (answer.Findings.Sum(one => one.Lacking), answer.Findings.Sum(one => one.Doubled));
         var compared = $"of {Readable.Count(answer.Lines)} lines in {answer.Streams} streams";
-        screen.WriteLine(lacking + doubled == 0 ? $"{compared} every one is there once"
-            : $"{compared} {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
+        if (lacking + doubled == 0)
+        {
+            var basis = answer.CountedLines == 0
+                ? "counts and timestamps" : "counts (--lines also compares timestamps)";
+            screen.WriteLine(answer.IsComplete() ? $"{compared} every one is there once, judging by {basis}"
+                : $"no difference in the {Readable.Count(answer.Lines)} lines that were compared, judging by {basis}");
+            return;
+        }
+
+        screen.WriteLine($"{compared} {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
         if (lacking > 0)
         {
             screen.WriteLine("Lacking lines include the backlog, dead letters, and lines that were discarded or "
                 + $"dropped from the backlog: see {screen.Suggest("weir ledger")} and "
                 + $"{screen.Suggest("weir deadletters")}. The endpoint has lost any others after accepting them.");
+        }
+
+        if (answer.Findings.Any(hour => hour.Lacking == hour.Sent && answer.Until - hour.Hour > RetainedMin))
+        {
+            screen.WriteLine("Whole old hours are missing. If Loki's retention has removed them (retention_period, "
+                + "max_query_lookback), use --since to audit only later hours.");
         }
     }
 

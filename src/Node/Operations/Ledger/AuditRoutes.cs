@@ -15,25 +15,9 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
-using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
-
-/// <summary>How what endpoints have differs from what they were sent.</summary>
-/// <param name="Streams">Those that were compared.</param>
-/// <param name="Lines">Those that were compared, once for each endpoint.</param>
-/// <param name="Problems">What could not be compared, and why.</param>
-/// <param name="DepartedLines">Delivered by departed hosts, in any stream. They cannot be compared.</param>
-/// <param name="HiddenLines">Not found, but too old for Loki to show them before it has flushed them.</param>
-/// <param name="AskAgainAt">When all of those are visible; null if there are none.</param>
-/// <param name="OlderNodes">Nodes whose lines are left out if they are dated before the period.</param>
-/// <param name="OverdueLines">Not compared, because the time ran out.</param>
-internal sealed record AuditAnswer(
-    DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
-    IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
-    int OlderNodes = 0, long OverdueLines = 0);
 
 /// <summary>Numbers of queries. More are planned when counts differ.</summary>
 internal sealed record AuditProgress(int Done, int Planned);
@@ -41,10 +25,6 @@ internal sealed record AuditProgress(int Done, int Planned);
 /// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
 {
-    /// <summary>Lines that are on their way are lacking at first: of the last two hours endpoints are asked
-    /// again.</summary>
-    private const int LooksMax = 4;
-
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(2);
@@ -110,7 +90,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var auditing = AuditAsync(run, cancel);
         if (showsProgress) await Task.WhenAll(auditing, SendProgressAsync(context, run.Queries, auditing));
         var answer = await auditing;
-        var isComplete = run.Selector == "{}" && answer is { Problems: [], DepartedLines: 0, OlderNodes: 0 };
+        var isComplete = run.Selector == "{}" && answer.IsComplete();
         if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
             await AuditConfirmation.SendAsync(cluster, answer, time.GetUtcNow(), cancel);
         if (showsProgress) await ProgressEvents.SendAsync(context, ProgressEvents.Report, answer);
@@ -130,38 +110,39 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
     private async Task<AuditAnswer> AuditAsync(Run run, CancellationToken cancel)
     {
-        var (selector, since, now, _, _) = run;
-        var from = (int)(since - DateTimeOffset.UnixEpoch).TotalHours;
+        var (selector, since, now, readsAll, queries) = run;
         var to = StreamCount.HourOf(UnixNanoseconds.Of(now + AheadMax));
-        var problems = new List<string>();
-        var counts = await CountAsync(selector, from, problems, cancel);
-        var (streams, doubts, periods) = (Sum(counts), new AuditDoubts(counts), delivery.History.GetPeriods());
+        var recent = StreamCount.HourOf(UnixNanoseconds.Of(now)) - 1;
+        using var nodes = new AuditCounts(cluster, selector, cancel);
+        var problems = ListAbsent(since);
+
+        // The nodes choose the hours: those since the given one, and earlier ones of which they have sent lines since.
+        var counts = await nodes.CountAsync((int)(since - DateTimeOffset.UnixEpoch).TotalHours);
+        var scope = new AuditScope(counts, readsAll, queries)
+        {
+            RecountAsync = () => nodes.RecountAsync(recent),
+            PauseAsync = () => Task.Delay(LookAgainAfter, time, cancel),
+        };
+        var doubts = new AuditDoubts(counts.Nodes);
+        var periods = delivery.History.GetPeriods();
         var departed = await CountDepartedAsync(since, cancel);
         var results = await Task.WhenAll(
-            from lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant))
+            from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
             select AuditLaneAsync([.. lane], endpoint));
+
+        // A node can stop while the audit runs.
+        problems.AddRange([.. nodes.Errors, .. ListAbsent(since), .. ListUncounted(counts, to)]);
         problems.AddRange(results.SelectMany(lane => lane.Problems));
-        var overdue = results.Sum(lane => lane.Result.OverdueLines);
-        if (overdue > 0)
-        {
-            problems.Add($"the time ran out before {overdue} lines were compared: raise --timeout, or audit less "
-                + "with a filter or --since");
-        }
-
-        if (streams.Count == 0 && problems.Count == 0)
+        var streams = counts.Hours.DistinctBy(key => key with { Hour = 0 }).Count();
+        if (streams == 0 && problems.Count == 0)
             problems.Add($"no running node has sent lines that match {selector} since {since:u}; OTLP is not audited");
-        var leftOut = streams.SelectMany(stream => stream.Hours).Where(hour => hour.Hour < 0 || hour.Hour > to)
-            .Sum(hour => hour.Entries);
-        if (leftOut > 0)
-            problems.Add($"{leftOut} lines are not compared, because they are dated in the future or before 1970");
-        var findings = results.SelectMany(lane => lane.Result.Findings);
-        return SeparateHidden(new AuditAnswer(since, now, streams.Count, results.Sum(lane => lane.Result.Lines),
-            [.. findings.OrderBy(one => one.Hour).ThenBy(one => one.Labels, StringComparer.Ordinal)],
-            [.. problems.Distinct()], departed, OlderNodes: counts.Count(node => !node.CoversLateLines),
-            OverdueLines: overdue));
+        return AuditAnswer.Create(since, now, [.. results.Select(lane => lane.Result)], problems) with
+        {
+            Streams = streams, DepartedLines = departed, OlderNodes = counts.Nodes.Count(node => !node.CoversLateLines),
+        };
 
-        async Task<LaneResult> AuditLaneAsync(List<CountedStream> lane, EndpointSettings endpoint)
+        async Task<LaneResult> AuditLaneAsync(List<HourKey> lane, EndpointSettings endpoint)
         {
             var (destination, tenant, _, _) = lane[0];
             var coverage = periods.GetCoverage(destination, endpoint, tenant) with
@@ -172,29 +153,12 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             {
                 Coverage = coverage, DepartedLines = departed, Time = time,
             };
-            var (result, unknown) = doubts.Separate(await CompareAsync(audit, lane, to, run, cancel), tenant, coverage);
+            var compared = await audit.CompareAsync(lane.Where(key => key.Hour >= 0 && key.Hour <= to), scope, cancel);
+            var (result, unknown) = doubts.Separate(compared, tenant, coverage);
             var name = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(tenant)}\"";
             return new LaneResult(result, unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
                 .Select(problem => $"endpoint {endpoint.Host}{name}: {problem}"));
         }
-    }
-
-    private static AuditAnswer SeparateHidden(AuditAnswer answer)
-    {
-        var askAgainAt = answer.Findings.Max(finding => finding.HiddenUntil);
-        if (askAgainAt is null) return answer;
-        var hidden = answer.Findings.Where(finding => finding.HiddenUntil is not null).Sum(finding => finding.Lacking);
-        var problem = $"{hidden} lines cannot be checked yet, because Loki shows lines with old timestamps only after "
-            + $"it has flushed them. Any dead letters and discarded lines among them (see {CommandCatalogue.Ledger}) "
-            + "will then count as lacking, and need no second audit. "
-            + $"For the others, run the audit again after {askAgainAt:u} "
-            + $"(in {Amount.Time(askAgainAt.Value - answer.Until)}), with --since {answer.Since:s}Z";
-        return answer with
-        {
-            Findings = [.. answer.Findings.Where(finding => finding.HiddenUntil is null)],
-            Problems = [.. answer.Problems, problem],
-            Lines = answer.Lines - hidden, HiddenLines = hidden, AskAgainAt = askAgainAt,
-        };
     }
 
     private async Task<long> CountDepartedAsync(DateTimeOffset since, CancellationToken cancel)
@@ -206,63 +170,26 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             .Sum(row => row.Delivered.Lines);
     }
 
-    private async ValueTask<AuditResult> CompareAsync(
-        EndpointAudit audit, IReadOnlyList<CountedStream> streams, int to, Run run, CancellationToken cancel)
-    {
-        var recent = StreamCount.HourOf(UnixNanoseconds.Of(time.GetUtcNow())) - 1;
-
-        // The nodes have chosen the hours: those of the period, and earlier ones of which they sent lines in it.
-        var result = await audit.CompareAsync(streams, from: 0, to, run.ReadsAll, run.Queries, cancel);
-        var running = UnixNanoseconds.ToTime(recent * StreamCount.HourNanoseconds);
-        for (var look = 1; look < LooksMax && result.Findings.Any(IsUnderWay); look++)
-        {
-            await Task.Delay(LookAgainAfter, time, cancel);
-            var late = result.Findings.Where(IsUnderWay).Select(finding => finding.Labels).ToHashSet();
-            var again = await audit.CompareAsync(
-                [.. streams.Where(stream => late.Contains(stream.Labels))], recent, to, run.ReadsAll, run.Queries,
-                cancel);
-            result = result with
-            {
-                Findings = [.. result.Findings.Where(one => !IsUnderWay(one)), .. again.Findings],
-                Problem = again.Problem.Length > 0 ? again.Problem : result.Problem,
-                Lines = Math.Max(result.Lines - again.OverdueLines, 0),
-                OverdueLines = result.OverdueLines + again.OverdueLines,
-            };
-        }
-
-        return result;
-
-        bool IsUnderWay(AuditFinding finding) => finding.Lacking > 0 && finding.Hour >= running;
-    }
-
-    /// <summary>What all nodes have stored of the streams.</summary>
-    private async Task<IReadOnlyList<StreamCounts>> CountAsync(
-        string selector, int since, List<string> problems, CancellationToken cancel)
-    {
-        var (counts, errors) = await NodeAnswers.CountStreamsAsync(cluster, selector, since, cancel);
-        problems.AddRange(errors);
-        if (counts.Sum(count => count.Others) is > 0 and var others)
-        {
-            problems.Add($"{others} lines are not compared, because a node had more streams than it can track, or "
-                + "has resent them with other labels to one of several endpoints");
-        }
-
-        return counts;
-    }
-
-    private static IReadOnlyList<CountedStream> Sum(IReadOnlyList<StreamCounts> counts) =>
+    private List<string> ListAbsent(DateTimeOffset since) =>
     [
-        .. counts.SelectMany(count => count.Streams).GroupBy(one => (one.Destination, one.Tenant, one.Labels))
-            .Select(same => new CountedStream(same.Key.Destination, same.Key.Tenant, same.Key.Labels,
-            [
-                .. same.SelectMany(one => one.Hours).GroupBy(hour => hour.Hour).Select(hour => new CountedHour(
-                    hour.Key, hour.Sum(one => one.Entries),
-                    hour.Aggregate(0L, (sum, one) => StreamCount.Add(sum, one.Hash)))
-                {
-                    Late = hour.Select(part => part.Late).Aggregate(LateDelivery.Merge),
-                }),
-            ])),
+        .. cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster) : [],
+        .. AuditGaps.Describe(cluster.Members, Writers?.All ?? [], since),
     ];
+
+    /// <param name="to">The last hour that is compared.</param>
+    private static IEnumerable<string> ListUncounted(FleetCounts counts, int to)
+    {
+        var others = counts.Nodes.Sum(node => node.Others);
+        if (others > 0)
+        {
+            yield return $"{others} lines are not compared, because a node had more streams than it can track, or "
+                + "has resent them with other labels to one of several endpoints";
+        }
+
+        var leftOut = counts.Hours.Where(key => key.Hour < 0 || key.Hour > to).Sum(key => counts.Find(key)!.All.Lines);
+        if (leftOut > 0)
+            yield return $"{leftOut} lines are not compared, because they are dated in the future or before 1970";
+    }
 
     private IEnumerable<EndpointSettings> EndpointsOf(string destination, string tenant, List<string> problems)
     {

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
 
@@ -37,12 +38,28 @@ internal static class DrainCommand
 
             var drained = await client.PostAsync<DrainAnswer>(
                 $"{AdminClient.PathOf(wanted ?? cluster.Node, names)}/drain", null, token);
-            var isHost = cluster.IsFleetWithoutBroker()
-                && cluster.Members.Any(member => member.Id == drained.Node && !member.Roles.Contains(NodeSelf.Writer));
-            client.Output.WriteLine(
-                $"node {names.Of(drained.Node)} is draining and will stop{(isHost ? " when its spool is empty" : "")}");
+            PrintResult(cluster, drained.Node, names.Of(drained.Node), client);
             return ExitCodes.Done;
         }, cancel));
         return command;
+    }
+
+    private static void PrintResult(ClusterAnswer cluster, string node, string name, AdminClient client)
+    {
+        var letters = cluster.Members.FirstOrDefault(member => member.Id == node)?.Spool?.DeadLetters ?? 0;
+        var backlog = cluster.Lanes.Where(lane => lane.Node == node && lane.BacklogBytes > 0).ToList();
+        var waits = cluster.Broker is null && (backlog.Count > 0 || cluster.IsFleetWithoutBroker());
+        client.Output.WriteLine($"node {name} is draining and will stop{(waits ? " when its spool is empty" : "")}");
+        foreach (var lane in backlog)
+        {
+            var tenant = lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "";
+            var state = lane.KnownState == LaneState.Orphaned
+                ? "not delivered by the drain, because the endpoint is no longer configured" : lane.State;
+            client.Output.WriteLine(Readable.Line(
+                $"backlog: {Amount.Bytes(lane.BacklogBytes)} for {lane.Endpoint}{tenant}, {state}"));
+        }
+
+        if (letters > 0) client.Output.WriteLine($"not delivered by the drain: {Amount.Of(letters, "dead letter")}");
+        if (waits && backlog.Count > 0) client.Output.WriteLine("Keep its storage until the process has ended.");
     }
 }

@@ -79,13 +79,17 @@ internal sealed class KnownWriters
     /// <summary>Records that this writer stops cleanly, so that no other one reports it as missing. Its endpoints
     /// still count.</summary>
     /// <returns>Null when it has not announced itself.</returns>
-    public ClusterDecision? Leave(bool hasLines = false, ServiceDigest? services = null)
+    public ClusterDecision? Leave(bool hasLines = false, ServiceDigest? services = null, long lastLinesAtMs = 0)
     {
         Self.IsExpected = false;
         Self.HasLines = hasLines;
         Self.Services = services;
+        Self.LastLinesAtMs = lastLinesAtMs;
         if (_decisions.Find($"writer/{Self.Id}")?.Writer is not { IsExpected: true } own) return null;
-        var left = new KnownWriter(own) { IsExpected = false, HasLines = hasLines, Services = services };
+        var left = new KnownWriter(own)
+        {
+            IsExpected = false, HasLines = hasLines, Services = services, LastLinesAtMs = lastLinesAtMs,
+        };
         return _decisions.Decide(new() { Writer = left });
     }
 

@@ -24,4 +24,15 @@ public sealed record AuditResult(IReadOnlyList<AuditFinding> Findings, long Line
 {
     /// <summary>Lines that were not compared, because the audit's time ran out.</summary>
     internal long OverdueLines { get; init; }
+
+    /// <summary>Lines that have passed by their count, without a comparison of their timestamps.</summary>
+    internal long CountedLines { get; init; }
+
+    /// <summary>Lines that were not compared, because they cannot be told from those that were read later.</summary>
+    internal long OpenLines { get; init; }
+
+    /// <summary>Lines that were not compared, because departed hosts seem to have sent to the same streams.</summary>
+    internal long SharedLines { get; init; }
+
+    internal IReadOnlyList<AuditedHour> Hours { get; init; } = [];
 }

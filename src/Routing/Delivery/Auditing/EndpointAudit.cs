@@ -1,46 +1,45 @@
 using System.Text;
-using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
-using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
+/// <summary>What the endpoints and tenants of one audit share.</summary>
+/// <param name="Counts">At its start.</param>
+/// <param name="ReadsAll">Compare the timestamps of every hour, and not only of those whose counts differ.</param>
+internal sealed record AuditScope(FleetCounts Counts, bool ReadsAll, AuditQueries Queries)
+{
+    /// <summary>Asks the nodes again for the hours that can have grown.</summary>
+    public Func<Task<FleetCounts>> RecountAsync { get; init; } = () => Task.FromResult(Counts);
+
+    /// <summary>Gives the lines that are on their way time to arrive.</summary>
+    public Func<Task> PauseAsync { get; init; } = () => Task.CompletedTask;
+}
+
 /// <summary>Compares what an endpoint has with what it was sent, by stream and hour.</summary>
-/// <remarks>First by count. Of an hour whose count differs the lines are read, because a line that is lacking and one
-/// that is doubled make no difference together. Lines of other senders count neither way.</remarks>
+/// <remarks>An hour passes by its count if it has not grown meanwhile. Otherwise its lines are read, and
+/// <see cref="AuditRules"/> decides.</remarks>
 /// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 public sealed class EndpointAudit(string destination, EndpointSettings endpoint, string tenant)
 {
-    /// <summary>Streams in one query: Loki answers 500 series by default.</summary>
-    private const int StreamsMax = 100;
+    /// <summary>Lines that are on their way are lacking at first, so recent hours are compared again.</summary>
+    private const int LooksMax = 4;
 
-    /// <summary>Hours from the first to the last of one query: Loki refuses more than 30 days and an hour by
-    /// default.</summary>
-    private const int HoursMax = 30 * 24;
+    /// <summary>A larger head is only counted, so that a busy stream costs a few queries whatever its rate.</summary>
+    private const int HeadLinesMax = 5000;
 
-    /// <summary>Lines of a page; Loki allows 5,000 by default, and some are told to allow less.</summary>
-    private const int PageLines = 1000;
-
-    /// <summary>Lines of a stream that are read for one hour; beyond, the counts alone tell.</summary>
+    /// <summary>A larger hour is read whole only on request.</summary>
     private const int LinesMax = 500_000;
-
-    private const int AnswerBytesMax = 64 * 1024 * 1024;
-    private const int HourSeconds = 3600;
-
-    private readonly string _tenant = tenant.Length > 0 ? tenant : endpoint.TenantId;
-    private volatile bool _showsAllStored;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Lacking lines are also looked for under its former tenants; null: there are none.</summary>
     internal EndpointCoverage? Coverage { get; init; }
 
-    /// <summary>Lines that departed hosts have delivered to unknown streams. Where only counts can be compared, a
-    /// surplus of up to this many is no evidence of duplicates.</summary>
+    /// <summary>Lines that departed hosts have delivered to unknown streams. They explain as large a surplus.</summary>
     internal long DepartedLines { get; init; }
 
     /// <param name="streams">Of the destination and tenant.</param>
@@ -52,251 +51,194 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         IReadOnlyList<CountedStream> streams, int from, int to, bool readsAll, CancellationToken cancel)
     {
         using var queries = new AuditQueries(deadline: CancellationToken.None);
-        return await CompareAsync(streams, from, to, readsAll, queries, cancel);
+        var counts = new FleetCounts(new Dictionary<string, StreamCounts> { [""] = new(streams, Others: 0) });
+        var hours = counts.Hours.Where(key => key.Hour >= from && key.Hour <= to);
+        return await CompareAsync(hours, new AuditScope(counts, readsAll, queries), cancel);
     }
 
     /// <summary>The same, as one part of a larger audit.</summary>
     internal async ValueTask<AuditResult> CompareAsync(
-        IReadOnlyList<CountedStream> streams, int from, int to, bool readsAll, AuditQueries queries,
-        CancellationToken cancel)
+        IEnumerable<HourKey> keys, AuditScope scope, CancellationToken cancel)
     {
-        var counts = PlanCounts(streams, from, to).ToList();
-        string? problem = null;
-        var isInTime = await queries.TryRunAsync(counts, async (count, token) =>
+        var reader = new AuditReader(endpoint, tenant);
+        var hours = ListHours(keys, scope.Counts);
+        var pending = hours;
+        var isInTime = await TryLookAsync(pending, reader, scope, cancel);
+        for (var look = 1; look < LooksMax; look++)
         {
-            // An endpoint that fails is not asked again.
-            if (Volatile.Read(ref problem) is not null) return;
-            var failure = await CountAsync(count, token);
-            if (failure.Length > 0) Volatile.Write(ref problem, failure);
-        }, cancel);
+            pending = pending.FindAll(IsUnsettled);
+            if (pending.Count == 0) break;
 
-        var hours = counts.SelectMany(count => count.Hours).ToList();
-        foreach (var hour in hours.Where(hour => hour.State == HourState.Counted)) CompareCounts(hour, readsAll);
-        var unread = hours.Where(hour => hour.State == HourState.Counted).OrderByDescending(hour => hour.Sent.Hour);
-        isInTime &= await queries.TryRunAsync(unread.ToList(), async (hour, token) =>
-        {
-            hour.Finding = await LookAsync(hour, token);
-            hour.State = HourState.Compared;
-        }, cancel);
+            // Only the last look counts, because an earlier one may have missed the lines that were on their way.
+            var open = pending.FindAll(hour => hour.Verdict?.Outcome == HourOutcome.Open && !hour.MayBeDoubled);
+            foreach (var hour in pending) hour.Verdict = null;
+            if (!isInTime || reader.Problem.Length > 0) break;
 
-        var lines = hours.Where(hour => hour.State == HourState.Compared).Sum(hour => hour.Sent.Entries);
-        return new AuditResult([.. hours.Select(hour => hour.Finding).OfType<AuditFinding>()], lines, problem ?? "")
+            // A later count has another last slot, and edges from nodes that had none.
+            var counts = open.Count > 0 ? await scope.RecountAsync() : scope.Counts;
+            foreach (var hour in open) hour.Sent = counts.Find(hour.Key) ?? hour.Sent;
+            await scope.PauseAsync();
+            isInTime = await TryLookAsync(pending, reader, scope, cancel);
+        }
+
+        var summary = new AuditSummary(hours, scope.ReadsAll, DepartedLines, endpoint.Lookup!.SharesServer);
+        var findings = summary.Differing.Select(hour => CreateFinding(hour, reader));
+        return new AuditResult([.. findings], summary.Lines, string.Join("; ", summary.ListProblems(reader.Problem)))
         {
-            OverdueLines = isInTime ? 0 : hours.Sum(hour => hour.Sent.Entries) - lines,
+            OverdueLines = isInTime ? 0 : hours.Where(hour => hour.Verdict is null).Sum(hour => hour.Sent.All.Lines),
+            CountedLines = summary.CountedLines, OpenLines = summary.OpenLines, SharedLines = summary.SharedLines,
+            Hours = hours,
         };
     }
 
-    private static IEnumerable<CountQuery> PlanCounts(IReadOnlyList<CountedStream> streams, int from, int to)
+    private static List<AuditedHour> ListHours(IEnumerable<HourKey> keys, FleetCounts counts)
     {
-        var parsed = new Dictionary<DoubtfulStream, CountedStream>();
-        foreach (var stream in streams)
+        var streams = new Dictionary<DoubtfulStream, IEnumerable<HourKey>>();
+        foreach (var stream in keys.GroupBy(key => key.Labels))
         {
-            var names = DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream.Labels));
-            if (names is not null) parsed[names] = stream;
+            var names = DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream.Key));
+            if (names is not null) streams[names] = stream;
         }
 
-        string[] all = [.. parsed.Keys.SelectMany(names => names.Labels.Keys).Distinct().Order(StringComparer.Ordinal)];
-        var parts = parsed.Keys.GroupBy(names => names.Signature).SelectMany(same => same.Chunk(StreamsMax));
-        foreach (var (selector, asked) in parts.SelectMany(StreamSelectors.Of))
+        var all = streams.Keys.SelectMany(names => names.Labels.Keys).Distinct().Order(StringComparer.Ordinal).ToList();
+        var hours = new List<AuditedHour>();
+        foreach (var (names, own) in streams)
         {
-            // Streams with a label more are others.
-            var absent = string.Concat(all.Except(asked[0].Labels.Keys).Select(name => $",{name}=\"\""));
-            var hours = asked.SelectMany(names => parsed[names].Hours
-                .Where(hour => hour.Hour >= from && hour.Hour <= to)
-                .Select(hour => new AuditedHour(parsed[names].Labels, names, absent, hour))).ToList();
-            foreach (var (first, last) in SpansOf(hours.Select(hour => hour.Sent.Hour)))
-            {
-                var within = hours.FindAll(hour => hour.Sent.Hour >= first && hour.Sent.Hour <= last);
-                yield return new CountQuery(With(absent, selector), first, last, within);
-            }
+            var absent = string.Concat(all.Except(names.Labels.Keys).Select(name => $",{name}=\"\""));
+            hours.AddRange(own.Select(key => new AuditedHour(key, names, absent, counts.Find(key)!)));
         }
+
+        return hours;
     }
 
-    /// <summary>Concludes an hour whose lines need not be read.</summary>
-    private void CompareCounts(AuditedHour hour, bool readsAll)
+    private static async Task MeasureGrowthAsync(List<AuditedHour> hours, AuditScope scope)
     {
-        var lacking = hour.Sent.Entries - hour.Stored;
+        if (hours.Count == 0) return;
+        var counts = await scope.RecountAsync();
+        foreach (var hour in hours) hour.Growth = hour.Sent.MeasureGrowth(counts.Find(hour.Key));
+    }
+
+    /// <summary>Gives each hour a verdict, unless a query fails.</summary>
+    /// <returns>False if the time has run out.</returns>
+    private async Task<bool> TryLookAsync(
+        List<AuditedHour> hours, AuditReader reader, AuditScope scope, CancellationToken cancel)
+    {
+        foreach (var hour in hours)
+        {
+            hour.Counted = null;
+            hour.Stored = null;
+        }
+
+        var isInTime = await scope.Queries.TryRunAsync([.. AuditReader.PlanCounts(hours)], reader.CountAsync, cancel);
+        var counted = hours.FindAll(hour => hour.Counted is not null);
+        await MeasureGrowthAsync(counted, scope);
+        var unread = new List<AuditedHour>();
+        foreach (var hour in counted.OrderByDescending(hour => hour.Key.Hour))
+        {
+            var verdict = AuditRules.DecideByCount(hour.Sent, hour.Counted!.Value, hour.Growth);
+            if (NeedsLines(hour, verdict, reader, scope.ReadsAll)) unread.Add(hour);
+            else hour.Verdict = verdict;
+        }
+
+        isInTime &= await scope.Queries.TryRunAsync(
+            unread, (hour, token) => ReadAsync(hour, reader, scope.ReadsAll, token), cancel);
+        var read = unread.FindAll(hour => hour.Stored is not null);
+        await MeasureGrowthAsync(read, scope);
+        foreach (var hour in read)
+        {
+            var verdict = AuditRules.Decide(hour.Sent, hour.Stored!, hour.Growth);
+            var isUnproven = verdict.Outcome == HourOutcome.Equal && hour.MayBeDoubled;
+            hour.Verdict = isUnproven ? new(HourOutcome.Open, 0) : verdict;
+        }
+
+        return isInTime;
+    }
+
+    private bool NeedsLines(AuditedHour hour, HourVerdict byCount, AuditReader reader, bool readsAll)
+    {
         // Reading cannot tell more about lines that Loki does not show yet.
-        if (lacking > 0 && FindHiddenUntil(hour) is not null) hour.Finding = CreateFinding(hour, lacking, doubled: 0);
-        else if (lacking != 0 || readsAll) return;
-        hour.State = HourState.Compared;
+        if (byCount.Outcome == HourOutcome.Shortfall && FindHiddenUntil(hour, reader) is not null) return false;
+        if (readsAll || hour.Recounted != default) return true;
+        if (byCount.Outcome == HourOutcome.Equal) return false;
+
+        var isTooLarge = hour.Counted > LinesMax && (hour.Sent.Head is null || hour.Growth.Lines == 0);
+        return !isTooLarge || ListFormerTenants(hour).Count > 0;
     }
 
-    private DateTimeOffset? FindHiddenUntil(AuditedHour hour) =>
-        _showsAllStored ? null : hour.Sent.Late?.FindHiddenUntil(Time.GetUtcNow());
-
-    private AuditFinding CreateFinding(AuditedHour hour, long lacking, long doubled)
+    private async ValueTask ReadAsync(AuditedHour hour, AuditReader reader, bool readsAll, CancellationToken cancel)
     {
-        var beginning = UnixNanoseconds.ToTime(hour.Sent.Hour * StreamCount.HourNanoseconds);
-        var hiddenUntil = lacking == 0 ? null : FindHiddenUntil(hour);
+        var former = ListFormerTenants(hour);
+        var stored = await ReadLinesAsync(hour, former, reader, readsAll, cancel);
+        hour.IsFormerTenantUnread = stored is null && former.Count > 0;
+        if (hour.IsFormerTenantUnread) stored = await ReadLinesAsync(hour, [], reader, readsAll, cancel);
+        if (stored is null)
+        {
+            hour.Verdict = AuditRules.DecideByCount(hour.Sent, hour.Counted!.Value, hour.Growth);
+            return;
+        }
+
+        // Lines keep arriving. So only a count from before the read proves duplicates, and only one from after it
+        // rules them out.
+        var doubled = hour.Growth.Lines == 0 ? hour.Counted!.Value - stored.ShownInAll : 0;
+        if (hour.Recounted.Until == stored.ShownUntil) doubled = Math.Max(doubled, hour.Recounted.Lines - stored.Shown);
+        hour.Doubled = Math.Max(doubled, 0);
+        if (IsRecent(hour) || hour.Sent.NewestKnown > 0)
+        {
+            var count = await reader.CountUntilAsync(hour, stored.ShownUntil, cancel);
+            if (count is null) return;
+            hour.Recounted = (stored.ShownUntil, count.Value);
+        }
+
+        hour.Stored = stored;
+    }
+
+    /// <returns>Null if they cannot all be read.</returns>
+    private static async ValueTask<StoredHour?> ReadLinesAsync(
+        AuditedHour hour, List<string> formerTenants, AuditReader reader, bool readsAll, CancellationToken cancel)
+    {
+        var sent = hour.Sent;
+        var stored = new StoredHour(sent);
+        if (!readsAll && formerTenants.Count == 0 && sent.Head?.Lines > HeadLinesMax)
+        {
+            // A surplus is read, because it may consist of duplicates or belong to other streams.
+            var count = await reader.CountUntilAsync(hour, sent.HeadEnd, cancel);
+            var mayHaveGrown = count <= sent.Head.Value.Lines + hour.Growth.InHead;
+            if (mayHaveGrown || count > LinesMax) stored.AddHeadCount(count!.Value);
+        }
+
+        var after = stored.IsCountOnly ? sent.HeadEnd : sent.Start;
+        return await reader.TryReadAsync(hour, after, formerTenants, stored, cancel) ? stored : null;
+    }
+
+    private List<string> ListFormerTenants(AuditedHour hour) => [.. Coverage?.GetFormerTenants(hour.Key.Hour) ?? []];
+
+    private bool IsRecent(AuditedHour hour) =>
+        hour.Growth.Lines > 0 || hour.Key.Hour >= StreamCount.HourOf(UnixNanoseconds.Of(Time.GetUtcNow())) - 1;
+
+    private bool IsUnsettled(AuditedHour hour) => hour.Verdict?.Outcome switch
+    {
+        HourOutcome.Open => true,
+        HourOutcome.Shortfall => IsRecent(hour),
+        HourOutcome.Altered => hour.Growth.Lines > 0,
+        HourOutcome.Surplus => hour.MayBeDoubled,
+        _ => false,
+    };
+
+    private DateTimeOffset? FindHiddenUntil(AuditedHour hour, AuditReader reader) =>
+        reader.ShowsAllStored ? null : hour.Sent.Late?.FindHiddenUntil(Time.GetUtcNow());
+
+    private AuditFinding CreateFinding(AuditedHour hour, AuditReader reader)
+    {
+        var lacking = hour.Verdict?.Outcome == HourOutcome.Shortfall ? hour.Verdict.Value.Lines : 0;
+        var hiddenUntil = lacking == 0 ? null : FindHiddenUntil(hour, reader);
 
         // Lines that were counted, and hidden before they were read, look like duplicates.
-        if (hiddenUntil is not null) doubled = 0;
         return new AuditFinding(
-            destination, endpoint.Host, _tenant, hour.Labels, beginning, hour.Sent.Entries, lacking, doubled)
+            destination, endpoint.Host, endpoint.ResolveTenant(tenant), hour.Key.Labels,
+            UnixNanoseconds.ToTime(hour.Sent.Start), hour.Sent.All.Lines, lacking,
+            Doubled: hiddenUntil is null ? hour.Doubled : 0)
         {
-            HiddenUntil = hiddenUntil,
+            HiddenUntil = hiddenUntil, IsFormerTenantUnread = hour.IsFormerTenantUnread,
         };
     }
-
-    private static string With(string absent, string selector) => selector.Insert(selector.Length - 1, absent);
-
-    /// <summary>The hours that there is something of, in as few queries as an endpoint takes.</summary>
-    private static IEnumerable<(int First, int Last)> SpansOf(IEnumerable<int> hours)
-    {
-        var (first, last) = (-1, -1);
-        foreach (var hour in hours.Distinct().Order())
-        {
-            if (first >= 0 && hour - first > HoursMax)
-            {
-                yield return (first, last);
-                first = -1;
-            }
-
-            (first, last) = (first < 0 ? hour : first, hour);
-        }
-
-        if (first >= 0) yield return (first, last);
-    }
-
-    /// <returns>What went wrong; "" for nothing.</returns>
-    private async ValueTask<string> CountAsync(CountQuery query, CancellationToken cancel)
-    {
-        var (selector, from, to, hours) = query;
-        string[] names = [.. hours[0].Names.Labels.Keys];
-        var answer = await endpoint.Lookup!.Query.QueryAsync(
-            new LogPageQuery(
-                $"sum by ({string.Join(',', names)}) (count_over_time({selector}[1h]))",
-                EndOf(from), EndOf(to), Limit: 0, AnswerBytesMax) { Step = TimeSpan.FromHours(1) },
-            _tenant, cancel);
-        if (answer.Outcome == QueryOutcome.Failed && endpoint.GetRule(tenant) == TenantRule.Hold)
-            return $"{answer.Detail}; give the endpoint a valid entry for it, as a tenant block or in tenants_file";
-        if (answer.Failure == EndpointFaults.Timeout)
-            return $"{answer.Detail}; if Loki is slow, raise the endpoint's remote_timeout (Promtail: timeout)";
-        if (answer.Outcome is QueryOutcome.Failed or QueryOutcome.Unreachable)
-            return $"{answer.Detail}; not all lines were compared, so run the audit again when queries reach Loki";
-        if (answer.Status is 401 or 403)
-        {
-            return $"the endpoint returned {answer.Status}: {answer.Detail.Trim()}; the audit needs permission to read "
-                + "logs (in Grafana Cloud, the scope logs:read): grant it to the endpoint's credentials or, in Alloy "
-                + "syntax, put others in the endpoint's reconcile block";
-        }
-
-        if (answer is not { Outcome: QueryOutcome.Answered, Status: 200 })
-        {
-            return answer.Outcome == QueryOutcome.Answered
-                ? $"the endpoint returned {answer.Status}: {answer.Detail.Trim()}" : answer.Detail;
-        }
-
-        if (StoredCounts.Read(answer.Body) is not { } series) return "the response is not a Loki query result";
-        _showsAllStored = answer.ShowsAllStored;
-        var known = hours.ToLookup(hour => KeyOf(hour.Names.Labels));
-        foreach (var (labels, values) in series)
-        {
-            var byHour = values.ToLookup(value => value.Key / HourSeconds - 1, value => value.Value);
-            foreach (var hour in known[KeyOf(labels)]) hour.Stored = byHour[hour.Sent.Hour].LastOrDefault();
-        }
-
-        foreach (var hour in hours) hour.State = HourState.Counted;
-        return "";
-
-        string KeyOf(IReadOnlyDictionary<string, string> labels) =>
-            string.Join('\n', names.Select(name => labels.GetValueOrDefault(name, "")));
-    }
-
-    /// <returns>Null where the difference is lines of others.</returns>
-    private async ValueTask<AuditFinding?> LookAsync(AuditedHour audited, CancellationToken cancel)
-    {
-        var (_, names, absent, hour) = audited;
-        var stored = audited.Stored;
-
-        // One set for all tenants: a Loki without authentication returns the same lines for each of them.
-        var own = new HashSet<(long Timestamp, ulong Line)>();
-        var current = await ReadAsync(names, absent, hour, _tenant, own, cancel);
-        var (lacking, doubled) = current is { } read
-            ? (LackingOf(hour, read), Math.Max(stored - read.Lines - read.OfOthers, 0))
-            : (Math.Max(hour.Entries - stored, 0), Math.Max(stored - hour.Entries - DepartedLines, 0));
-        var isUnread = false;
-        foreach (var former in Coverage?.GetFormerTenants(hour.Hour) ?? [])
-        {
-            if (lacking == 0) break;
-            if (current is not null && await ReadAsync(names, absent, hour, former, own, cancel) is { } all)
-                lacking = LackingOf(hour, all);
-            else isUnread = true;
-        }
-
-        if (lacking + doubled == 0) return null;
-        return CreateFinding(audited, lacking, doubled) with { IsFormerTenantUnread = isUnread };
-    }
-
-    /// <summary>As many lines and others than were sent: at least one is lacking.</summary>
-    private static long LackingOf(CountedHour sent, in ReadLines read) =>
-        read.Lines == sent.Entries && read.Hash != sent.Hash ? 1 : Math.Max(sent.Entries - read.Lines, 0);
-
-    /// <summary>Reads the lines of a stream and hour. Of copies an endpoint shows one.</summary>
-    /// <param name="own">Receives the stream's lines. The result includes those that it already has.</param>
-    /// <returns>Null where they cannot all be read.</returns>
-    private async ValueTask<ReadLines?> ReadAsync(
-        DoubtfulStream stream, string absent, CountedHour hour, string tenantId,
-        HashSet<(long Timestamp, ulong Line)> own, CancellationToken cancel)
-    {
-        var others = new HashSet<(long, ulong)>();
-        var more = new Dictionary<string, string>(StringComparer.Ordinal);
-        var selector = With(absent, StreamSelectors.Of([stream])[0].Selector);
-        var to = EndOf(hour.Hour) + 1;
-        for (var from = to - StreamCount.HourNanoseconds; own.Count + others.Count < LinesMax;)
-        {
-            var answer = await endpoint.Lookup!.Query.QueryAsync(
-                new LogPageQuery(selector, from, to, PageLines, AnswerBytesMax), tenantId, cancel);
-            if (answer.Status != 200 || StoredEntries.Read(answer.Body) is not { } page) return null;
-            foreach (var found in page.Streams)
-            {
-                var isOwn = stream.IsNamedBy(found.Labels, more) && (more.Count == 0 || !page.IsCategorized);
-                foreach (var entry in found.Entries)
-                {
-                    // Hashes, because several hours are read at the same time.
-                    var line = Fnv1a.Add(Fnv1a.Start, entry.Line);
-                    if (isOwn) own.Add((entry.Timestamp, line));
-                    else others.Add((entry.Timestamp, Fnv1a.Add(line, string.Join('\n', found.Labels.Values))));
-                }
-            }
-
-            if (page.Count < PageLines)
-            {
-                var hash = own.Aggregate(0L, (sum, entry) => StreamCount.Add(sum, StreamCount.HashOf(entry.Timestamp)));
-                return new ReadLines(own.Count, others.Count, hash);
-            }
-
-            // A page of one instant alone cannot be passed.
-            if (page.Until <= from) return null;
-            from = page.Until;
-        }
-
-        return null;
-    }
-
-    /// <summary>The last instant of an hour.</summary>
-    private static long EndOf(int hour) => (hour + 1) * StreamCount.HourNanoseconds;
-
-    private enum HourState : byte
-    {
-        Unasked,
-        Counted,
-        Compared,
-    }
-
-    /// <summary>One hour of one stream. One query at a time changes it.</summary>
-    /// <param name="Absent">Matchers that leave out the streams that have a label more.</param>
-    private sealed record AuditedHour(string Labels, DoubtfulStream Names, string Absent, CountedHour Sent)
-    {
-        public HourState State { get; set; }
-
-        public long Stored { get; set; }
-
-        public AuditFinding? Finding { get; set; }
-    }
-
-    private sealed record CountQuery(string Selector, int From, int To, List<AuditedHour> Hours);
-
-    private readonly record struct ReadLines(long Lines, long OfOthers, long Hash);
 }

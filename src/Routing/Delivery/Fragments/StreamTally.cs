@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
@@ -5,14 +6,16 @@ namespace Weir.Routing.Delivery.Fragments;
 
 /// <summary>Counts the entries of an open fragment by stream and hour, for audits.</summary>
 /// <remarks>Costs a few instructions an entry, and a look at a table for each run of entries of one stream and
-/// hour.</remarks>
+/// slot of ten seconds.</remarks>
 internal sealed class StreamTally
 {
-    private readonly Dictionary<(LabelSet Labels, int Hour), (int Entries, long Hash, int Bytes)> _counts = [];
+    private readonly Dictionary<(LabelSet Labels, int Hour), HourTally> _counts = [];
     private LabelSet? _labels;
-    private long _start; // of the hour, not in it
+    private long _start; // of the slot, not in it
     private int _entries;
     private long _hash;
+    private long _oldest = long.MaxValue;
+    private long _newest = long.MinValue;
     private int _bytes;
 
     /// <summary>The entries that follow are of this stream.</summary>
@@ -25,13 +28,15 @@ internal sealed class StreamTally
 
     public void Add(long timestamp)
     {
-        if ((ulong)(timestamp - _start - 1) >= StreamCount.HourNanoseconds)
+        if ((ulong)(timestamp - _start - 1) >= StreamEdge.SlotNanoseconds)
         {
             Flush();
-            _start = StreamCount.HourOf(timestamp) * StreamCount.HourNanoseconds;
+            _start = StreamEdge.GetSlotStart(timestamp);
         }
 
         _entries++;
+        _oldest = Math.Min(_oldest, timestamp);
+        _newest = Math.Max(_newest, timestamp);
         _hash = unchecked(_hash + StreamCount.HashOf(timestamp));
     }
 
@@ -41,8 +46,14 @@ internal sealed class StreamTally
         Flush();
         var taken = new StreamCount[_counts.Count];
         var next = 0;
-        foreach (var ((labels, hour), (entries, hash, bytes)) in _counts)
-            taken[next++] = new StreamCount(labels, hour, entries, hash) { EncodedBytes = bytes };
+        foreach (var ((labels, hour), tally) in _counts)
+        {
+            taken[next++] = new StreamCount(labels, hour, (int)tally.Edge.Entries, tally.Hash)
+            {
+                EncodedBytes = tally.Bytes, Edge = tally.Edge,
+            };
+        }
+
         Clear();
         return taken;
     }
@@ -51,17 +62,33 @@ internal sealed class StreamTally
     {
         _counts.Clear();
         _labels = null;
-        _entries = 0;
-        _hash = 0;
+        BeginRun();
     }
 
     private void Flush()
     {
         if (_entries == 0) return;
         var key = (_labels!, (int)(_start / StreamCount.HourNanoseconds));
-        var (entries, hash, bytes) = _counts.GetValueOrDefault(key);
-        _counts[key] = (entries + _entries, StreamCount.Add(hash, _hash), bytes + _bytes);
+        ref var tally = ref CollectionsMarshal.GetValueRefOrAddDefault(_counts, key, out _);
+        tally.Edge = tally.Edge.Append(new StreamEdge(_entries, _oldest, _newest, _entries, _hash, Unordered: 0));
+        tally.Hash = StreamCount.Add(tally.Hash, _hash);
+        tally.Bytes += _bytes;
         _bytes = 0;
-        (_entries, _hash) = (0, 0);
+        BeginRun();
+    }
+
+    private void BeginRun()
+    {
+        _entries = 0;
+        _hash = 0;
+        _oldest = long.MaxValue;
+        _newest = long.MinValue;
+    }
+
+    private struct HourTally
+    {
+        public StreamEdge Edge;
+        public long Hash;
+        public int Bytes;
     }
 }

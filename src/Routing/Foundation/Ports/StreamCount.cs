@@ -17,6 +17,8 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     /// <summary>The size of the entries in a push. A batch that spans hours counts in its first.</summary>
     internal int EncodedBytes { get; init; }
 
+    internal StreamEdge Edge { get; init; }
+
     /// <summary>Hours since the Unix epoch. An hour has its end and not its beginning, as the ranges of Loki's
     /// <c>count_over_time</c> have.</summary>
     public static int HourOf(long timestamp) => (int)((timestamp - 1) / HourNanoseconds);
@@ -28,7 +30,7 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     /// <summary>Adds two hashes, or two sums of them.</summary>
     public static long Add(long hash, long other) => unchecked(hash + other) & HashMask;
 
-    /// <summary>Ignores the encoded size, which depends on the order of the entries.</summary>
+    /// <summary>Ignores the encoded size and the edge, which depend on the order of the entries.</summary>
     public bool Equals(StreamCount other) =>
         (Labels, Hour, Entries, Hash).Equals((other.Labels, other.Hour, other.Entries, other.Hash));
 
@@ -47,6 +49,10 @@ public readonly record struct CountedHour(int Hour, long Entries, long Hash)
     /// <summary>Null if the lines were sent while they were current, and from a node of 0.6.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LateDelivery? Late { get; init; }
+
+    /// <summary>Null if the hour has not grown lately, and from a node of 0.9.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StreamEdge? Edge { get; init; }
 }
 
 /// <summary>Lines that were sent long after their timestamps. Times are Unix milliseconds.</summary>
@@ -79,4 +85,8 @@ public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Oth
 
     /// <summary>False from a node of 0.6.0, which selects hours only by the timestamps of their lines.</summary>
     public bool CoversLateLines { get; init; }
+
+    /// <summary>The entries that no <see cref="CountedHour.Edge"/> describes were read before this time, in Unix
+    /// nanoseconds. 0 from a node of 0.9.0.</summary>
+    public long EdgesSince { get; init; }
 }

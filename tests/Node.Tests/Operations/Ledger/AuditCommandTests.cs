@@ -38,11 +38,30 @@ public sealed class AuditCommandTests : OperatorTrial
         var lacking = await RunAsync(rig, ["audit", """{job="test"}""", .. Since]);
 
         Assert.Equal((0, "", "of 3 lines in 1 streams every one is there once"),
-            (whole, complaints, said.Trim()));
+            (whole, complaints, said.Split(',')[0]));
         Assert.Equal(1, lacking);
+        Assert.DoesNotContain("retention", Output.ToString());
         Assert.Matches(
             """(?m)^2023-11-14T22:00Z +\{job="test"\} +acme +store:3100 +5 +2 +-$""", Output.ToString());
         Assert.Contains("of 5 lines in 1 streams 2 are lacking and 0 are doubled", Output.ToString());
+    }
+
+    [Theory]
+    [Trait("Kind", "Wording")]
+    [InlineData(200, 1, "retention")]
+    [InlineData(404, 2, "a web page titled \"Not Found\"; this address does not serve queries")]
+    public async Task The_likely_cause_is_named(int status, int code, string text)
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        var page = new QueryAnswer(QueryOutcome.Answered, 404, "<html><title>Not Found</title></html>", default);
+        using var query = new ScriptedLogQuery(() => []) { Instead = _ => status == 404 ? page : null };
+        var lookup = new EndpointLookup(query, sharesServer: true, isInsisted: true, TimeProvider.System);
+        await rig.Delivery.ApplyAsync(ClusterRig.Destination,
+            DeliveryFixture.Settings(DeliveryFixture.Endpoint(Always(204)) with { Lookup = lookup }));
+        await SendAsync(rig, "1");
+
+        Assert.Equal(code, await RunAsync(rig, ["audit", .. Since]));
+        Assert.Contains(text, $"{Output}{Errors}");
     }
 
     [Fact]

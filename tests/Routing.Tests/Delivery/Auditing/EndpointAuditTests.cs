@@ -121,18 +121,31 @@ public sealed class EndpointAuditTests
     }
 
     [Theory]
-    [InlineData(true, 5, 0)]
-    [InlineData(false, 5, 0)]
-    [InlineData(false, 3, 2)]
-    public async Task Lines_of_departed_hosts_in_a_shared_stream_are_no_duplicates(
-        bool canReadLines, long departed, long doubled)
+    [InlineData(5, true)]
+    [InlineData(3, false)]
+    [InlineData(0, false)]
+    public async Task An_hour_with_a_surplus_is_not_compared_and_only_departed_hosts_explain_it(
+        long departed, bool isExplained)
     {
         _held.AddRange(Enumerable.Range(0, 5).Select(line => EntryOf(Streams[0], First, line) with { Line = "other" }));
-        _loki.Instead = query => canReadLines || query.Limit == 0 ? null : ScriptedLogQuery.Status(500);
 
         var result = await AuditAsync(departed: departed);
 
-        Assert.Equal(("", doubled), (result.Problem, result.Findings.Sum(one => one.Doubled + one.Lacking)));
+        Assert.Empty(result.Findings);
+        Assert.Equal((isExplained, isExplained ? LinesOfHour : 0), (result.Problem.Length == 0, result.SharedLines));
+        Assert.Equal((Streams.Length * Hours - 1) * LinesOfHour, result.Lines);
+    }
+
+    [Fact]
+    public async Task Lines_that_cannot_be_read_do_not_pass_a_comparison_of_timestamps()
+    {
+        _loki.Instead = query => query.Limit == 0 ? null : ScriptedLogQuery.Status(500);
+
+        var result = await AuditAsync(readsAll: true);
+
+        Assert.Empty(result.Findings);
+        Assert.NotEmpty(result.Problem);
+        Assert.Equal(result.Lines, result.CountedLines);
     }
 
     private static int HourOf(AuditFinding finding) => (int)(finding.Hour - DateTimeOffset.UnixEpoch).TotalHours;

@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+using Weir.Node.Operations.Requests;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Delivery.Auditing;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary>Asks all running nodes for their stream counts, for one audit. Thread-safe.</summary>
+internal sealed class AuditCounts(Participation cluster, string selector, CancellationToken cancel) : IDisposable
+{
+    private readonly ConcurrentQueue<string> _errors = new();
+    private readonly SemaphoreSlim _turn = new(1);
+    private FleetCounts? _latest;
+    private int _recounts; // that have begun
+
+    /// <summary>Of the nodes that have not answered at some time.</summary>
+    public IEnumerable<string> Errors => _errors;
+
+    /// <param name="since">Hours since the Unix epoch.</param>
+    public async Task<FleetCounts> CountAsync(int since)
+    {
+        var answers = await NodeAnswers.AskAllAsync(
+            cluster, () => new Request { CountStreams = new() { Selector = selector, Since = since } }, cancel);
+        var nodes = new Dictionary<string, StreamCounts>();
+        foreach (var (node, answer) in answers)
+        {
+            if (answer.IsError) _errors.Enqueue(answer.Error);
+            else nodes[node] = NodeAnswers.Read<StreamCounts>(answer);
+        }
+
+        return new FleetCounts(nodes);
+    }
+
+    /// <summary>Returns counts that were taken after the call began. Callers that wait together share them.</summary>
+    /// <param name="since">The same in each call.</param>
+    public async Task<FleetCounts> RecountAsync(int since)
+    {
+        var begun = Volatile.Read(ref _recounts);
+        await _turn.WaitAsync(cancel);
+        try
+        {
+            if (_recounts > begun && _latest is not null) return _latest;
+            Interlocked.Increment(ref _recounts);
+            _latest = await CountAsync(since);
+            return _latest;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+}

@@ -1,0 +1,71 @@
+using System.Runtime.InteropServices;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Spool;
+
+/// <param name="Since">As <see cref="StreamCounts.EdgesSince"/>.</param>
+internal sealed record EdgeSnapshot(Dictionary<StreamHour, StreamEdge> Edges, long Since);
+
+/// <summary>The edges of the streams and hours that have grown lately. They are only in memory, so they cost no
+/// write. Guarded by the spool's lock.</summary>
+internal sealed class EdgeTable
+{
+    /// <summary>Every stream has two at the turn of an hour. About 1 MB.</summary>
+    private const int EdgesMax = 2 * StreamTable.StreamsMax;
+
+    /// <summary>An edge is dropped between one and two such periods after its last entry.</summary>
+    private const long IdleNanoseconds = 300 * UnixNanoseconds.PerSecond;
+
+    private readonly Dictionary<StreamHour, (StreamEdge Edge, long AddedAt)> _edges = [];
+    private readonly List<(StreamHour At, StreamEdge Edge)> _current = []; // of the transaction
+    private long? _since;
+    private long _now;
+    private long _sweptAt;
+
+    public void Begin(DateTimeOffset now)
+    {
+        _now = UnixNanoseconds.Of(now);
+        _since ??= _now;
+    }
+
+    public void Add(StreamHour at, in StreamEdge edge)
+    {
+        if (edge.Entries > 0) _current.Add((at, edge));
+    }
+
+    public void Committed()
+    {
+        foreach (var (at, edge) in _current)
+        {
+            ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(_edges, at, out _);
+            known.Edge = known.Edge.Append(edge);
+            known.AddedAt = _now;
+        }
+
+        _current.Clear();
+        if (_edges.Count > EdgesMax) Clear();
+        if (_now - _sweptAt < IdleNanoseconds) return;
+        foreach (var (at, known) in _edges)
+        {
+            if (known.AddedAt >= _sweptAt) continue;
+            _edges.Remove(at);
+            _since = Math.Max(_since ?? 0, known.AddedAt);
+        }
+
+        _sweptAt = _now;
+    }
+
+    /// <summary>The transaction failed.</summary>
+    public void Forget() => _current.Clear();
+
+    /// <summary>Counts were removed, so the edges may describe entries that no longer count.</summary>
+    public void Clear()
+    {
+        _edges.Clear();
+        _since = _now;
+    }
+
+    public EdgeSnapshot Copy(DateTimeOffset now) =>
+        new(_edges.ToDictionary(pair => pair.Key, pair => pair.Value.Edge), _since ?? UnixNanoseconds.Of(now));
+}

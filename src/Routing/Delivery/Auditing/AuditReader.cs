@@ -1,0 +1,197 @@
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Auditing;
+
+/// <summary>Asks one endpoint for the counts and lines of one tenant. Thread-safe.</summary>
+/// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
+internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
+{
+    /// <summary>Streams in one query: Loki answers 500 series by default.</summary>
+    private const int StreamsMax = 100;
+
+    /// <summary>Hours from the first to the last of one query: Loki refuses more than 30 days and an hour by
+    /// default.</summary>
+    private const int HoursMax = 30 * 24;
+
+    /// <summary>Lines of a page; Loki allows 5,000 by default, and some are told to allow less.</summary>
+    private const int PageLines = 1000;
+
+    private const int AnswerBytesMax = 64 * 1024 * 1024;
+    private const int HourSeconds = 3600;
+
+    private readonly string _tenant = endpoint.ResolveTenant(tenant);
+    private volatile bool _showsAllStored;
+    private volatile string _problem = "";
+
+    /// <summary>The endpoint hides no old lines.</summary>
+    public bool ShowsAllStored => _showsAllStored;
+
+    /// <summary>Why a query has failed; "" if none has.</summary>
+    public string Problem => _problem;
+
+    public static IEnumerable<CountQuery> PlanCounts(IEnumerable<AuditedHour> all)
+    {
+        var byStream = all.ToLookup(hour => hour.Names);
+        var parts = byStream.Select(stream => stream.Key).GroupBy(names => names.Signature)
+            .SelectMany(same => same.Chunk(StreamsMax));
+        foreach (var (selector, asked) in parts.SelectMany(StreamSelectors.Of))
+        {
+            var hours = asked.SelectMany(names => byStream[names]).ToList();
+            foreach (var (first, last) in SpansOf(hours.Select(hour => hour.Key.Hour)))
+            {
+                var within = hours.FindAll(hour => hour.Key.Hour >= first && hour.Key.Hour <= last);
+                yield return new CountQuery(hours[0].Narrow(selector), first, last, within);
+            }
+        }
+    }
+
+    /// <summary>Sets <see cref="AuditedHour.Counted"/>. An endpoint that has failed is not asked again.</summary>
+    public async ValueTask CountAsync(CountQuery query, CancellationToken cancel)
+    {
+        if (_problem.Length > 0) return;
+        var (selector, from, to, hours) = query;
+        string[] names = [.. hours[0].Names.Labels.Keys];
+        var text = $"sum by ({string.Join(',', names)}) (count_over_time({selector}[1h]))";
+        var request = new LogPageQuery(text, EndOf(from), EndOf(to), Limit: 0, AnswerBytesMax);
+        var series = await AskAsync(request with { Step = TimeSpan.FromHours(1) }, _tenant, StoredCounts.Read, cancel);
+        if (series is null) return;
+
+        foreach (var hour in hours) hour.Counted = 0;
+        var known = hours.ToLookup(hour => KeyOf(hour.Names.Labels));
+        foreach (var (labels, values) in series)
+        {
+            var byHour = values.ToLookup(value => value.Key / HourSeconds - 1, value => value.Value);
+            foreach (var hour in known[KeyOf(labels)]) hour.Counted = byHour[hour.Key.Hour].LastOrDefault();
+        }
+
+        string KeyOf(IReadOnlyDictionary<string, string> labels) =>
+            string.Join('\n', names.Select(name => labels.GetValueOrDefault(name, "")));
+    }
+
+    /// <summary>Counts from the start of the hour.</summary>
+    /// <param name="until">A whole second.</param>
+    /// <returns>Null if the query has failed.</returns>
+    public async ValueTask<long?> CountUntilAsync(AuditedHour hour, long until, CancellationToken cancel)
+    {
+        var seconds = (until - hour.Sent.Start) / UnixNanoseconds.PerSecond;
+        var text = $"sum by ({hour.Names.Signature}) (count_over_time({Select(hour)}[{seconds}s]))";
+        var request = new LogPageQuery(text, until, until, Limit: 0, AnswerBytesMax) { Step = TimeSpan.FromSeconds(1) };
+        var series = await AskAsync(request, _tenant, StoredCounts.Read, cancel);
+        return series?.Sum(found => found.Values.GetValueOrDefault(until / UnixNanoseconds.PerSecond));
+    }
+
+    /// <summary>Adds the lines after a time, page by page. Of duplicates, an endpoint shows one.</summary>
+    /// <param name="formerTenants">Read besides the current one.</param>
+    /// <returns>False if the lines cannot all be read.</returns>
+    public async ValueTask<bool> TryReadAsync(
+        AuditedHour hour, long after, IReadOnlyList<string> formerTenants, StoredHour stored, CancellationToken cancel)
+    {
+        var selector = Select(hour);
+        var end = hour.Sent.End + 1;
+        for (var from = after + 1; from < end;)
+        {
+            // One table for all tenants: a Loki without authentication returns the same lines for each of them.
+            var lines = new Dictionary<ShownLine, bool>();
+            var until = end;
+            foreach (var tenantId in formerTenants.Prepend(_tenant))
+            {
+                var request = new LogPageQuery(selector, from, end, PageLines, AnswerBytesMax);
+                var page = await AskAsync(request, tenantId, StoredEntries.Read, cancel);
+                if (page is null) return false;
+                if (page.Count >= PageLines) until = Math.Min(until, page.Until);
+                foreach (var line in ListLines(hour.Names, page)) lines.TryAdd(line, tenantId == _tenant);
+            }
+
+            // The last instant of a full page can have more lines, so a page of one instant cannot be passed.
+            if (until <= from) return false;
+            foreach (var (line, isCurrent) in lines.OrderBy(pair => pair.Key.Timestamp))
+                if (line.Timestamp < until) stored.Add(line.Timestamp, line.IsOwn, isCurrent);
+            from = until;
+            if (hour.Growth.Lines > 0 && stored.IsComplete(from)) break;
+        }
+
+        return true;
+    }
+
+    private static IEnumerable<ShownLine> ListLines(DoubtfulStream names, StoredEntries page)
+    {
+        var more = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var found in page.Streams)
+        {
+            var isOwn = names.IsNamedBy(found.Labels, more) && (more.Count == 0 || !page.IsCategorized);
+            var labels = more.Values.Aggregate(Fnv1a.Start, (hash, value) => Fnv1a.Add(hash, value));
+            foreach (var entry in found.Entries)
+            {
+                var metadata = entry.Metadata.Values.Aggregate(labels, (hash, value) => Fnv1a.Add(hash, value));
+                yield return new ShownLine(entry.Timestamp, Fnv1a.Add(metadata, entry.Line), isOwn);
+            }
+        }
+    }
+
+    private static string Select(AuditedHour hour) => hour.Narrow(StreamSelectors.Of([hour.Names])[0].Selector);
+
+    /// <summary>The hours that there is something of, in as few queries as an endpoint takes.</summary>
+    private static IEnumerable<(int First, int Last)> SpansOf(IEnumerable<int> hours)
+    {
+        var (first, last) = (-1, -1);
+        foreach (var hour in hours.Distinct().Order())
+        {
+            if (first >= 0 && hour - first > HoursMax)
+            {
+                yield return (first, last);
+                first = -1;
+            }
+
+            (first, last) = (first < 0 ? hour : first, hour);
+        }
+
+        if (first >= 0) yield return (first, last);
+    }
+
+    /// <summary>The last instant of an hour.</summary>
+    private static long EndOf(int hour) => (hour + 1) * StreamCount.HourNanoseconds;
+
+    private async ValueTask<T?> AskAsync<T>(
+        LogPageQuery request, string tenantId, Func<ReadOnlyMemory<byte>, T?> parse, CancellationToken cancel)
+        where T : class
+    {
+        var answer = await endpoint.Lookup!.Query.QueryAsync(request, tenantId, cancel);
+        var result = answer is { Outcome: QueryOutcome.Answered, Status: 200 } ? parse(answer.Body) : null;
+        if (result is not null) _showsAllStored = answer.ShowsAllStored;
+        else if (tenantId == _tenant) _problem = DescribeFailure(answer);
+        return result;
+    }
+
+    private string DescribeFailure(in QueryAnswer answer)
+    {
+        if (answer.Outcome == QueryOutcome.Failed && endpoint.GetRule(tenant) == TenantRule.Hold)
+            return $"{answer.Detail}; give the endpoint a valid entry for it, as a tenant block or in tenants_file";
+        if (answer.Failure == EndpointFaults.Timeout)
+            return $"{answer.Detail}; if Loki is slow, raise the endpoint's remote_timeout (Promtail: timeout)";
+        if (answer.Outcome is QueryOutcome.Failed or QueryOutcome.Unreachable)
+            return $"{answer.Detail}; not all lines were compared, so run the audit again when queries reach Loki";
+        if (answer.Outcome != QueryOutcome.Answered) return answer.Detail;
+
+        var returned = $"the endpoint returned {answer.Status}: {LaneErrors.Describe(status: 0, answer.Detail)}";
+        return answer.Status switch
+        {
+            200 => "the response is not a Loki query result",
+            401 or 403 => $"{returned}; the audit needs permission to read logs (in Grafana Cloud, the scope "
+                + "logs:read): grant it to the endpoint's credentials or, in Alloy syntax, put others in the "
+                + "endpoint's reconcile block",
+            404 or 405 => $"{returned}; this address does not serve queries: in Alloy syntax, give the endpoint a "
+                + "reconcile block with the url of Loki's /loki/api/v1/query_range",
+            _ => returned,
+        };
+    }
+
+    public sealed record CountQuery(string Selector, int From, int To, List<AuditedHour> Hours);
+
+    /// <param name="Content">A hash of its text and metadata.</param>
+    private readonly record struct ShownLine(long Timestamp, ulong Content, bool IsOwn);
+}

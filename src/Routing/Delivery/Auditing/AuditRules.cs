@@ -1,0 +1,74 @@
+namespace Weir.Routing.Delivery.Auditing;
+
+internal enum HourOutcome : byte
+{
+    /// <summary>The endpoint has exactly the lines that were compared.</summary>
+    Equal,
+
+    Shortfall,
+
+    /// <summary>It has more lines than were sent, and they can hide a loss.</summary>
+    Surplus,
+
+    /// <summary>It has enough lines, but with other timestamps or further labels.</summary>
+    Altered,
+
+    /// <summary>The counted lines cannot be told from those that were read later.</summary>
+    Open,
+}
+
+/// <param name="Lines">Those that are equal, lacking, in surplus or altered.</param>
+internal readonly record struct HourVerdict(HourOutcome Outcome, long Lines);
+
+/// <summary>Compares one hour of a stream. It passes only on equality, so no surplus offsets a loss. Pure.</summary>
+/// <seealso href="docs/reference/ledger.md"/>
+internal static class AuditRules
+{
+    /// <param name="growth">Measured after the endpoint has answered, so it covers every line that it can have shown.
+    /// </param>
+    public static HourVerdict Decide(SentHour sent, StoredHour stored, Growth growth)
+    {
+        var lines = sent.All.Lines;
+        if (stored.All.Lines == 0 && stored.Others >= lines) return new(HourOutcome.Altered, lines);
+        if (growth.Lines == 0) return Compare(sent.All, stored.All, later: 0);
+
+        var unexplained = Math.Max(
+            stored.All.Lines - lines - growth.Lines, stored.Window.Lines - lines - growth.InWindow);
+        if (stored.First == sent.All)
+            return unexplained > 0 ? new(HourOutcome.Surplus, unexplained) : new(HourOutcome.Equal, lines);
+
+        var verdict = Compare(sent.All, stored.Window, growth.InWindow);
+        if (verdict.Outcome is HourOutcome.Open or HourOutcome.Altered && sent.Head is not null)
+        {
+            var head = Compare(sent.Head.Value, stored.Head, growth.InHead);
+            if (verdict.Outcome == HourOutcome.Open || head.Outcome == HourOutcome.Shortfall) verdict = head;
+        }
+
+        if (verdict.Outcome == HourOutcome.Shortfall)
+        {
+            // A relay that gives lines new timestamps moves the newest ones out of the window.
+            var mayBeMoved = !stored.HasNewest && stored.All.Lines >= lines;
+            return mayBeMoved ? new(HourOutcome.Altered, lines) : verdict;
+        }
+
+        return unexplained > 0 ? new(HourOutcome.Surplus, unexplained) : verdict;
+    }
+
+    /// <summary>For an hour whose lines were not read.</summary>
+    /// <inheritdoc cref="Decide"/>
+    public static HourVerdict DecideByCount(SentHour sent, long stored, Growth growth)
+    {
+        var verdict = Compare(sent.All, sent.All with { Lines = stored }, growth.Lines);
+        return verdict.Outcome == HourOutcome.Equal && growth.Lines > 0 ? new(HourOutcome.Open, 0) : verdict;
+    }
+
+    /// <param name="later">At most this many of the stored lines were read after the count.</param>
+    private static HourVerdict Compare(LineSum sent, LineSum stored, long later)
+    {
+        var surplus = stored.Lines - sent.Lines;
+        if (stored == sent) return new(HourOutcome.Equal, sent.Lines);
+        if (surplus < 0) return new(HourOutcome.Shortfall, -surplus);
+        if (surplus == 0) return new(HourOutcome.Altered, sent.Lines);
+        return surplus > later ? new(HourOutcome.Surplus, surplus - later) : new(HourOutcome.Open, 0);
+    }
+}

@@ -1,0 +1,108 @@
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Auditing;
+
+/// <summary>A number of lines, and the hash of their timestamps.</summary>
+internal readonly record struct LineSum(long Lines, long Hash)
+{
+    public LineSum Add(long lines, long hash) => new(Lines + lines, StreamCount.Add(Hash, hash));
+}
+
+/// <summary>What one node has counted of a stream and hour.</summary>
+/// <param name="EdgesSince">As in <see cref="StreamCounts"/>.</param>
+internal sealed record NodeHour(string Node, CountedHour Count, long EdgesSince)
+{
+    /// <summary>Empty if there is none.</summary>
+    public StreamEdge Edge => Count.Edge?.Entries <= Count.Entries ? Count.Edge.Value : default;
+
+    /// <summary>The newest timestamp that a line outside the edge can have.</summary>
+    public long UntrackedUntil
+    {
+        get
+        {
+            if (Edge.Entries == Count.Entries) return 0;
+            var isDatedAhead = EdgesSince <= Count.Hour * StreamCount.HourNanoseconds;
+            return isDatedAhead ? long.MaxValue : EdgesSince;
+        }
+    }
+}
+
+/// <summary>Lines that nodes have read of a stream and hour since it was counted.</summary>
+/// <param name="InWindow">At most this many have timestamps up to <see cref="SentHour.Newest"/>.</param>
+/// <param name="InHead">At most this many have timestamps up to <see cref="SentHour.HeadEnd"/>.</param>
+internal readonly record struct Growth(long Lines, long InWindow, long InHead);
+
+/// <summary>What all nodes had counted of a stream and hour at one moment. Immutable.</summary>
+/// <remarks>If one node sends the stream in order, these lines are the endpoint's first ones. Otherwise, later lines
+/// mix with the newest of them, and only the head can be compared: all but the last slot of ten seconds.</remarks>
+internal sealed class SentHour
+{
+    private readonly Dictionary<string, NodeHour> _nodes;
+
+    public SentHour(int hour, IEnumerable<NodeHour> nodes)
+    {
+        Hour = hour;
+        _nodes = nodes.ToDictionary(node => node.Node);
+        foreach (var node in _nodes.Values)
+        {
+            All = All.Add(node.Count.Entries, node.Count.Hash);
+            Late = LateDelivery.Merge(Late, node.Count.Late);
+            NewestKnown = Math.Max(NewestKnown, node.Edge.Newest);
+        }
+
+        var untrackedUntil = _nodes.Values.Max(node => node.UntrackedUntil);
+        Newest = Math.Min(Math.Max(NewestKnown, untrackedUntil), End);
+        HeadEnd = StreamEdge.GetSlotStart(Newest);
+        if (untrackedUntil > HeadEnd) return;
+        Head = _nodes.Values.Select(node => node.Edge).Where(edge => edge.Newest > HeadEnd)
+            .Aggregate(All, (sum, edge) => sum.Add(-edge.TailEntries, -edge.TailHash));
+    }
+
+    public int Hour { get; }
+
+    /// <summary>Not in the hour.</summary>
+    public long Start => Hour * StreamCount.HourNanoseconds;
+
+    public long End => Start + StreamCount.HourNanoseconds;
+
+    public LineSum All { get; }
+
+    public LateDelivery? Late { get; }
+
+    /// <summary>No line has a later timestamp.</summary>
+    public long Newest { get; }
+
+    /// <summary>The timestamp of one of the newest lines; 0 if none is known.</summary>
+    public long NewestKnown { get; }
+
+    public long HeadEnd { get; }
+
+    /// <summary>The lines up to <see cref="HeadEnd"/>; null if a node cannot tell.</summary>
+    public LineSum? Head { get; }
+
+    public Growth MeasureGrowth(SentHour? later)
+    {
+        var growth = default(Growth);
+        if (later is null) return growth;
+        foreach (var after in later._nodes.Values)
+        {
+            var before = _nodes.GetValueOrDefault(after.Node);
+            var lines = Math.Max(after.Count.Entries - (before?.Count.Entries ?? 0), 0);
+            var edge = before?.Edge ?? default;
+            growth = new Growth(
+                growth.Lines + lines,
+                growth.InWindow + CountUpTo(Newest, lines, edge, after.Edge),
+                growth.InHead + CountUpTo(HeadEnd, lines, edge, after.Edge));
+        }
+
+        return growth;
+    }
+
+    /// <returns>How many of a node's new lines can have timestamps up to the cut.</returns>
+    private static long CountUpTo(long cut, long lines, in StreamEdge before, in StreamEdge after)
+    {
+        if (after.Entries - before.Entries != lines) return lines; // the node has restarted, or reports no edges
+        if (after.Oldest > cut) return 0;
+        return before.Newest >= cut ? after.Unordered - before.Unordered : lines;
+    }
+}

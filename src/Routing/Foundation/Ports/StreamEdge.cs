@@ -1,0 +1,32 @@
+using Weir.Protocol.Time;
+
+namespace Weir.Routing.Foundation.Ports;
+
+/// <summary>Where the counted entries of a stream and hour end. An audit needs this to tell them from the entries that
+/// are read while it runs. Timestamps are Unix nanoseconds.</summary>
+/// <param name="Entries">Those that it describes. After a restart, the hour can have more.</param>
+/// <param name="TailEntries">Those in the same slot of ten seconds as the newest one.</param>
+/// <param name="TailHash">Of those, as in <see cref="StreamCount"/>.</param>
+/// <param name="Unordered">At most this many were appended after an entry with the same or a later timestamp.</param>
+/// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
+public readonly record struct StreamEdge(
+    long Entries, long Oldest, long Newest, long TailEntries, long TailHash, long Unordered)
+{
+    internal const long SlotNanoseconds = 10 * UnixNanoseconds.PerSecond;
+
+    /// <summary>Like an hour, a slot has its end and not its start.</summary>
+    internal static long GetSlotStart(long timestamp) => (timestamp - 1) / SlotNanoseconds * SlotNanoseconds;
+
+    /// <param name="later">Entries that were counted after these.</param>
+    internal StreamEdge Append(in StreamEdge later)
+    {
+        if (Entries == 0) return later;
+        var tail = later.Newest > Newest ? later : this;
+        var sharesSlot = GetSlotStart(later.Newest) == GetSlotStart(Newest);
+        return new StreamEdge(
+            Entries + later.Entries, Math.Min(Oldest, later.Oldest), tail.Newest,
+            sharesSlot ? TailEntries + later.TailEntries : tail.TailEntries,
+            sharesSlot ? StreamCount.Add(TailHash, later.TailHash) : tail.TailHash,
+            Unordered + (later.Oldest <= Newest ? later.Entries : 0));
+    }
+}
