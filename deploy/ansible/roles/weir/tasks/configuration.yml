@@ -23,7 +23,7 @@
 
     - name: Write the configuration, if it has no mistake
       ansible.builtin.template:
-        src: "{{ lookup('ansible.builtin.first_found', [weir_configs ~ '/' ~ inventory_hostname ~ '.alloy.j2', weir_configs ~ '/' ~ ('writers' if inventory_hostname in weir_writers else 'default') ~ '.alloy.j2', weir_configs ~ '/default.alloy.j2']) }}"
+        src: "{{ weir_template }}"
         dest: /etc/weir/config.alloy
         group: weir
         mode: "0640"

@@ -1,6 +1,9 @@
 ---
 - name: See whether Weir is here, and whether it runs only in the place of another program
-  ansible.builtin.shell: ls /usr/bin/weir; systemctl is-active --quiet weir || ls /etc/systemd/system/*.service.d/weir.conf
+  ansible.builtin.shell: |
+    ls /usr/bin/weir
+    systemctl is-active --quiet weir || ls /etc/systemd/system/*.service.d/weir.conf
+    systemctl show -p ExecStart weir | grep -qF /etc/weir/config.alloy || ls /etc/systemd/system/weir.service.d/10-takeover.conf
   register: weir_found
   changed_when: false
   failed_when: false
@@ -49,7 +52,7 @@
 
 - name: Configure it
   ansible.builtin.import_tasks: configuration.yml
-  when: weir_manages_config
+  when: weir_manages_config | bool and not weir_has_taken_over | bool
 
 - name: Write options and secrets
   ansible.builtin.template:
@@ -71,3 +74,8 @@
 - name: Make it a member of the fleet
   ansible.builtin.include_tasks: fleet.yml
   when: weir_writers | length > 0 and weir_start and 'weir.conf' not in weir_found.stdout
+
+# Last, so that the upgrade and all other settings are applied.
+- name: Report the settings that a takeover leaves unused
+  ansible.builtin.include_tasks: takeover.yml
+  when: weir_has_taken_over | bool and weir_start
