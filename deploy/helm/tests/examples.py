@@ -85,6 +85,7 @@ class ExampleTests(unittest.TestCase):
         if container.component == 'agent':
             container.wait_for('overview', lambda overview: overview['lines'] and overview['lines']['total']['delivered'])
         container.wait_for('overview', lambda overview: not overview['problems'])
+        container.wait_for('overview', lambda overview: "'variable." not in str(overview['notes']))
 
     def test_the_lines_of_a_writer_get_the_external_labels_and_their_tenant_without_a_warning(self):
         objects = render(f'{FLEET} -f -', values='''

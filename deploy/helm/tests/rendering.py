@@ -102,8 +102,10 @@ class ChartTests(unittest.TestCase):
         objects = render(f"""{FLEET} --set-json 'writers.alerting={{"urlSecret": {{"name": "chat", "key": "url"}},
             "extraConfig": "example_lines = false", "notifyOn": ["problems", "errors"],
             "ruleGroups": [{{"name": "a", "rules": [{{"alert": "Broken", "expr": "sum("}}]}}]}}'""")
-        self.assertIn({'name': 'WEIR_NOTIFY_URL', 'valueFrom': {'secretKeyRef': {'name': 'chat', 'key': 'url'}}},
-                      pod_of(objects, 'StatefulSet')['containers'][0]['env'])
+        self.assertEqual(
+            [{'name': 'NOTIFY_URL_SECRET', 'valueFrom': {'secretKeyRef': {'name': 'chat', 'key': 'url', 'optional': True}}},
+             {'name': 'WEIR_NOTIFY_URL', 'value': '$(NOTIFY_URL_SECRET)'}],
+            [variable for variable in pod_of(objects, 'StatefulSet')['containers'][0]['env'] if 'URL' in variable['name']])
         self.assertIn({'name': 'WEIR_NOTIFY_ON', 'value': 'problems,errors'},
                       pod_of(objects, 'StatefulSet')['containers'][0]['env'])
         self.assertNotIn('WEIR_NOTIFY', str(pod_of(objects, 'DaemonSet')))
@@ -112,6 +114,27 @@ class ChartTests(unittest.TestCase):
             for name, text in files.items():
                 Path(folder, name).write_text(text.replace('/etc/weir', folder))
             self.assertIn('rule Broken', run(f"'{WEIR}' validate '{folder}/config.alloy'", fails=True))
+
+    def test_only_agents_avoid_virtual_nodes_and_they_keep_their_own_affinity(self):
+        required = 'requiredDuringSchedulingIgnoredDuringExecution'
+        virtual = ['eks.amazonaws.com/compute-type', 'type']
+        terms = [{'matchExpressions': [{'key': key, 'operator': 'Exists'}]} for key in 'ab']
+        for affinity, expected in [
+            ({}, [virtual]),
+            ({'podAffinity': {required: []}}, [virtual]),
+            ({'nodeAffinity': {required: {'nodeSelectorTerms': terms}}}, [['a', *virtual], ['b', *virtual]]),
+        ]:
+            objects = render('-f -', values=yaml.dump({'agents': {'affinity': affinity}}))
+            found = pod_of(objects, 'DaemonSet')['affinity']
+            self.assertEqual(expected, [[rule['key'] for rule in term['matchExpressions']]
+                                        for term in found['nodeAffinity'][required]['nodeSelectorTerms']])
+            self.assertLessEqual(affinity.keys(), found.keys())
+            self.assertNotIn('affinity', pod_of(objects, 'Deployment'))
+
+    def test_the_pods_of_both_hooks_get_their_annotations(self):
+        objects = render(f'{FLEET},validation.enabled=true,hooks.podAnnotations.inject=disabled')
+        for name in 'weir-tokens', 'weir-validate':
+            self.assertEqual({'inject': 'disabled'}, objects['Job', name]['spec']['template']['metadata']['annotations'])
 
     def test_existing_secrets_need_no_hook(self):
         self.assertIn('helm.sh/hook', str(render(FLEET)))

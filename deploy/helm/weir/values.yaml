@@ -47,6 +47,11 @@ validation:
   # A hook checks the configurations, and fails an install or upgrade before it changes anything.
   enabled: false
 
+# The Jobs that validate the configurations and create a fleet's tokens.
+hooks:
+  # The sidecar of a service mesh can keep a Job from finishing. Example: {linkerd.io/inject: disabled}
+  podAnnotations: {}
+
 # The DaemonSet that collects pod logs.
 agents:
   # promtail: use the labels of Promtail's chart, and continue at its positions.
@@ -103,6 +108,7 @@ agents:
   podSecurityContext: {}
   securityContext: {}
   nodeSelector: {kubernetes.io/os: linux}
+  # For agents, the chart adds rules that exclude Fargate and other virtual nodes.
   affinity: {}
   tolerations: [{operator: Exists}]
   priorityClassName: ""

@@ -23,6 +23,14 @@ spec:
       serviceAccountName: weir-agent
       # Also nodes that are reserved for others have logs.
       tolerations: [{operator: Exists}]
+      # Virtual nodes cannot run the pods of a DaemonSet, and a pending pod would block every rollout.
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+                  - {key: type, operator: NotIn, values: [virtual-kubelet]}
       priorityClassName: system-node-critical
       # It stores what it has read.
       terminationGracePeriodSeconds: 45

@@ -80,8 +80,10 @@ spec:
           valueFrom: {secretKeyRef: {name: {{ include "weir.writerSecret" .root | quote }}, key: operator-token}}
         {{- end }}
         {{- if (.values.alerting).urlSecret }}
-        - name: WEIR_NOTIFY_URL
-          valueFrom: {secretKeyRef: {{ toJson .values.alerting.urlSecret }}}
+        {{- /* A missing Secret must not stop delivery. The reference then stays unexpanded, and Weir reports that. */}}
+        - name: NOTIFY_URL_SECRET
+          valueFrom: {secretKeyRef: {{ merge (dict "optional" true) .values.alerting.urlSecret | toJson }}}
+        - {name: WEIR_NOTIFY_URL, value: $(NOTIFY_URL_SECRET)}
         - {name: WEIR_NOTIFY_TYPE, value: {{ .values.alerting.type | default "" | quote }}}
         {{- end }}
         {{- with (.values.alerting).notifyOn }}
@@ -201,11 +203,30 @@ capabilities: {drop: [ALL]}
 {{- with .root.Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
-{{- range $key, $value := pick .values "nodeSelector" "affinity" "tolerations" "priorityClassName" }}
+{{- $placement := pick .values "nodeSelector" "affinity" "tolerations" "priorityClassName" }}
+{{- if eq .component "agent" }}
+{{- $_ := set $placement "affinity" (include "weir.agentAffinity" .values.affinity | fromJson) }}
+{{- end }}
+{{- range $key, $value := $placement }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Takes the agents' affinity, and adds to it that they avoid virtual nodes, which cannot run a DaemonSet's pods. */}}
+{{- define "weir.agentAffinity" -}}
+{{- $affinity := deepCopy (. | default dict) -}}
+{{- $nodes := $affinity.nodeAffinity | default dict -}}
+{{- $terms := ($nodes.requiredDuringSchedulingIgnoredDuringExecution).nodeSelectorTerms | default (list dict) -}}
+{{- range $term := $terms -}}
+{{- range $key, $value := dict "eks.amazonaws.com/compute-type" "fargate" "type" "virtual-kubelet" -}}
+{{- $rule := dict "key" $key "operator" "NotIn" "values" (list $value) -}}
+{{- $_ := set $term "matchExpressions" (append ($term.matchExpressions | default list) $rule) -}}
+{{- end -}}
+{{- end -}}
+{{- $_ := set $nodes "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" $terms) -}}
+{{- set $affinity "nodeAffinity" $nodes | toJson -}}
 {{- end }}
 
 {{- define "weir.containerSettings" -}}

@@ -38,6 +38,10 @@ metadata:
 spec:
   backoffLimit: 2
   template:
+    {{- with (.Values.hooks).podAnnotations }}
+    metadata:
+      annotations: {{ toJson . }}
+    {{- end }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $name }}-tokens

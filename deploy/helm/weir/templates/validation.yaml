@@ -30,6 +30,10 @@ metadata:
 spec:
   backoffLimit: 0
   template:
+    {{- with (.Values.hooks).podAnnotations }}
+    metadata:
+      annotations: {{ toJson . }}
+    {{- end }}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
