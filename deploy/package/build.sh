@@ -94,7 +94,7 @@ install -m 644 "$here/config.alloy" "$root/usr/share/weir/config.alloy"
 # A conffile: after any change to it, dpkg asks everybody who has edited their copy.
 install -m 600 "$here/environment" "$root/etc/weir/environment"
 
-of_portable="libc6 (>= 2.31), libgcc-s1, libstdc++6"
+of_portable="libc6 (>= 2.34), libgcc-s1, libstdc++6"
 if [ -e "$root/usr/lib/weir/weir.dll" ]; then
   sed -i '/^MemoryDenyWriteExecute/d' "$root/lib/systemd/system/weir.service" # it compiles while it runs
   pack weir "$here" "$of_portable"
