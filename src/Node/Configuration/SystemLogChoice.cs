@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Node.Spool;
 
 namespace Weir.Node.Configuration;
@@ -16,7 +17,7 @@ internal static class SystemLogChoice
     public static void Record(string storagePath, string spoolPath, Predicate<string> isReadable)
     {
         if (!Path.Exists(spoolPath) && Array.Find(Candidates, isReadable) is { } path)
-            File.WriteAllText(Path.Combine(storagePath, StorageFolder.SystemLog), path + "\n");
+            WholeFile.Replace(Path.Combine(storagePath, StorageFolder.SystemLog), path + "\n", WholeFile.Private);
     }
 
     /// <returns>Null when none was recorded.</returns>

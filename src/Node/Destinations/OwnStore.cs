@@ -18,6 +18,10 @@ internal static class OwnStore
     public static LokiServerOptions Authorize(
         LokiServerOptions server, ProxyOptions proxy, IEnumerable<IPEndPoint> listeners, string? token)
     {
+        // The built-in configuration pushes to the listen address, and Kestrel rejects the header "Host: [::]".
+        if (server.Url.Host == "[::]" && listeners.Contains(new IPEndPoint(IPAddress.IPv6Any, server.Url.Port)))
+            server = server with { Url = new UriBuilder(server.Url) { Host = "127.0.0.1" }.Uri };
+
         var url = server.Url;
         // localhost could also resolve to ::1, where the same port can belong to another process.
         var host = url.Host == "localhost" && url.Scheme == Uri.UriSchemeHttp ? "127.0.0.1" : url.Host;

@@ -32,6 +32,8 @@ internal sealed class StartAnnouncements(
             new LogField("version", NodeVersion.Text));
         if (access.IsShut) log.Write(LogSeverity.Warn, Part, AdminAccess.ShutText);
         if (settings.Configuration is not null || settings.Managed.Managed == true) return;
+        // Kestrel rejects the header "Host: [::]".
+        if (address.Host == "[::]") address = new UriBuilder(address) { Host = "127.0.0.1" }.Uri;
         var token = access.NeedsToken ? $" -H \"Authorization: Bearer ${AdminToken.Variable}\"" : "";
         Console.WriteLine($"""
             {BuiltInConfiguration.Describe(Environment.GetEnvironmentVariable, Path.Exists)}

@@ -81,7 +81,7 @@ public sealed class SavedTextTests : IDisposable
         var (code, error) = await FormatAsync();
 
         Assert.Equal(1, code);
-        Assert.Contains("limit of 32 MiB", error, StringComparison.Ordinal);
+        Assert.Contains("limit of 16 MiB", error, StringComparison.Ordinal);
     }
 
     public void Dispose() => File.Delete(_path);

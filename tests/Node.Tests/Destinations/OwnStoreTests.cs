@@ -13,6 +13,7 @@ public sealed class OwnStoreTests
     [InlineData("127.0.0.1:12345", "http://127.0.0.1:12345", "http://127.0.0.1:12345")]
     [InlineData("0.0.0.0:12345", "http://localhost:12345", "http://127.0.0.1:12345")]
     [InlineData("[::]:12345", "https://[::1]:12345", "https://[::1]:12345")]
+    [InlineData("[::]:12345", "http://[::]:12345", "http://127.0.0.1:12345")]
     public void A_push_to_the_own_listener_carries_the_token(string listener, string origin, string dialed)
     {
         var server = Authorize(listener, origin + Push);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Terminal;
 using Weir.Routing.Expressions.Filters;
 
@@ -124,6 +125,8 @@ internal sealed class LogsCommand
         Task PrintHintsAsync() => FilterHints.PrintAsync(client, "logs", parsed.GetValue(_filter) ?? [], cancel);
         if (showsHints && zone is null && Array.Find([since, until], LacksZone) is { } time)
             printer.Say($"{time} is read as UTC. For local time, add --timezone local.");
+        if (showsHints && parsed.GetValue(_timezone) == "local" && HostTimeZone.IsUtc(zone!))
+            printer.Say("the local time zone here is UTC. For another, name it, as in --timezone Europe/Berlin.");
         if (parsed.GetValue(_follow))
         {
             if (showsHints && LogFilter.ToContains(filter) != filter) printer.Say(WholeWords);

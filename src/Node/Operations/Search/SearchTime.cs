@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 
@@ -59,7 +60,7 @@ internal readonly partial record struct SearchTime(long Nanoseconds, SearchTimeK
     /// <param name="name"><c>local</c>, an IANA name, or an offset such as <c>+02:00</c>.</param>
     /// <returns>Null when it is unknown.</returns>
     public static TimeZoneInfo? FindZone(string name) =>
-        name.Equals("local", StringComparison.OrdinalIgnoreCase) ? TimeZoneInfo.Local
+        name.Equals("local", StringComparison.OrdinalIgnoreCase) ? HostTimeZone.Find()
         : DateTimeOffset.TryParseExact(name, "zzz", Invariant, DateTimeStyles.None, out var at)
             ? TimeZoneInfo.CreateCustomTimeZone(name, at.Offset, name, name)
         : TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;

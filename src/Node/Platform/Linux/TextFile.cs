@@ -33,7 +33,11 @@ internal static class TextFile
         for (int read; (read = stream.Read(buffer)) > 0;)
         {
             if (content.Length + read > BytesMax)
-                throw new IOException($"the text exceeds the configuration size limit of {BytesMax >> 20} MiB");
+            {
+                throw new IOException(
+                    $"the text exceeds the configuration size limit of {SourceFile.LengthMax >> 20} MiB");
+            }
+
             content.Write(buffer, 0, read);
         }
 
