@@ -107,6 +107,7 @@ nav:
       - Running without a configuration: reference/components.md
       - reference/commands.md
       - reference/command-line.md
+      - reference/environment.md
       - reference/api.md
       - reference/helm.md
       - reference/config-doctor.md

@@ -4,7 +4,7 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from trial import check, end, lines, run, wait, write
+from trial import attempt, check, end, lines, run, wait, write
 
 NODE = "http://127.0.0.1:12345"
 TOKEN = "0123456789abcdef"
@@ -70,6 +70,20 @@ run("systemd-run", "--wait", "cat", "/root/lines")
 for line, level in LEVELS.items():
     check(f"{line} has the level {level}",
           wait(lambda: line.removeprefix("<4>") in lines(NODE, "journal", f',level="{level}"')) is not None)
+
+for tag, priority, line, level in [
+        ("dump", "notice", "ERROR no archive", "error"), ("dump-20260131", "notice", "dumped", "notice"),
+        ("dump", "warning", "ERROR as a warning", "warning")]:
+    run("logger", "-t", tag, "-p", f"user.{priority}", line)
+    check(f"through logger, {line} has its tag and the level {level}",
+          wait(lambda: line in lines(NODE, "journal", f',syslog_identifier="dump",level="{level}"')) is not None)
+
+write("/etc/weir/environment", "WEIR_OPTIONS=--store.enabled\nexport PASSWORD=plum7kettle\nWEIR_NOTIFI_ON=host\n")
+code, said = attempt("weir", "validate")
+check("validate rejects a line with export, and hides it", code == 1 and "environment:2:" in said and "plum" not in said)
+check("it names a misspelt variable", "WEIR_NOTIFI_ON" in said)
+write("/etc/weir/environment", "WEIR_OPTIONS=--store.enabled\n")
+check("the packaged settings are all used", "[variable." not in attempt("weir", "status")[1])
 
 write("/etc/systemd/system/weir.socket.d/syslog.conf", "[Socket]\nListenDatagram=514\n")
 write("/etc/weir/config.alloy", packaged + SYSLOG + "typo {")

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform;
 
 namespace Weir.Node.Cluster;
 
@@ -8,7 +9,7 @@ namespace Weir.Node.Cluster;
 /// <seealso href="docs/decisions/0057-native-build.md"/>
 internal static partial class WriterBuild
 {
-    private const string HandedOver = "WEIR_HANDED_OVER";
+    private const string HandedOver = WeirVariables.HandedOver;
 
     /// <summary>The native build has done what comes before the node's start.</summary>
     public static bool HasTakenOver => Environment.GetEnvironmentVariable(HandedOver) is not null;
@@ -22,6 +23,9 @@ internal static partial class WriterBuild
 
     /// <summary>/usr/lib/weir-writer/weir for /usr/lib/weir/weir.</summary>
     private static string Program => Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../weir-writer/weir"));
+
+    /// <summary>The binary that the next start needs beside the native one; null if it needs none.</summary>
+    public static string? RequiredProgram => HasTakenOver ? Program : null;
 
     /// <exception cref="EnrolmentException">Neither this program nor one beside it can be a writer.</exception>
     public static void Demand()

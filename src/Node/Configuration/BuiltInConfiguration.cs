@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Node.Platform;
 
 namespace Weir.Node.Configuration;
 
@@ -43,13 +44,13 @@ internal static class BuiltInConfiguration
         // address may not be the one that runs this container.
         var readsOwnContainer = ownContainer.Length > 0 && docker == $"unix://{DockerSocket}";
         text.Replace("OWN_RULE", readsOwnContainer ? OwnContainerRule : "").Replace("OWN_ID", ownContainer);
-        if (store is null || environment("WEIR_LOKI_URL") is { Length: > 0 }) systemLog = null;
+        if (store is null || environment(WeirVariables.LokiUrl) is { Length: > 0 }) systemLog = null;
         var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
         text.Append(Files.Replace("EXCLUDED", excluded, StringComparison.Ordinal));
         if (!readsOwnContainer) text.Append(OwnLog);
         if (systemLog is not null) text.Append(SystemLog.Replace("SYSTEM_LOG", systemLog, StringComparison.Ordinal));
         if (store is null) return text.Append("loki.write \"default\" { }\n").ToString();
-        text.Append(environment("WEIR_LOKI_URL") is { Length: > 0 }
+        text.Append(environment(WeirVariables.LokiUrl) is { Length: > 0 }
             ? Loki(environment) : Store
                 .Replace("STORE_URL", store, StringComparison.Ordinal)
                 .Replace("TOKEN", token is null ? "" : $"\n\t\tbearer_token = {token}", StringComparison.Ordinal));
@@ -71,8 +72,8 @@ internal static class BuiltInConfiguration
     {
         var has = (string name) => environment(name) is { Length: > 0 };
         var text = new StringBuilder("loki.write \"default\" {\n\tendpoint {\n\t\turl = sys.env(\"WEIR_LOKI_URL\")\n");
-        if (has("WEIR_LOKI_TENANT")) text.Append("\t\ttenant_id = sys.env(\"WEIR_LOKI_TENANT\")\n");
-        if (has("WEIR_LOKI_USER"))
+        if (has(WeirVariables.LokiTenant)) text.Append("\t\ttenant_id = sys.env(\"WEIR_LOKI_TENANT\")\n");
+        if (has(WeirVariables.LokiUser))
         {
             text.Append("\n\t\tbasic_auth {\n\t\t\tusername = sys.env(\"WEIR_LOKI_USER\")\n")
                 .Append("\t\t\tpassword = sys.env(\"WEIR_LOKI_PASSWORD\")\n\t\t}\n");

@@ -50,6 +50,9 @@ internal sealed record ReadConfiguration(
     /// <summary>The same in Alloy's language. It differs from the file when that is one of Promtail.</summary>
     public IReadOnlyList<SourceFile> Sources { get; init; } = [];
 
+    /// <summary>Null if the text could not be read.</summary>
+    public VariableReads? Variables { get; init; }
+
     /// <summary>The built-in configuration as a file to keep; null for any other configuration.</summary>
     public SourceFile? Export { get; init; }
 
@@ -88,6 +91,19 @@ internal sealed record ReadConfiguration(
         new(plans, Rendered(findings, DiagnosticSeverity.Error), Rendered(findings, DiagnosticSeverity.Warning),
             findings);
 
+    /// <summary>An error among the findings makes the configuration invalid.</summary>
+    public ReadConfiguration AddFindings(IReadOnlyList<Diagnostic> findings)
+    {
+        var added = Of(null, findings);
+        return this with
+        {
+            Plans = added.Errors.Count > 0 ? null : Plans,
+            Errors = [.. Errors, .. added.Errors],
+            Warnings = [.. Warnings, .. added.Warnings],
+            Findings = [.. Findings, .. findings],
+        };
+    }
+
     private static List<string> Rendered(IEnumerable<Diagnostic> findings, DiagnosticSeverity severity) =>
     [
         .. findings.Where(finding => finding.Severity == severity)
@@ -98,7 +114,8 @@ internal sealed record ReadConfiguration(
 /// <summary>Reads configuration files and turns them into plans of components.</summary>
 internal sealed class ConfigurationReader
 {
-    private readonly ConfigurationLoader _loader;
+    private readonly ComponentCatalog _catalog;
+    private readonly Stability _least;
     private readonly ConfigurationFormat _format;
     private readonly IHostInspection? _host;
     private readonly bool _isRunning;
@@ -111,10 +128,11 @@ internal sealed class ConfigurationReader
     {
         (_host, _isRunning) = (host, isRunning);
         _format = format;
-        var catalog = ComponentCatalog.Scan(typeof(Graph).Assembly, typeof(ConfigurationReader).Assembly);
-        var library = StandardLibrary.For(FactsOfHost(isChecking: host is not null && !isRunning));
-        _loader = new ConfigurationLoader(catalog, library, least, format.SkipsUnsupported);
+        _least = least;
+        _catalog = ComponentCatalog.Scan(typeof(Graph).Assembly, typeof(ConfigurationReader).Assembly);
     }
+
+    public Func<string, string?> GetVariable { get; init; } = Environment.GetEnvironmentVariable;
 
     /// <summary>The role of the node whose configuration is checked; null: inferred from the file.</summary>
     public FleetRole? Role { get; init; } = FleetRole.None;
@@ -152,10 +170,13 @@ internal sealed class ConfigurationReader
         }
     }
 
-    public ReadConfiguration Read(IReadOnlyList<SourceFile> files)
+    public ReadConfiguration Read(IReadOnlyList<SourceFile> files) => Read(files, new VariableReads(GetVariable));
+
+    private ReadConfiguration Read(IReadOnlyList<SourceFile> files, VariableReads variables)
     {
+        var loader = CreateLoader(variables.Read);
         IReadOnlyList<SyntaxTree> trees = [.. files.Select(Parser.Parse)];
-        var (loaded, understood, diagnostics) = OfflineLoad.Load(_loader, trees, SkipsUnreadableModules);
+        var (loaded, understood, diagnostics) = OfflineLoad.Load(loader, trees, SkipsUnreadableModules);
         if (_host is not null)
         {
             CheckedRole = ConfigurationDoctor.Examine(
@@ -164,13 +185,13 @@ internal sealed class ConfigurationReader
 
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted()) with
         {
-            Plan = exportsOf => Plan(trees, exportsOf), Disabled = loaded?.Disabled ?? [],
+            Plan = exportsOf => Plan(loader, trees, exportsOf), Disabled = loaded?.Disabled ?? [],
             Digest = DigestOf(files),
             AdminTls = loaded?.Settings.FirstOrDefault(block => block.Name == "http")?.Preview()
                 is HttpBlockOptions { Tls: { IsComplete: true } tls } ? tls : null,
             Places = understood.GroupBy(block => block.Id)
                 .ToDictionary(block => block.Key, block => block.First().Place),
-            Files = files, Sources = files,
+            Files = files, Sources = files, Variables = variables,
         };
     }
 
@@ -178,7 +199,7 @@ internal sealed class ConfigurationReader
     public ReadConfiguration ReadServed(SourceFile file)
     {
         var diagnostics = new DiagnosticBag();
-        var loaded = _loader.Load(
+        var loaded = CreateLoader(GetVariable).Load(
             [Parser.Parse(new SourceFile("", "remotecfg { }"))], diagnostics,
             id => id == "remotecfg" ? new ServedConfiguration(file) : null, out _);
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted());
@@ -187,10 +208,17 @@ internal sealed class ConfigurationReader
     private static string DigestOf(IEnumerable<SourceFile> files) => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', files.Select(file => file.Text)))));
 
-    private GraphPlan Plan(IReadOnlyList<SyntaxTree> trees, Func<string, object?> exportsOf)
+    private ConfigurationLoader CreateLoader(Func<string, string?> environment)
+    {
+        var facts = FactsOfHost(isChecking: _host is not null && !_isRunning) with { Environment = environment };
+        return new ConfigurationLoader(_catalog, StandardLibrary.For(facts), _least, _format.SkipsUnsupported);
+    }
+
+    private static GraphPlan Plan(
+        ConfigurationLoader loader, IReadOnlyList<SyntaxTree> trees, Func<string, object?> exportsOf)
     {
         var diagnostics = new DiagnosticBag();
-        var loaded = _loader.Load(trees, diagnostics, exportsOf, out _);
+        var loaded = loader.Load(trees, diagnostics, exportsOf, out _);
         if (loaded is not null) return new GraphPlan(PlansOf(loaded), loaded.ShapedBy, loaded.Awaited, []);
         var read = ReadConfiguration.Of(null, diagnostics.Sorted());
         return new GraphPlan([], [], [], read.Errors) { Findings = read.Findings };
@@ -204,12 +232,13 @@ internal sealed class ConfigurationReader
     {
         if (files.Count > 1) throw new IOException("a Promtail configuration must be a file, not a folder");
         var diagnostics = new DiagnosticBag();
+        var variables = new VariableReads(GetVariable);
         var conversion = PromtailConverter.Convert(
-            files[0], Environment.GetEnvironmentVariable, _format.ExpandEnvironment, diagnostics, _format.Flags);
+            files[0], variables.Read, _format.ExpandEnvironment, diagnostics, _format.Flags);
         var converting = ReadConfiguration.Of(null, diagnostics.Sorted());
         if (conversion is null || (diagnostics.HasErrors && !_format.BypassErrors))
             return converting with { Files = files };
-        var read = Read([new SourceFile($"{files[0].Name} (converted)", conversion.AlloyText)]);
+        var read = Read([new SourceFile($"{files[0].Name} (converted)", conversion.AlloyText)], variables);
         var located = ReadConfiguration.Of(null, conversion.InFile(read.Findings));
         return read with
         {

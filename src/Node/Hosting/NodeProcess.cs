@@ -31,6 +31,7 @@ using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Hosting;
 
@@ -49,11 +50,13 @@ internal sealed class NodeProcess(
     private readonly LabelSets _labels = new();
     private readonly ServiceManager _manager = new(Environment.GetEnvironmentVariable, TimeProvider.System);
     private readonly UnitFileCheck? _unitFile = UnitFileCheck.Find("/", TimeProvider.System);
+    private readonly WriterBuildCheck _writerBuild = new(WriterBuild.RequiredProgram, TimeProvider.System);
     private readonly DockerSocketWatch _docker =
         new(Environment.GetEnvironmentVariable, Path.Exists, TimeProvider.System);
 
     private volatile string _unready = "the configuration is not loaded yet";
     private ConfigurationState? _state;
+    private VariableReport? _variables;
 
     /// <returns>The exit code: 0 after a stop by signal, 1 when the node could not start.</returns>
     public static async Task<int> RunAsync(NodeSettings settings, ProcessLog log, CancellationToken cancel)
@@ -143,6 +146,7 @@ internal sealed class NodeProcess(
             StartWarning = settings.StorageWarning,
         };
         _state = state;
+        _variables = new(VariableContext.Create(settings, member, broker is not null), state, () => server.Address);
         var builder = new NodeBuilder(
             log, events, new SpoolOptions { Directory = settings.SpoolPath, BytesMax = settings.SpoolBytesMax })
         {
@@ -162,12 +166,14 @@ internal sealed class NodeProcess(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
                 identity, spool, actors.System, events, _time),
             Address = () => server.Address,
-            Shown = () => state.Shown.Concat(managed?.Shown ?? []).Concat(_unitFile?.Check() ?? []),
+            Shown = () => state.Shown.Concat(_variables.Shown).Concat(CheckInstallation()).Concat(managed?.Shown ?? []),
             Committed = new GarbagePace(_time).Look,
             ServedPath = Path.Combine(settings.StoragePath, StorageFolder.Served),
         };
         return await RunToEndAsync(builder, node => ServeAsync(node, events, state, server, access, store, stop.Token));
     }
+
+    private IEnumerable<ComponentState> CheckInstallation() => _writerBuild.Check().Concat(_unitFile?.Check() ?? []);
 
     private async Task<int> RunToEndAsync(NodeBuilder builder, Func<BuiltNode, Task<int>> serve)
     {
@@ -181,10 +187,7 @@ internal sealed class NodeProcess(
         LogStore? store, CancellationToken stop)
     {
         var configuration = new LiveConfiguration(node, state, remote, access, () => Read(server, access), _time);
-        _metrics.Gauge("weir_build_info", "Always 1; the label has the version.", "version")
-            .With(NodeVersion.Text).Set(1);
-        MetricAliases.Register(_metrics, reader.IsPromtail);
-        NodeGauges.Register(_metrics, configuration.ListAll);
+        RegisterMetrics(configuration);
 
         var scratch = new ScratchFolder(settings.SpoolPath);
         scratch.Clear();
@@ -213,7 +216,7 @@ internal sealed class NodeProcess(
         using (HeapSignal.Register(log))
         using (PosixSignalRegistration.Create(PosixSignal.SIGHUP, Reload))
         {
-            await Task.WhenAll(
+            var running = Task.WhenAll(
                 node.WatchAsync("announcements", announcements.FollowAsync(events, stop)),
                 node.RunAsync(stop),
                 node.WatchAsync("revisions",
@@ -224,6 +227,8 @@ internal sealed class NodeProcess(
                     cancel => remote?.FollowAsync(configuration.ReloadAsync, cancel) ?? Task.CompletedTask, stop),
                 node.SuperviseAsync("config.watch", cancel => WatchConfigurationAsync(configuration, cancel), stop),
                 node.SuperviseAsync("memory", new MemoryRelease(_time).RunAsync, stop));
+            _variables!.Start(node);
+            await running;
             _manager.Stopping();
         }
 
@@ -237,6 +242,14 @@ internal sealed class NodeProcess(
             signal.Cancel = true;
             _ = node.WatchAsync("reload", configuration.ReloadAsync(stop));
         }
+    }
+
+    private void RegisterMetrics(LiveConfiguration configuration)
+    {
+        _metrics.Gauge("weir_build_info", "Always 1; the label has the version.", "version")
+            .With(NodeVersion.Text).Set(1);
+        MetricAliases.Register(_metrics, reader.IsPromtail);
+        NodeGauges.Register(_metrics, configuration.ListAll);
     }
 
     /// <returns>The exit code.</returns>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Platform;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
 
@@ -20,9 +21,9 @@ internal sealed record ClusterOverrides(
     public static ClusterOverrides Of(Func<string, string?> variable)
     {
         return new ClusterOverrides(
-            SecretOf("WEIR_CLUSTER_BROKER"), Text("WEIR_CLUSTER_ROLES"), Text("WEIR_CLUSTER_SHARDS"),
-            Text("WEIR_CLUSTER_NAME"), Text("WEIR_NODE_NAME"), Text("WEIR_CLUSTER_USERNAME"),
-            SecretOf("WEIR_CLUSTER_PASSWORD"), Text("WEIR_CLUSTER_PASSWORD_FILE"));
+            SecretOf(WeirVariables.ClusterBroker), Text(WeirVariables.ClusterRoles), Text(WeirVariables.ClusterShards),
+            Text(WeirVariables.ClusterName), Text(WeirVariables.NodeName), Text(WeirVariables.ClusterUsername),
+            SecretOf(WeirVariables.ClusterPassword), Text(WeirVariables.ClusterPasswordFile));
         string? Text(string name) => variable(name) is { Length: > 0 } text ? text : null;
         Secret? SecretOf(string name) => Text(name) is { } text ? new Secret(text) : null;
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform;
 using Weir.Node.RabbitMq;
 using Weir.Routing.Configuration.Values;
 
@@ -68,28 +69,32 @@ internal sealed class ClusterFlags
             command.Add(option);
     }
 
-    /// <summary>A flag that is not given is read from its variable: WEIR_CLUSTER_ and its name.</summary>
+    /// <summary>A flag that is not given is read from its variable.</summary>
     /// <param name="nodeName">Null: the host's.</param>
     public bool TryReadFleet(ParseResult parsed, string? nodeName, out FleetSettings fleet, out string problem)
     {
-        var port = Of(_actorPort);
+        var port = Of(_actorPort, WeirVariables.ClusterActorPort);
         var isPort = ushort.TryParse(port, out var number) && number > 0;
-        var token = parsed.GetValue(_tokenFile) is null ? Variable("WEIR_CLUSTER_TOKEN") : null;
+        var token = parsed.GetValue(_tokenFile) is null ? Variable(WeirVariables.ClusterToken) : null;
         var isProxyValid = WriterProxy.TryRead(parsed.GetValue(_proxy), out var proxy);
         fleet = new FleetSettings
         {
-            Token = token is null ? null : new Secret(token), TokenFile = Of(_tokenFile),
-            NodeName = nodeName ?? Environment.MachineName, ListenAddress = Of(_listen),
-            AdvertiseAddress = Of(_advertise), ActorPort = isPort ? number : null,
-            Database = Of(_database) is { } database ? new Secret(database) : null, Proxy = proxy,
+            Token = token is null ? null : new Secret(token),
+            TokenFile = Of(_tokenFile, WeirVariables.ClusterTokenFile),
+            NodeName = nodeName ?? Environment.MachineName,
+            ListenAddress = Of(_listen, WeirVariables.ClusterListenAddress),
+            AdvertiseAddress = Of(_advertise, WeirVariables.ClusterAdvertiseAddress),
+            ActorPort = isPort ? number : null,
+            Database = Of(_database, WeirVariables.ClusterDatabase) is { } database ? new Secret(database) : null,
+            Proxy = proxy,
             IsStandaloneWithoutToken = parsed.GetValue(_standalone),
         };
         problem = port is null || isPort ? "" : $"--cluster.actor-port {port}: expected a port from 1 to 65535";
         if (!isProxyValid) problem = WriterProxy.Invalid;
         return problem.Length == 0;
 
-        string? Of(Option<string?> option) => parsed.GetValue(option) is { Length: > 0 } text ? text
-            : Variable($"WEIR_{option.Name[2..].Replace('.', '_').Replace('-', '_').ToUpperInvariant()}");
+        string? Of(Option<string?> option, string variable) =>
+            parsed.GetValue(option) is { Length: > 0 } text ? text : Variable(variable);
         static string? Variable(string name) =>
             Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? text : null;
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using Weir.Node.Platform;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Managed;
 
@@ -33,14 +34,15 @@ internal sealed partial class ManagedFlags
     {
         (settings, problem) = (new ManagedSettings(), "");
         var managed = parsed.GetValue(_managed);
-        if (managed is null && Environment.GetEnvironmentVariable("WEIR_CLUSTER_MANAGED") is { Length: > 0 } text)
+        var text = Environment.GetEnvironmentVariable(WeirVariables.ClusterManaged);
+        if (managed is null && !string.IsNullOrEmpty(text))
         {
             if (bool.TryParse(text, out var value)) managed = value;
             else problem = $"WEIR_CLUSTER_MANAGED must be true or false, found {text}";
         }
 
         var pairs = parsed.GetValue(_attributes) is [_, ..] given
-            ? string.Join(',', given) : Environment.GetEnvironmentVariable("WEIR_CLUSTER_ATTRIBUTE") ?? "";
+            ? string.Join(',', given) : Environment.GetEnvironmentVariable(WeirVariables.ClusterAttribute) ?? "";
         var attributes = new Dictionary<string, string>();
         foreach (var pair in pairs.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {

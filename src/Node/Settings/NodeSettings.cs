@@ -6,6 +6,7 @@ using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Spool;
 using Weir.Node.Store;
+using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Faults;
 
@@ -57,6 +58,12 @@ internal sealed record NodeSettings(
 
     /// <summary>How long the store keeps a copy of what the node sends; null: it keeps none.</summary>
     public TimeSpan? CopyAge { get; init; }
+
+    /// <summary>The same as the user wrote it.</summary>
+    public WrittenSetting? WrittenCopyAge { get; init; }
+
+    /// <summary>The given flags that also have a variable.</summary>
+    public IReadOnlyList<VariableOverride> Overrides { get; init; } = [];
 
     /// <summary>Further names by which the admin endpoint is asked.</summary>
     public IReadOnlyList<string> AllowedHosts { get; init; } = [];

@@ -1,8 +1,10 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Weir.Node.Configuration;
 using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
@@ -214,6 +216,8 @@ internal sealed class RunFlags
         {
             Fleet = fleet, Managed = managed, CopyAge = copyAge, WatchesConfiguration = parsed.GetValue(_watch),
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
+            WrittenCopyAge = copyAge is null ? null : FindWritten(_copy, parsed.GetValue(_copy)!),
+            Overrides = [.. ListOverrides(parsed)],
             PathPrefix = parsed.GetValue(_pathPrefix) ?? "",
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
@@ -256,7 +260,7 @@ internal sealed class RunFlags
         (age, problem) = (null, "");
         if (parsed.GetValue(_copy) is not { } text) return true;
         if (LogQlQuantity.TryDuration(text, out var read) && read > TimeSpan.Zero) age = read;
-        else problem = $"{_copy.Name} {text}: expected a duration such as 3d or 12h";
+        else problem = $"{FindWritten(_copy, text)}: expected a duration such as 3d or 12h";
         return age is not null;
     }
 
@@ -267,8 +271,23 @@ internal sealed class RunFlags
         bytes = size.Bytes;
         if (isSize && bytes >= NodeSettings.SpoolBytesMin) return true;
         if (isSize) problem = $"the minimum is {new ByteSize(NodeSettings.SpoolBytesMin)}";
-        problem = $"{option.Name} {text}: {problem}";
+        problem = $"{FindWritten(option, text)}: {problem}";
         return false;
+    }
+
+    private static WrittenSetting FindWritten(Option option, string text) =>
+        WrittenSetting.Find(option.Name, text, Environment.GetEnvironmentVariable);
+
+    private static IEnumerable<VariableOverride> ListOverrides(ParseResult parsed)
+    {
+        foreach (var given in parsed.CommandResult.Children.OfType<OptionResult>().Where(given => !given.Implicit))
+        {
+            var isSwitch = given.Option is Option<bool?> && given.Tokens.Count == 0;
+            var value = isSwitch ? "true" : string.Join(',', given.Tokens.Select(token => token.Value));
+            if (value.Length == 0) continue;
+            foreach (var variable in WeirVariables.All.Where(variable => variable.Flag == given.Option.Name))
+                yield return new VariableOverride(variable.Name, given.Option.Name, value);
+        }
     }
 
     private static string[] Listed(string text) =>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Terminal;
@@ -9,7 +10,7 @@ internal static partial class OutputPipe
 {
     /// <summary><c>docker exec</c> neither signals a command nor closes its output when the client exits. It only
     /// closes the input, which the shell function of the Compose guide keeps open until then.</summary>
-    private const string EndsWithInputVariable = "WEIR_EXIT_ON_STDIN_CLOSE";
+    private const string EndsWithInputVariable = WeirVariables.ExitOnStdinClose;
 
     private const int StandardInput = 0, StandardOutput = 1;
 

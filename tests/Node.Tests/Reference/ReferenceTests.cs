@@ -48,6 +48,14 @@ public sealed partial class ReferenceTests
     [Trait("Kind", "Wording")]
     public void The_page_of_problems_matches_the_catalogue() => AssertWritten("problems.md", ProblemPage.Render());
 
+    [Fact]
+    public void The_page_of_variables_matches_their_list()
+    {
+        var written = File.ReadAllText(Path.Combine(Folder, "environment.md")).Split(Mark)[0];
+
+        AssertWritten("environment.md", $"{written}{Mark}\n{VariablePage.Render()}");
+    }
+
     [Theory]
     [MemberData(nameof(Names))]
     public void A_page_has_what_option_records_and_their_comments_say(string name)

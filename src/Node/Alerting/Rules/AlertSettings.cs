@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
@@ -14,8 +15,8 @@ namespace Weir.Node.Alerting.Rules;
 /// left out and become faults, because they must not stop collection. Immutable.</summary>
 internal sealed class AlertSettings
 {
-    public const string UrlVariable = "WEIR_NOTIFY_URL", TypeVariable = "WEIR_NOTIFY_TYPE";
-    public const string ExternalUrlVariable = "WEIR_EXTERNAL_URL";
+    public const string UrlVariable = WeirVariables.NotifyUrl, TypeVariable = WeirVariables.NotifyType;
+    public const string ExternalUrlVariable = WeirVariables.ExternalUrl;
 
     public static readonly AlertSettings None = new(null, _ => null, null);
 
@@ -39,7 +40,7 @@ internal sealed class AlertSettings
         var url = new Secret(getVariable(UrlVariable) ?? "");
         if (block is null && url.IsEmpty && Topics == NotifyTopics.Problems) return;
 
-        if (!url.IsEmpty) AddReceiver(new() { Name = UrlVariable, Url = url, Type = getVariable(TypeVariable) ?? "" });
+        if (!url.IsEmpty) AddReceiverOfVariables(url, getVariable(TypeVariable) ?? "");
         foreach (var receiver in Options.Receivers) AddReceiver(receiver);
         foreach (var rule in Options.Rules) AddShortRule(rule);
         if (Topics.HasFlag(NotifyTopics.Errors) && !Options.Rules.Any(NotifyOn.Replaces))
@@ -90,7 +91,8 @@ internal sealed class AlertSettings
     public HashSet<(string File, string Name)> InvalidRules { get; } = [];
 
     public IEnumerable<Fault> InvalidReceivers => Faults.Where(fault =>
-        fault.Kind == AlertFaults.ReceiverInvalid || fault.Kind == NotificationFaults.BodyInvalid);
+        fault.Kind == AlertFaults.ReceiverInvalid || fault.Kind == NotificationFaults.BodyInvalid
+        || fault.Kind == NotificationFaults.SecretMissing);
 
     /// <summary>The details of those faults that have a place in a rule file.</summary>
     public Dictionary<Fault, Diagnostic> Diagnostics { get; } = [];
@@ -115,6 +117,13 @@ internal sealed class AlertSettings
         if (url.Length == 0 || HttpAddress.TryParse(url, out _, out _)) return url;
         Faults.Add(NotificationFaults.ExternalUrlInvalid.Create());
         return "";
+    }
+
+    private void AddReceiverOfVariables(Secret url, string type)
+    {
+        // The kubelet leaves $(NAME) as it is if NAME comes from an optional Secret that does not exist.
+        if (url.Reveal() == "$(NOTIFY_URL_SECRET)") Faults.Add(NotificationFaults.SecretMissing.Create(UrlVariable));
+        else AddReceiver(new() { Name = UrlVariable, Url = url, Type = type });
     }
 
     private void AddReceiver(AlertReceiverOptions options)

@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
@@ -10,7 +11,7 @@ internal enum NotifyTopics : byte { None = 0, Problems = 1, Errors = 2, Host = 4
 /// <summary>Reads <c>WEIR_NOTIFY_ON</c>, which turns on alerts without an <c>alerting</c> block.</summary>
 internal static class NotifyOn
 {
-    public const string Variable = "WEIR_NOTIFY_ON";
+    public const string Variable = WeirVariables.NotifyOn;
 
     private static readonly string[] Words = ["problems", "errors", "host", "units", "workloads"];
     private static readonly char[] Separators = [',', ' ', '\t'];

@@ -12,7 +12,7 @@ namespace Weir.Node.Checking.Doctor;
 /// <summary>Gives this process the environment of the local service.</summary>
 /// <returns>The service's settings; null if there is no service.</returns>
 /// <exception cref="IOException">Its command line is invalid or unknown.</exception>
-internal delegate Task<NodeSettings?> AdoptService(TextWriter warnings);
+internal delegate Task<ServiceSettings?> AdoptService(TextWriter warnings);
 
 /// <summary><c>weir validate PATH</c>: every mistake at once, also those that do not keep a configuration from
 /// running; exit code 1 if there is an error.</summary>
@@ -45,7 +45,7 @@ internal static class ValidateCommand
         {
             var streams = parsed.InvocationConfiguration;
             var service = path.Value(parsed) is null ? await FindServiceAsync(adoptService!, streams.Error) : null;
-            var name = path.Value(parsed) ?? service?.Configuration;
+            var name = path.Value(parsed) ?? service?.Node.Configuration;
             if (name is null)
             {
                 streams.Error.WriteLine("weir: no configuration given: pass the PATH of a file or folder");
@@ -54,7 +54,7 @@ internal static class ValidateCommand
 
             var isOffline = parsed.GetValue(offline);
             var reader = new ConfigurationReader(
-                service?.Stability ?? stability.Value(parsed), service?.Format ?? format.Value(parsed),
+                service?.Node.Stability ?? stability.Value(parsed), service?.Node.Format ?? format.Value(parsed),
                 isOffline ? new OfflineInspection(host) : host)
             {
                 SkipsUnreadableModules = isOffline, Role = isOffline ? null : FleetRole.None,
@@ -63,6 +63,7 @@ internal static class ValidateCommand
             if (isOffline) read = AlertingTrial.Run(read, isOffline: true);
             else read = await ComponentTrial.RunAsync(read, cancel);
             read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
+            read = read.AddFindings([.. service?.Findings ?? [], .. VariableFindings.List(read, service, isOffline)]);
             if (parsed.GetValue(output) == "json") streams.Output.WriteLine(FindingsJson.Render(read));
             else Print(name, read, streams.Output, streams.Error);
             return read.Plans is null ? 1 : 0;
@@ -78,7 +79,7 @@ internal static class ValidateCommand
         else output.WriteLine($"{path} is valid: {Count(read.Plans.Count, "component")}{warnings}");
     }
 
-    private static async Task<NodeSettings?> FindServiceAsync(AdoptService adopt, TextWriter errors)
+    private static async Task<ServiceSettings?> FindServiceAsync(AdoptService adopt, TextWriter errors)
     {
         try
         {

@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 
@@ -8,7 +9,7 @@ internal static class WriterProxy
 {
     public const string Flag = "--cluster.proxy-url";
 
-    public const string Variable = "WEIR_CLUSTER_PROXY_URL";
+    public const string Variable = WeirVariables.ClusterProxyUrl;
 
     public const string Description = "HTTP CONNECT proxy through which a host reaches the writers, as "
         + $"http://user:password@host:port. Use {Variable} if it contains a password.";

@@ -1,6 +1,8 @@
+using System.Text;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Settings;
+using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -10,11 +12,12 @@ internal static class ServiceCommand
     /// <summary>Gives this process the service's environment.</summary>
     /// <returns>Null if this host has no service.</returns>
     /// <exception cref="IOException">Its command line is invalid or unknown.</exception>
-    public static async Task<NodeSettings?> AdoptAsync(TextWriter warnings)
+    public static async Task<ServiceSettings?> AdoptAsync(TextWriter warnings)
     {
         var unit = (await ServiceFinder.FindAsync(given: null))?.Unit;
         if (unit is null) return null;
-        var command = Read(unit, warnings);
+        var findings = new List<Diagnostic>();
+        var command = Read(unit, warnings, findings);
         // Only the process shows what a shell or a launcher makes of the command of a unit that was taken over.
         if (unit.Name != ServiceUnit.Packaged && Environment.IsPrivilegedProcess && !command.TryParse(out _, out _))
         {
@@ -23,12 +26,14 @@ internal static class ServiceCommand
         }
 
         command.Adopt();
-        return command.TryParse(out var settings, out var problem) ? settings
+        return command.TryParse(out var settings, out var problem)
+            ? new ServiceSettings(settings, command.Variables, findings)
             : throw new IOException($"cannot use the command line of {unit.Name}: {problem}");
     }
 
+    /// <param name="findings">Gets the mistakes in the environment files.</param>
     /// <returns>What the next start of the unit would run.</returns>
-    internal static RunningCommand Read(ServiceUnit unit, TextWriter warnings)
+    internal static RunningCommand Read(ServiceUnit unit, TextWriter warnings, List<Diagnostic> findings)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var assignment in UnitText.SplitWords(unit["Environment"]))
@@ -37,7 +42,9 @@ internal static class ServiceCommand
         {
             try
             {
-                var text = File.Exists(file) ? File.ReadAllText(file) : "";
+                // For systemd, a byte order mark is a part of the first name.
+                var text = File.Exists(file) ? Encoding.UTF8.GetString(File.ReadAllBytes(file)) : "";
+                findings.AddRange(EnvironmentFileCheck.Examine(file, text));
                 foreach (var (name, value) in UnitText.ReadEnvironment(text)) variables[name] = value;
             }
             catch (UnauthorizedAccessException)

@@ -3,6 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Node.Platform.LocalService;
 
+/// <param name="Number">The first line is 1.</param>
+/// <param name="IsLogged">It assigns to an invalid name, so systemd copies it to the journal at each start.</param>
+internal sealed record IgnoredLine(int Number, bool IsLogged);
+
 /// <summary>Reads and writes systemd's environment files, and its lists of quoted words.</summary>
 /// <seealso href="https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html#EnvironmentFile="/>
 internal static partial class UnitText
@@ -10,10 +14,15 @@ internal static partial class UnitText
     private static readonly SearchValues<char> Special = SearchValues.Create(" \t\r\n\"'\\");
 
     public static IEnumerable<KeyValuePair<string, string>> ReadEnvironment(string text) =>
-        Assignment().Matches(text).Select(line => KeyValuePair.Create(
-            line.Groups["name"].Value,
+        Assignment().Matches(text).Where(IsValid).Select(line => KeyValuePair.Create(
+            line.Groups["name"].Value.TrimEnd(),
             string.Concat(line.Groups["quoted"].Captures.Select(part => UnquoteValue(part.Value)))
                 + Unescape(line.Groups["bare"].Value.Replace("\\\n", "", StringComparison.Ordinal)).TrimEnd()));
+
+    /// <summary>Finds the lines of an environment file that set no variable, except for comments.</summary>
+    public static IEnumerable<IgnoredLine> FindIgnoredLines(string text) =>
+        Assignment().Matches(text).Where(line => !IsValid(line)).Select(line => new IgnoredLine(
+            text.AsSpan(0, line.Index).Count('\n') + 1, IsLogged: line.Groups["bare"].Success));
 
     public static string WriteEnvironment(IEnumerable<KeyValuePair<string, string>> variables) =>
         string.Concat(variables.Select(variable => $"{variable.Key}={Quote(variable.Value)}\n"));
@@ -32,6 +41,8 @@ internal static partial class UnitText
             ? SplitWords(variables.GetValueOrDefault(word[1..], ""))
             : [Variable().Replace(word, name => variables.GetValueOrDefault(name.Groups[1].Value, ""))]);
 
+    private static bool IsValid(Match line) => line.Groups["bare"].Success && Name().IsMatch(line.Groups["name"].Value);
+
     private static string Quote(string text) =>
         $"\"{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
@@ -41,9 +52,13 @@ internal static partial class UnitText
     private static string Unescape(string text) => Escape().Replace(text, "$1");
 
     [GeneratedRegex(
-        """^[ \t]*(?<name>\w+)[ \t]*=[ \t]*((?<quoted>'[^']*'|"(\\.|[^"\\])*")[ \t]*)*(?<bare>(\\.|[^\\\n])*)""",
+        """^[ \t]*(?<name>[^ \t\r\n#;][^=\n]*)"""
+        + """(=[ \t]*((?<quoted>'[^']*'|"(\\.|[^"\\])*")[ \t]*)*(?<bare>(\\.|[^\\\n])*))?""",
         RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Assignment();
+
+    [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]*[ \t]*$")]
+    private static partial Regex Name();
 
     [GeneratedRegex(
         """('(?<part>(\\.|[^'\\])*)'|"(?<part>(\\.|[^"\\])*)"|(?<part>\\.|[^ \t\r\n'"\\]))+""",

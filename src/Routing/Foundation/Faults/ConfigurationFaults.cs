@@ -37,6 +37,18 @@ internal static class ConfigurationFaults
         Runbook = "WeirConfigurationRefused",
     };
 
+    public static readonly FaultKind RetentionHeld = new("config.retention_held", FaultLevel.Warning)
+    {
+        Meaning = "`--store.copy` was lowered to some minutes, which would delete lines that are older than a day. "
+            + "It takes effect after a day, because `m` is easily mistaken for months.",
+        Cause = "{subject}={value} means minutes, not months, so all stored lines that are older than {age:time} "
+            + "will be deleted at {at}",
+        Remedy = "for months, set {subject}={days}d and restart Weir; to delete the lines now, set {subject}={age}s",
+        Summary = "the stored history is about to be deleted",
+        Effect = HealthEffect.None,
+        Runbook = "WeirConfigurationRefused",
+    };
+
     public static readonly FaultKind Finding = new("config.finding", FaultLevel.Warning)
     {
         Meaning = "Only in `weir doctor`: a [finding](config-doctor.md) in the file on disk. It is an error if the "

@@ -10,6 +10,7 @@ internal static class FaultCatalogue
     [
         .. ReadKinds(typeof(ComponentFaults)),
         .. ReadKinds(typeof(ConfigurationFaults)),
+        .. ReadKinds(typeof(VariableFaults)),
         .. ReadKinds(typeof(NodeFaults)),
         .. ReadKinds(typeof(FleetFaults)),
         .. ReadKinds(typeof(BrokerFaults)),

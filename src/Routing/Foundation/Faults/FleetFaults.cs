@@ -6,6 +6,15 @@ internal static class FleetFaults
     private const string Remainder = "[[, leaving {dead_letters:dead letter}]][[, leaving {held_lines:held line}]]"
         + "[[, while its reading was {lag:time} behind]]";
 
+    public static readonly FaultKind WriterBuildMissing = new("fleet.writer_build_missing", FaultLevel.Warning)
+    {
+        Meaning = "The package `weir-writer` was removed from a running writer.",
+        Cause = "{subject} is gone, so this writer will not start again after a restart or a reboot",
+        Remedy = "install the package weir-writer on that node again",
+        Summary = "a writer will not start again",
+        Effect = HealthEffect.None,
+    };
+
     public static readonly FaultKind HostMissing = new("fleet.host_missing", FaultLevel.Error)
     {
         Meaning = "An enrolled host stopped reporting without a normal stop.",

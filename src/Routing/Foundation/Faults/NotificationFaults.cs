@@ -43,6 +43,16 @@ internal static class NotificationFaults
         Remedy = "set it to the address of the web UI, such as https://weir.example.com, and restart Weir",
     };
 
+    public static readonly FaultKind SecretMissing = new("alert.secret_missing", FaultLevel.Warning)
+    {
+        Meaning = "The Kubernetes Secret with the receiver's URL, or its key, was missing when the pod started. "
+            + "Delivery continues.",
+        Cause = "the Secret or the key for {subject} was not found when this pod started, so nobody is notified there",
+        Remedy = "correct the name and the key in alerting.urlSecret of the Helm chart; or create the Secret, and "
+            + "restart the pod",
+        Summary = "notifications cannot be sent",
+    };
+
     public static readonly FaultKind BodyInvalid = new("alert.body_invalid", FaultLevel.Warning)
     {
         Meaning = "The `body` template of a receiver is invalid, or fails on an alert.",

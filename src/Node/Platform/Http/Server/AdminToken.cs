@@ -7,7 +7,7 @@ namespace Weir.Node.Platform.Http.Server;
 public sealed class AdminToken
 {
     /// <summary>The environment variable, for nodes and for the commands that ask them.</summary>
-    public const string Variable = "WEIR_TOKEN";
+    public const string Variable = WeirVariables.Token;
 
     /// <summary>Characters of a token: what guessing would take too long for, if it is random.</summary>
     public const int LengthMin = 16;

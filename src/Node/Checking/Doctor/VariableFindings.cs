@@ -1,0 +1,49 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Configuration;
+using Weir.Node.Settings;
+using Weir.Routing.Configuration.Diagnostics;
+
+namespace Weir.Node.Checking.Doctor;
+
+/// <summary>The warnings of <c>weir validate</c> about unused variables.</summary>
+internal static class VariableFindings
+{
+    private const string Code = "unused-variable";
+
+    /// <param name="service">Null: a file is checked with the caller's environment.</param>
+    /// <param name="isOffline">The receiver's URL is a secret, which is missing here.</param>
+    public static IEnumerable<Diagnostic> List(ReadConfiguration read, ServiceSettings? service, bool isOffline)
+    {
+        // An invalid configuration has not read all of its variables.
+        if (read.Plans is null) return [];
+        var block = read.Plans.FirstOrDefault(plan => plan.Name == AlertingOptions.BlockName);
+        var alerting = block is null ? new AlertingOptions() : block.Preview() as AlertingOptions;
+        var hasClusterBlock = read.Plans.Any(plan => plan.Name == "cluster");
+        var node = service is null ? new VariableContext() : ReadContext(service.Node, hasClusterBlock);
+        var variables = service is null ? UnusedVariables.ReadProcess() : new UnusedVariables(service.Variables);
+        var place = new SourcePlace(new SourceFile("environment", "") { IsSecret = true }, 0, 0);
+        return variables.Find(node with { Configuration = read, Alerting = isOffline ? null : alerting })
+            .Select(fault => fault.FitTo("", isPromtail: read.PositionsFile is not null))
+            .Select(fault =>
+                new Diagnostic(DiagnosticSeverity.Warning, place, fault.Cause, fault.Remedy) { Code = Code });
+    }
+
+    private static VariableContext ReadContext(NodeSettings settings, bool hasClusterBlock)
+    {
+        var withoutRole = new VariableContext { Overrides = settings.Overrides };
+        try
+        {
+            var member = Membership.Read(settings.StoragePath);
+            var isDecidedAtStart = settings.StoragePath.Length == 0 || settings.Fleet.IsStandaloneWithoutToken
+                || (member is null && settings.Fleet.HasToken);
+            if (isDecidedAtStart) return withoutRole;
+            settings = settings with { Managed = settings.Managed.MergeStored(settings.ClusterPath) };
+            return VariableContext.Create(settings, member, hasClusterBlock || settings.Cluster.Brokers is not null);
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return withoutRole;
+        }
+    }
+}

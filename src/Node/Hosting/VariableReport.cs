@@ -1,0 +1,48 @@
+using Weir.Node.Configuration;
+using Weir.Node.Operations.Search;
+using Weir.Node.Settings;
+using Weir.Node.Wiring;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Hosting;
+
+/// <summary>Names the unused variables of a running node in its log and in its status. Any thread.</summary>
+/// <param name="start">The facts that no reload changes.</param>
+/// <param name="address">Where the node listens.</param>
+internal sealed class VariableReport(VariableContext start, ConfigurationState state, Func<Uri> address)
+{
+    private const string Id = "environment";
+
+    private readonly UnusedVariables _variables = UnusedVariables.ReadProcess();
+    private volatile BuiltNode? _node;
+
+    /// <summary>One for each variable, because a component shows only one fault of each code.</summary>
+    public IEnumerable<ComponentState> Shown =>
+        Find().Select(fault => ComponentState.Create($"{Id}.{fault.Subject}", fault, state.InForceSince));
+
+    /// <summary>Call it once the configuration and the alerts are running.</summary>
+    public void Start(BuiltNode node)
+    {
+        _node = node;
+        var faults = Find();
+        foreach (var fault in faults) node.Log.Write(LogSeverity.Warn, Id, fault.Message);
+        if (faults.Count > 0) node.Cluster.Participation.Presence.Changed();
+    }
+
+    private List<Fault> Find()
+    {
+        var node = _node;
+        if (node is null) return [];
+        var endpoints = node.Delivery.Destinations.Where(destination => LogFragments.HasLines(destination.Id))
+            .SelectMany(destination => destination.Settings.Endpoints).ToList();
+        var own = new OwnEndpoint(address, node.Links.Roles);
+        return _variables.Find(start with
+        {
+            Configuration = state.InForce,
+            Alerting = node.Alerts?.Settings.Options,
+            SendsOnlyToOwnStore = endpoints.Count > 0 && endpoints.TrueForAll(endpoint => own.Is(endpoint.Host)),
+        });
+    }
+}
