@@ -73,7 +73,7 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
         if (store is null) return Errors;
         var now = time.GetUtcNow();
         var from = UnixNanoseconds.Of(now - ServiceLimits.TrendPeriod);
-        var query = new LineQuery(LogFilter.All, from, UnixNanoseconds.Of(now));
+        var query = new LineQuery(LogFilter.All, from, UnixNanoseconds.Of(now)) { ErrorDetail = ErrorDetail.Times };
         var groupings = new Dictionary<ServiceOrigin, ErrorGrouping>();
         // On a thread of its own: those of the pool are for delivery.
         var isComplete = await TryCompleteAsync(Task.Factory.StartNew(

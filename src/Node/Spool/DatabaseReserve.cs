@@ -93,6 +93,14 @@ internal sealed class DatabaseReserve : IDisposable
         }
     }
 
+    /// <summary>Lets the next checkpoint shorten the file of a database that has shrunk.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public void Release()
+    {
+        Volatile.Write(ref _databaseTo, Math.Min(_databaseTo, Measure() + FileBytes));
+        _sqlite.KeepLength(_databaseTo);
+    }
+
     /// <summary>Marks the log as empty. The database is closed and contains all of it: a copy of the database that
     /// replaces it must not get the old log.</summary>
     /// <exception cref="IOException">The disk failed.</exception>

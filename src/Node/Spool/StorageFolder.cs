@@ -45,7 +45,8 @@ internal static partial class StorageFolder
     public static readonly IReadOnlyList<string> Kept =
     [
         Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
-        "store.db-index-shm", CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog,
+        "store.db-index-shm", "store.db-new", "store.db-gaps",
+        CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog,
         Cluster.Enrolment.Membership.FolderName,
     ];
 

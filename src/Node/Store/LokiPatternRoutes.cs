@@ -61,7 +61,15 @@ internal sealed class LokiPatternRoutes(ILineStore store, TimeProvider time) : I
         step *= (query.To - query.From - 1) / step / StepsMax + 1;
         var from = query.From / step * step;
         var counter = new PatternCounter(from, step, (int)((query.To - from) / step) + 1);
-        store.Visit(query, (stream, time, level, _, line) => counter.Add(stream, time, level, line), cancel);
+        try
+        {
+            store.Visit(query, (stream, time, level, _, line) => counter.Add(stream, time, level, line), cancel);
+        }
+        catch (StoreDamageException)
+        {
+            // Loki's patterns are a sample, and its answer has no field for a warning.
+        }
+
         return new JsonArray([.. counter.Table.Complete(PatternsMax).Select(pattern => new JsonObject
         {
             ["pattern"] = TemplateText.ToLokiPattern(pattern.Template),

@@ -65,12 +65,15 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
         }
     }
 
+    private static EntryQuery Prepare(EntryQuery query, HttpContext context, QueryRequest request) =>
+        query with { DetectsLevel = request.DetectsLevel, Warn = warning => LokiAnswer.Warn(context, warning) };
+
     private Task AnswerLinesAsync(HttpContext context, LogQuery query, QueryRequest request, bool isRange)
     {
         // An instant query looks back as far as there is something: it asks for the newest lines.
         var (from, to) = isRange ? (request.From, request.To) : (0, QueryRequest.Behind(request.To));
         var selection = new LineSelection(request.IsForward, request.Limit);
-        var entries = new EntryQuery(query, from, to) { DetectsLevel = request.DetectsLevel };
+        var entries = Prepare(new EntryQuery(query, from, to), context, request);
         var (tenant, cancel) = (StoreRoutes.TenantOf(context), context.RequestAborted);
         if (isRange && request.Interval > 0) reader.SelectSpaced(tenant, entries, request.Interval, selection, cancel);
         else reader.Select(tenant, entries, selection, cancel);
@@ -93,7 +96,7 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
         var steps = isRange ? MetricEvaluation.Steps(request.From, request.To, request.Step) : [request.To];
         var tenant = StoreRoutes.TenantOf(context);
         var evaluation = new MetricEvaluation((entries, found) =>
-            reader.Read(tenant, entries with { DetectsLevel = request.DetectsLevel }, found, context.RequestAborted));
+            reader.Read(tenant, Prepare(entries, context, request), found, context.RequestAborted));
         var series = evaluation.Evaluate(query, steps);
         return LokiAnswer.WriteResultAsync(context, isRange ? "matrix" : "vector", json =>
         {

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Store.Parts;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
 

@@ -1,118 +1,75 @@
-using Weir.Node.Platform.Http.Server;
-using Weir.Protocol.Batches;
-using Weir.Protocol.Time;
+using Weir.Node.Store.Parts;
 
 namespace Weir.Node.Store;
 
-/// <summary>Keeps the store within its byte budget. The oldest push goes first, but the lines of its small services
-/// move to the <see cref="StoreReserve"/>. Runs in the transaction of a new push. Not thread-safe.</summary>
-internal sealed class StoreEviction(PushTable table, LabelSets labelSets, long bytesMax, ShortHistory shortHistory)
+/// <summary>Keeps the store within its budget. The oldest part goes first, but the lines of its small services stay in
+/// the <see cref="StoreReserve"/>. Not thread-safe.</summary>
+internal sealed class StoreEviction(PartCatalog catalog, ShortHistory shortHistory)
 {
-    private const long Hour = 3600 * UnixNanoseconds.PerSecond;
-    private const long ReservedAgeMax = 30 * 24 * Hour;
+    // By tenant, the last push that the weights include.
+    private readonly Dictionary<string, long> _weighed = new(StringComparer.Ordinal);
 
-    /// <summary>Moving lines frees nothing, so one push could have to fill the whole reserve. It moves at most
-    /// <see cref="BatchBytes"/> plus this many times its own size, and the store briefly exceeds its budget.</summary>
-    private const int MovedPerAdded = 32;
+    /// <summary>Created at the first eviction, when it is known how much content fits beside SQLite's own pages.
+    /// </summary>
+    private StreamWeights Weights => field ??= new(Math.Clamp(catalog.Bytes, 1, catalog.Limits.UsedBytesMax));
 
-    private const int BatchBytes = 4 << 20;
+    /// <summary>From when no line is missing after a part's eviction. A line from the future says nothing about that.
+    /// </summary>
+    public static long GetEnd(StorePart part, long now) =>
+        part.Newest <= now ? part.Newest + 1 : Math.Min(part.Oldest, now);
 
-    private readonly StoreReserve _reserve = new(table, labelSets);
-    private readonly StreamWeights _weights = new(bytesMax);
-    private long _expiredAt;
-
-    private long ReservedBytesMax => bytesMax / 4;
-
-    public void Forget(long stream) => _weights.Forget(stream);
-
+    /// <summary>Evicts from one part, or joins two reserved blocks.</summary>
     /// <param name="now">ns since the epoch.</param>
-    public void MakeRoom(string tenant, DecodedPush added, long now)
+    /// <returns>False if there was nothing to do.</returns>
+    public bool TryStep(List<StorePart> parts, Func<PartRewriter> getRewriter, long now)
     {
-        Weigh(tenant, added);
-        if (_weights.IsRoundOver) _weights.Classify();
-        if (Math.Abs(now - _expiredAt) >= Hour)
+        var reserve = new StoreReserve(catalog, parts);
+        if (reserve.FindSmallPair() is { } pair)
         {
-            _expiredAt = now;
-            foreach (var push in table.ListReservedBefore(now - ReservedAgeMax)) table.Remove(push);
+            getRewriter().Join(pair);
+            return true;
         }
 
-        if (table.Bytes <= bytesMax) return;
-        if (_weights.Heaviest is null) WeighNewest();
-        var movable = BatchBytes + (long)MovedPerAdded * added.Body.Length;
-        while (table.Bytes > (movable > 0 ? bytesMax : bytesMax + bytesMax / MovedPerAdded))
+        if (catalog.Measure().Excess <= 0) return false;
+        Weigh(parts);
+        if (reserve.Bytes > catalog.Limits.ReservedBytesMax)
         {
-            if (table.FindOldestPush() is { } oldest) movable -= Evict(oldest, now);
-            else if (table.ReservedBytes <= ReservedBytesMax) return;
-            if (table.ReservedBytes <= ReservedBytesMax) continue;
-            // Trimming sorts all streams, so it frees more than one push needs.
-            _reserve.Trim(
-                ReservedBytesMax - Math.Min(ReservedBytesMax / 64, BatchBytes), stream => EvictReserved(stream, now));
+            var largest = reserve.ListLargest();
+            // A damaged block takes space without having any stream.
+            var part = reserve.FindOldest(largest) ?? parts.First(other => other.IsReserved);
+            Evict(part, stream => largest.Count == 0 || largest.Contains(stream), getRewriter(), now);
+            return true;
         }
+
+        var oldest = parts.Where(part => !part.IsReserved).MinBy(part => part.LastPush);
+        if (oldest is null) return false;
+        var heavy = catalog.ListStreams(oldest).Where(Weights.IsHeavy).ToHashSet();
+        if (heavy.Count == 0 && oldest is StoreBlock { IsUnreadable: false } block) catalog.MoveToReserve(block);
+        // A stream that has become heavy loses its reserved lines first, so that its history has no gap.
+        else Evict(reserve.FindOldest(heavy) ?? oldest, heavy.Contains, getRewriter(), now);
+        return true;
     }
 
-    /// <returns>The bytes that it examined for small streams.</returns>
-    private int Evict(StoredPush push, long now)
+    private void Evict(StorePart part, Func<StreamRow, bool> isEvicted, PartRewriter rewriter, long now)
     {
-        var small = new List<StreamRow>();
-        foreach (var stream in table.ListStreams(push))
-        {
-            if (!_weights.IsHeavy(stream.Id))
-            {
-                small.Add(stream);
-                continue;
-            }
-
-            // A stream that has become heavy loses its reserved lines first, so that its history has no gap.
-            while (table.GetReservedBytes(stream) > 0)
-            {
-                EvictReserved(stream, now);
-                if (table.Bytes <= bytesMax) return 0;
-            }
-
-            shortHistory.NoteEviction(stream, push.Newest, _weights.Heaviest ?? stream, now);
-        }
-
-        var keptFrom = now - ReservedAgeMax;
-        var isKept = small.Count > 0 && push.Newest >= keptFrom;
-        if (isKept) _reserve.Keep(push, small, keptFrom);
-        table.Remove(push);
-        return isKept ? push.Bytes : 0;
+        var evicted = catalog.ListStreams(part).Where(isEvicted).ToList();
+        rewriter.Evict(part, stream => !isEvicted(stream), now - StoreLimits.ReservedAgeMax, GetEnd(part, now));
+        foreach (var stream in evicted)
+            shortHistory.NoteEviction(stream, part.Newest, Weights.Heaviest ?? stream, now);
     }
 
-    private void EvictReserved(StreamRow stream, long now)
+    /// <summary>Weights are not stored. After a start, they follow from the parts in their order of arrival.</summary>
+    private void Weigh(List<StorePart> parts)
     {
-        var push = table.FindOldestReserved(stream)!.Value;
-        shortHistory.NoteEviction(stream, push.Newest, _weights.Heaviest ?? stream, now);
-        table.Remove(push);
-    }
-
-    /// <summary>Shares the compressed size among the streams.</summary>
-    private void Weigh(string tenant, DecodedPush push)
-    {
-        foreach (var (labels, bytes) in push.StreamBytes ?? [])
+        foreach (var part in parts)
         {
-            if (table.FindStream(tenant, labels) is { } stream)
-                _weights.Add(stream, (long)bytes * push.Body.Length / push.Unpacked);
-        }
-    }
-
-    /// <summary>Weights are not stored. After a start, the newest pushes stand for the recent input.</summary>
-    private void WeighNewest()
-    {
-        var decoder = new PushDecoder(labelSets);
-        foreach (var push in table.ListNewest(BatchBytes))
-        {
-            try
-            {
-                var body = new byte[push.Bytes];
-                if (table.TryCopyBody(push.Id, body)) Weigh(push.Tenant, decoder.DecodeProtobuf(body));
-            }
-            catch (PushException)
-            {
-                // A damaged push has no weight, and must not fail the new one.
-            }
+            if (part.IsReserved || part is HeadSegment { State: not SegmentState.Unmergeable }) continue;
+            if (part.LastPush <= _weighed.GetValueOrDefault(part.Tenant)) continue;
+            _weighed[part.Tenant] = part.LastPush;
+            foreach (var (stream, bytes) in StoreReserve.ListShares(catalog, part)) Weights.Add(stream, bytes);
+            if (Weights.IsRoundOver) Weights.Classify(catalog.ListStreams());
         }
 
-        _weights.Classify();
+        if (Weights.Heaviest is null) Weights.Classify(catalog.ListStreams());
     }
 }

@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store.Blocks;
 using Weir.Node.Store.Indexing;
+using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
@@ -25,7 +27,7 @@ internal sealed record FoundEntry(IReadOnlyDictionary<string, string> Labels, lo
     /// <summary>What the query unwraps; NaN: no number.</summary>
     public double Number { get; init; } = double.NaN;
 
-    /// <summary>Id of the push that it came with.</summary>
+    /// <summary>Id of the last push in its part of the store.</summary>
     public long Push { get; init; }
 
     /// <summary>The lines that it stands for, when they are only counted; it has no text then.</summary>
@@ -33,7 +35,7 @@ internal sealed record FoundEntry(IReadOnlyDictionary<string, string> Labels, lo
 }
 
 /// <summary>What a selector finds.</summary>
-/// <param name="Pushes">Those that hold an entry of it.</param>
+/// <param name="Pushes">The parts that hold an entry of it.</param>
 /// <param name="Bytes">Of lines.</param>
 internal sealed record StoreStatistics(int Streams, long Pushes, long Bytes, long Entries);
 
@@ -51,9 +53,12 @@ internal sealed record EntryQuery(LogQuery Lines, long From, long To)
 
     /// <summary>The labels that the caller reads of <see cref="FoundEntry.Labels"/>; null: all.</summary>
     public IReadOnlyList<string>? WantedLabels { get; init; }
+
+    /// <summary>Gets a warning if damaged lines are missing from the answer.</summary>
+    public Action<string>? Warn { get; init; }
 }
 
-/// <summary>Runs a log query over the pushes of the store. The index spares it those that it can.</summary>
+/// <summary>Runs a log query over the parts of the store. Summaries spare it those that they can.</summary>
 internal sealed class StoreReader(LogStore store, LabelSets labelSets)
 {
     /// <param name="found">Gets each entry, in no order of time.</param>
@@ -86,7 +91,7 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
         while (page.IsFull && !selection.IsFull);
     }
 
-    /// <summary>Counts what a selector finds in a time range. A push may hold more than that.</summary>
+    /// <summary>Counts what a selector finds in a time range.</summary>
     public StoreStatistics Measure(string tenant, StreamSelector selector, long from, long to, CancellationToken cancel)
     {
         var (pushes, last, bytes, entries) = (0L, 0L, 0L, 0L);
@@ -103,69 +108,82 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     /// <summary>Runs a log query over a push as it arrives, whatever its timestamps.</summary>
     public void ReadPush(ReadOnlySpan<byte> body, EntryQuery query, Action<FoundEntry> found)
     {
-        using var request = StoredRequest.Unpack(body);
-        var pipeline = new HintedPipeline(query.Lines, query.WantedLabels);
-        Walk(request.Bytes, 0, query with { From = long.MinValue, To = long.MaxValue }, pipeline, null, found, default);
+        using var buffer = new PooledBytes();
+        var request = PushDecoder.Unpack(body, buffer.Reserve(PushDecoder.UnpackedLength(body)));
+        Walk(request, 0, query with { From = long.MinValue, To = long.MaxValue }, Begin(query, null, found), default);
     }
+
+    private Reading Begin(EntryQuery query, LineSelection? selection, Action<FoundEntry> found) => new(
+        new HintedPipeline(query.Lines, query.WantedLabels), query.DetectsLevel ? new PushEntries(labelSets) : null,
+        new StreamCache<LabelSet?>(labelSets, pushed => Select(pushed, query.Lines.Selector)), selection, found);
 
     private void Read(
         string tenant, EntryQuery query, LineSelection? selection, Action<FoundEntry> found, CancellationToken cancel)
     {
-        var streams = store.Streams(tenant).Where(stream => query.Lines.Selector.IsMatch(stream.Labels))
-            .ToDictionary(stream => stream.Id);
-        var pipeline = new HintedPipeline(query.Lines, query.WantedLabels);
+        query = query with { From = Math.Max(query.From, store.GetKeptFrom()) };
+        if (query.From >= query.To) return;
+        using var parts = new PartSelection(
+            store, tenant, query.From, query.To, stream => query.Lines.Selector.IsMatch(stream.Labels));
+        var reading = Begin(query, selection, found);
         var required = RequiredTexts.Of(query.Lines);
-        var pushes = store.List(tenant, streams.Values, query.From, query.To);
-        var wanted = selection is null ? pushes
-            : selection.IsForward ? pushes.OrderBy(push => push.Oldest).TakeWhile(push => selection.Wants(push.Oldest))
-            : Enumerable.Reverse(pushes).TakeWhile(push => selection.Wants(push.Newest));
-        foreach (var (push, request) in store.Decode(wanted.Where(HasToBeRead), required))
-            Walk(request.Bytes, push.Id, query, pipeline, selection, found, cancel);
-
-        bool HasToBeRead(StoredPush push)
+        var isForward = selection?.IsForward != false;
+        foreach (var part in selection is null ? parts.Parts : parts.ListNearestFirst(isForward))
         {
             cancel.ThrowIfCancellationRequested();
-            return !TryCount(push, query, pipeline, streams, found)
-                && !(required.HasWords && store.Index.Find(push) is { } summary && !required.MayBeIn(summary));
+            if (selection?.Wants(isForward ? part.Oldest : part.Newest) == false) break;
+            if (!parts.Needs(part) || TryCount(part, query, parts, reading)) continue;
+            var request = parts.Read(part, query.From, query.To, required);
+            var split = isForward ? query.From : PartSelection.SplitNewest(part, query.From, query.To);
+            reading.Entries?.Reset();
+            Walk(request, parts.Reader.LastPush, query with { From = split }, reading, cancel);
+            if (split > query.From && selection!.Wants(split))
+                Walk(request, parts.Reader.LastPush, query with { To = split }, reading, cancel);
         }
+
+        if (parts.Reader.DescribeDamage() is { } damage) query.Warn?.Invoke(damage);
     }
 
-    /// <returns>False when the lines of the push have to be read.</returns>
-    private bool TryCount(
-        StoredPush push, EntryQuery query, HintedPipeline pipeline, Dictionary<long, StreamRow> streams,
-        Action<FoundEntry> found)
+    /// <returns>False when the lines of the part have to be read.</returns>
+    private static bool TryCount(StorePart part, EntryQuery query, PartSelection parts, Reading reading)
     {
-        if (query.Lines.ReadsLines || push.Oldest < query.From || push.Newest >= query.To
-            || query.CountsAlike?.Invoke(push.Oldest, push.Newest) != true
-            || store.Index.Find(push) is not { Groups.Length: > 0, HasMetadata: false } summary) return false;
-        foreach (var group in summary.Groups)
+        if (query.Lines.ReadsLines || query.CountsAlike is null) return false;
+        if (parts.Reader.ReadGroups(part) is not var (block, groups)) return false;
+        groups.RemoveAll(group =>
+            group.Newest < query.From || group.Oldest >= query.To || !parts.Has(block.Streams[group.Stream]));
+        foreach (var group in groups)
         {
+            if (group.HasMetadata || group.Oldest < query.From || group.Newest >= query.To) return false;
+            if (!query.CountsAlike(group.Oldest, group.Newest)) return false;
+        }
+
+        var pipeline = reading.Pipeline;
+        foreach (var group in groups)
+        {
+            var stream = block.Streams[group.Stream].Labels;
             Label[] level = query.DetectsLevel ? [new(DetectedLevel.Name, LineLevels.NameOf(group.Level))] : [];
-            if (!streams.TryGetValue(group.Stream, out var stream) || !pipeline.Run(stream.Labels, level, [], []))
-                continue;
-            found(new FoundEntry(pipeline.Labels.ToDictionary(StringComparer.Ordinal), push.Newest, "")
+            if (!pipeline.Run(stream, level, [], [])) continue;
+            reading.Found(new FoundEntry(pipeline.Labels.ToDictionary(StringComparer.Ordinal), group.Newest, "")
             {
-                Stream = stream.Labels, Push = push.Id, Group = group,
+                Stream = stream, Push = block.LastPush, Group = group,
             });
         }
 
         return true;
     }
 
-    private void Walk(
-        ReadOnlySpan<byte> request, long push, EntryQuery query, HintedPipeline pipeline, LineSelection? selection,
-        Action<FoundEntry> found, CancellationToken cancel)
+    private static void Walk(
+        ReadOnlySpan<byte> request, long push, EntryQuery query, Reading reading, CancellationToken cancel)
     {
+        var (pipeline, entries, streams, selection, found) = reading;
         LineFilter[] leading = [.. query.Lines.LeadingFilters];
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
-        var entries = query.DetectsLevel ? new PushEntries(labelSets) : null;
         for (var index = 0; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
         {
             cancel.ThrowIfCancellationRequested();
             if (token == PushToken.Stream)
             {
-                stream = Select(reader.Labels, query.Lines.Selector);
+                stream = streams.Get(reader.Labels);
                 continue;
             }
 
@@ -191,9 +209,11 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     }
 
     /// <returns>Null when the selector does not match.</returns>
-    private LabelSet? Select(ReadOnlySpan<byte> text, StreamSelector selector) =>
-        PushDecoder.ParseLabels(Encoding.UTF8.GetString(text), labelSets) is { } pushed
-        && ServiceName.AddTo(pushed, labelSets) is var stream && selector.IsMatch(stream) ? stream : null;
+    private LabelSet? Select(LabelSet pushed, StreamSelector selector)
+    {
+        var stream = ServiceName.AddTo(pushed, labelSets);
+        return selector.IsMatch(stream) ? stream : null;
+    }
 
     private static bool AreMatch(LineFilter[] filters, ReadOnlySpan<byte> line)
     {
@@ -214,4 +234,10 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
 
         return labels;
     }
+
+    /// <summary>What one query keeps from part to part.</summary>
+    /// <param name="Entries">Null unless it detects levels.</param>
+    private sealed record Reading(
+        HintedPipeline Pipeline, PushEntries? Entries, StreamCache<LabelSet?> Streams, LineSelection? Selection,
+        Action<FoundEntry> Found);
 }

@@ -1,60 +1,66 @@
-using System.Buffers;
-using System.Text;
-using Weir.Node.Platform.Http.Server;
-using Weir.Protocol.Batches;
-using Weir.Protocol.Loki;
-using Weir.Protocol.Protobuf;
-using Weir.Protocol.Snappy;
+using System.Runtime.InteropServices;
+using Weir.Node.Store.Parts;
 
 namespace Weir.Node.Store;
 
-/// <summary>The lines of small services that outlive their pushes. Each row has one stream, so that it can be evicted
-/// without rewriting others. Not thread-safe.</summary>
-/// <seealso href="docs/formats/store-reserve.md"/>
-internal sealed class StoreReserve(PushTable table, LabelSets labelSets)
+/// <summary>A view of the parts that have only the lines of small services. It chooses, and changes nothing.</summary>
+/// <param name="parts">All parts of the store, in their order of arrival.</param>
+internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
 {
-    private const int StreamField = 1;
-    private const int LabelsField = 1;
+    /// <summary>A storm leaves a few lines of each block. Such remains are joined up to this share of a block.
+    /// </summary>
+    private const int JoinedPerBlock = 8;
 
-    private SnappyEncoder? _encoder;
+    private readonly List<StorePart> _reserved = parts.FindAll(part => part.IsReserved);
 
-    /// <summary>Copies the small streams of a push, which the caller then removes in the same transaction.</summary>
-    /// <param name="keptFrom">Older streams are left out, ns since the epoch.</param>
-    public void Keep(StoredPush push, List<StreamRow> small, long keptFrom)
+    public long Bytes => _reserved.Sum(part => part.Bytes);
+
+    /// <summary>Divides the stored size of a part among its streams.</summary>
+    public static IEnumerable<(StreamRow Stream, long Bytes)> ListShares(PartCatalog catalog, StorePart part)
     {
-        using var request = table.Unpack(push.Id);
-        var parts = small.DistinctBy(stream => stream.Labels).Take(PushTable.ReservedPartsMax)
-            .ToDictionary(stream => stream.Labels, _ => new ArrayBufferWriter<byte>());
-        for (var streams = new FieldReader(request.Bytes); streams.TryRead();)
-        {
-            if (streams.Field != StreamField || ReadLabels(streams.Bytes) is not { } labels
-                || table.FindStream(push.Tenant, labels) is not { } stream
-                || !parts.TryGetValue(stream.Labels, out var part)) continue;
-            var room = part.GetSpan(FieldWriter.Bytes(streams.Bytes.Length));
-            part.Advance(FieldWriter.Write(room, StreamField, streams.Bytes));
-        }
-
-        var number = 0;
-        foreach (var (labels, part) in parts)
-        {
-            var kept = Pack(labels, part.WrittenSpan);
-            if (kept.Newest >= keptFrom) table.InsertReserved(push, number++, kept);
-        }
+        var streams = catalog.ListStreams(part);
+        if (part is not StoreBlock block) return streams.Select(stream => (stream, part.Bytes / streams.Length));
+        var total = Math.Max(1, block.StreamBytes.Sum());
+        return streams.Zip(block.StreamBytes, (stream, bytes) => (stream, (part.Bytes * bytes + total - 1) / total));
     }
 
-    /// <summary>The largest services lose their oldest lines, and within a service the largest streams.</summary>
-    /// <param name="evict">Removes the oldest row of a stream.</param>
-    public void Trim(long bytesMax, Action<StreamRow> evict)
+    /// <summary>The oldest reserved part with one of these streams.</summary>
+    public StorePart? FindOldest(HashSet<StreamRow> streams) =>
+        _reserved.Find(part => streams.Overlaps(catalog.ListStreams(part)));
+
+    /// <summary>Two consecutive blocks of a tenant that are worth joining.</summary>
+    public StoreBlock[]? FindSmallPair()
     {
-        var services = table.ListReservedStreams().GroupBy(stream => stream.ServiceKey, StringComparer.Ordinal)
-            .OrderByDescending(service => service.Sum(table.GetReservedBytes)).ToList();
-        var serviceMax = FindCap(services.Select(service => service.Sum(table.GetReservedBytes)), bytesMax);
+        var bytesMax = catalog.Limits.BlockBytes / JoinedPerBlock;
+        var previous = new Dictionary<string, StoreBlock>(StringComparer.Ordinal);
+        foreach (var part in parts)
+        {
+            previous.Remove(part.Tenant, out var earlier);
+            if (part is not StoreBlock { IsReserved: true, HasLostLines: false } block) continue;
+            if (earlier is not null && earlier.Unpacked + block.Unpacked <= bytesMax) return [earlier, block];
+            previous[part.Tenant] = block;
+        }
+
+        return null;
+    }
+
+    /// <summary>The streams that have to shrink for the reserve to fit: the largest of the largest services.</summary>
+    public HashSet<StreamRow> ListLargest()
+    {
+        var sizes = new Dictionary<StreamRow, long>();
+        foreach (var (stream, bytes) in _reserved.SelectMany(part => ListShares(catalog, part)))
+            CollectionsMarshal.GetValueRefOrAddDefault(sizes, stream, out _) += bytes;
+        var services = sizes.Keys.GroupBy(stream => stream.ServiceKey, StringComparer.Ordinal).ToList();
+        var serviceMax = FindCap(
+            services.Select(service => service.Sum(stream => sizes[stream])), catalog.Limits.ReservedBytesMax);
+        var largest = new HashSet<StreamRow>();
         foreach (var service in services)
         {
-            var streamMax = FindCap(service.Select(table.GetReservedBytes), serviceMax);
-            foreach (var stream in service.OrderByDescending(table.GetReservedBytes))
-                while (table.ReservedBytes > bytesMax && table.GetReservedBytes(stream) > streamMax) evict(stream);
+            var streamMax = FindCap(service.Select(stream => sizes[stream]), serviceMax);
+            largest.UnionWith(service.Where(stream => sizes[stream] > streamMax));
         }
+
+        return largest;
     }
 
     /// <summary>The size to which the largest have to shrink for all to fit a total.</summary>
@@ -69,35 +75,5 @@ internal sealed class StoreReserve(PushTable table, LabelSets labelSets)
         }
 
         return long.MaxValue;
-    }
-
-    private LabelSet? ReadLabels(ReadOnlySpan<byte> stream)
-    {
-        for (var fields = new FieldReader(stream); fields.TryRead();)
-        {
-            if (fields.Field == LabelsField)
-                return PushDecoder.ParseLabels(Encoding.UTF8.GetString(fields.Bytes), labelSets);
-        }
-
-        return null;
-    }
-
-    private DecodedPush Pack(LabelSet stream, ReadOnlySpan<byte> request)
-    {
-        var entries = 0;
-        var oldest = long.MaxValue;
-        var newest = long.MinValue;
-        var reader = new PushRequestReader(request);
-        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
-        {
-            if (token == PushToken.Stream) continue;
-            entries++;
-            oldest = Math.Min(oldest, reader.Timestamp);
-            newest = Math.Max(newest, reader.Timestamp);
-        }
-
-        var body = new byte[SnappyEncoder.MaxCompressedLength(request.Length)];
-        var length = (_encoder ??= new SnappyEncoder()).Compress(request, body);
-        return new DecodedPush(body.AsMemory(0, length), request.Length, [stream], entries, oldest, newest);
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Spool;
+using Weir.Node.Store.Parts;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,28 +1,30 @@
 using Weir.Node.Store.Indexing;
+using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>Searches the store. It reads only the pushes that their summaries cannot answer for.</summary>
+/// <summary>Searches the store. It decodes only the parts that their summaries cannot answer for.</summary>
 internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineStore
 {
-    public long Oldest => store.FindOldest(includesReserve: false);
+    public long Oldest => store.FindOldest(null, includesReserve: false);
 
     public bool IsEmpty => store.IsEmpty;
 
-    public long FindOldest(string? tenant) => tenant is null ? store.FindOldest(includesReserve: true)
-        : store.List(tenant, store.Streams(tenant), 0, long.MaxValue)
-            .Select(push => push.Oldest).DefaultIfEmpty(long.MaxValue).Min();
+    public long FindOldest(string? tenant) => store.FindOldest(tenant, includesReserve: true);
 
     public StoreHistory? FindHistory(LineQuery query)
     {
-        if (store.FindEvictedUntil() is not { } from || query.From >= from) return null;
+        var from = store.Catalog.EvictedUntil;
+        if (from == 0 || WithoutExpired(query).From >= from) return null;
+        var reserved = FindReservedStarts(query);
         var services = new List<ServiceHistory>();
-        foreach (var streams in SelectStreams(query).GroupBy(stream => stream.ServiceKey, StringComparer.Ordinal))
+        using var selection = Select(query);
+        foreach (var streams in selection.Streams.GroupBy(stream => stream.ServiceKey, StringComparer.Ordinal))
         {
-            long[] starts = [.. streams.Select(stream => store.FindReservedFrom(stream) ?? long.MaxValue)];
+            long[] starts = [.. streams.Select(stream => reserved.GetValueOrDefault(stream, long.MaxValue))];
             if (starts.Min() >= from) continue;
             var first = streams.First();
             var tenant = first.Tenant == StoreRoutes.DefaultTenant ? "" : first.Tenant;
@@ -36,129 +38,170 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
     public Dictionary<long, long> ListReserved(LineQuery query)
     {
         var starts = new Dictionary<long, long>();
-        foreach (var stream in SelectStreams(query))
-            if (store.FindReservedFrom(stream) is { } from) starts[(long)stream.Labels.Hash] = from;
+        foreach (var (stream, from) in FindReservedStarts(query)) starts[(long)stream.Labels.Hash] = from;
         return starts;
     }
 
     public void Find(LineQuery query, NearestLines lines, CancellationToken cancel)
     {
+        query = WithoutExpired(query);
         if (query.FindsErrorKind)
         {
-            new StoredErrors(store, labelSets, query, cancel).Read(error => lines.Add(error.ToFoundLine()), lines);
-            return;
+            using var errors = new StoredErrors(store, query, error => lines.Add(error.ToFoundLine()), cancel);
+            errors.Read(lines);
         }
-
-        var (wanted, required) = query.Neighbours is { } neighbours
-            ? (ListNear(neighbours, lines), RequiredTexts.Of(null)) : ListMatching(query, lines, cancel);
-        var scan = new PushScan(query, labelSets, cancel);
-        foreach (var (push, request) in store.Decode(wanted, required))
-        {
-            var origin = new LineOrigin(push.Tenant == StoreRoutes.DefaultTenant ? "" : push.Tenant, push.Id);
-            scan.Walk(request.Bytes, origin, lines, null);
-        }
+        else if (query.Neighbours is not null) FindNeighbours(query, query.Neighbours, lines, cancel);
+        else FindMatches(query, lines, cancel);
     }
 
     public void Count(LineQuery query, LineCounts counts, CancellationToken cancel)
     {
         if (query.FindsErrorKind)
         {
-            VisitErrors(query, error => error.AddTo(counts), cancel);
+            VisitErrors(query with { ErrorDetail = ErrorDetail.Times }, error => error.AddTo(counts), cancel);
             return;
         }
 
-        var (streams, pushes) = List(query);
-        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
-        var isByLevel = streams.Values.All(stream => query.Filter.IsDecidedByLevel(stream.Labels));
+        query = WithoutExpired(query);
+        using var selection = Select(query);
+        var required = GetRequired(query, selection);
+        var isByLevel = selection.Streams.All(stream => query.Filter.IsDecidedByLevel(stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
-        var wanted = pushes.OrderByDescending(one => one.Newest)
-            .Where(push => !(isByLevel && TryCount(push)) && !IsRuledOut(push, query, required, cancel));
-        foreach (var (_, request) in store.Decode(wanted, required)) scan.Walk(request.Bytes, default, null, counts);
-
-        bool TryCount(StoredPush push)
+        foreach (var part in ListCandidates(query, selection, null, cancel))
         {
-            cancel.ThrowIfCancellationRequested();
-            if (push.Oldest < query.From || push.Newest >= query.To
-                || counts.BucketOf(push.Oldest) != counts.BucketOf(push.Newest)
-                || store.Index.Find(push) is not { Groups: [_, ..] groups }) return false;
-            foreach (var group in groups.Where(one => query.Filter.Wants(one.Level)))
-            {
-                if (!streams.TryGetValue(group.Stream, out var stream)) continue;
-                counts.Add(stream.Labels, group.Level, push.Newest, group.Lines);
-                counts.TraceLines[counts.BucketOf(push.Newest)] += group.TraceLines;
-            }
-
-            return true;
+            if (isByLevel && TryCount(part, query, selection, counts)) continue;
+            scan.Walk(selection.Read(part, query.From, query.To, required), default, null, counts);
         }
+
+        selection.ThrowIfDamaged();
     }
 
     public void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel)
     {
-        var (streams, pushes) = List(query);
-        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
+        query = WithoutExpired(query);
+        using var selection = Select(query);
+        selection.Parts.RemoveAll(part => part.IsReserved);
+        var required = GetRequired(query, selection);
         var scan = new PushScan(query, labelSets, cancel) { Visit = visit };
-        var wanted = pushes.OrderByDescending(one => one.Newest)
-            .Where(push => push.Id > 0 && !IsRuledOut(push, query, required, cancel));
-        foreach (var (_, request) in store.Decode(wanted, required)) scan.Walk(request.Bytes, default, null, null);
+        foreach (var part in ListCandidates(query, selection, null, cancel))
+            scan.Walk(selection.Read(part, query.From, query.To, required), default, null, null);
+        selection.ThrowIfDamaged();
     }
 
-    public void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel) =>
-        new StoredErrors(store, labelSets, query, cancel).Read(visit, null);
-
-    private (IEnumerable<StoredPush> Pushes, RequiredTexts Required) ListMatching(
-        LineQuery query, NearestLines lines, CancellationToken cancel)
+    public void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel)
     {
-        var (streams, pushes) = List(query);
-        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
-        var wanted = (lines.IsForward ? pushes.OrderBy(one => one.Oldest) : pushes.OrderByDescending(one => one.Newest))
-            .TakeWhile(push => lines.Wants(push.Oldest, push.Newest))
-            .Where(push => !IsRuledOut(push, query, required, cancel));
-        return (wanted, required);
+        using var errors = new StoredErrors(store, WithoutExpired(query), visit, cancel);
+        errors.Read(null);
     }
 
-    /// <summary>The pushes that hold the given lines come first. They narrow the windows, which spares most others.
-    /// </summary>
-    private IEnumerable<StoredPush> ListNear(Neighbours neighbours, NearestLines lines)
+    private static RequiredTexts GetRequired(LineQuery query, PartSelection selection) =>
+        RequiredTexts.Of(query.Filter, selection.Streams.Select(stream => stream.Labels));
+
+    /// <param name="lines">Decides the direction and when to stop; null lists all, from the newest.</param>
+    private static IEnumerable<StorePart> ListCandidates(
+        LineQuery query, PartSelection selection, NearestLines? lines, CancellationToken cancel)
     {
-        var near = new List<(StoredPush Push, EntryWindows Windows)>();
-        foreach (var ofTenant in neighbours.Sources.GroupBy(source => source.Tenant, StringComparer.Ordinal))
+        var isForward = lines?.IsForward == true;
+        var filtersLevels = query.Filter.Levels != LogFilter.AllLevels && !query.UsesEntryLevels;
+        foreach (var part in selection.ListNearestFirst(isForward))
         {
-            var tenant = ofTenant.Key.Length > 0 ? ofTenant.Key : StoreRoutes.DefaultTenant;
-            var streams = store.Streams(tenant).ToLookup(stream => EntrySource.GetKey(stream.Labels));
-            foreach (var (_, key, windows, _) in ofTenant)
+            if (lines?.Wants(part.Oldest, part.Newest) == false) yield break;
+            query.Progress?.Reach(part.Oldest, part.Newest, isForward);
+            cancel.ThrowIfCancellationRequested();
+            if (!selection.Needs(part)) continue;
+            if (!filtersLevels || FindGroups(part, query, selection)?.Groups.Count != 0) yield return part;
+        }
+    }
+
+    /// <returns>The groups that can have lines of the answer; null without a summary.</returns>
+    private static (StoreBlock Block, List<LineGroup> Groups)? FindGroups(
+        StorePart part, LineQuery query, PartSelection selection)
+    {
+        if (selection.Reader.ReadGroups(part) is not var (block, groups)) return null;
+        var isSelected = Array.ConvertAll(block.Streams, selection.Has);
+        groups.RemoveAll(group => !isSelected[group.Stream] || !query.Filter.Wants(group.Level)
+            || !query.Overlaps(group.Oldest, group.Newest));
+        return (block, groups);
+    }
+
+    /// <returns>False if the lines have to be read, because the edge of a bucket divides a group.</returns>
+    private static bool TryCount(StorePart part, LineQuery query, PartSelection selection, LineCounts counts)
+    {
+        if (FindGroups(part, query, selection) is not var (block, groups)) return false;
+        foreach (var group in groups)
+        {
+            if (group.Oldest < query.From || group.Newest >= query.To) return false;
+            if (counts.BucketOf(group.Oldest) != counts.BucketOf(group.Newest)) return false;
+        }
+
+        foreach (var group in groups)
+        {
+            counts.Add(block.Streams[group.Stream].Labels, group.Level, group.Newest, group.Lines);
+            counts.TraceLines[counts.BucketOf(group.Newest)] += group.TraceLines;
+        }
+
+        return true;
+    }
+
+    private void FindMatches(LineQuery query, NearestLines lines, CancellationToken cancel)
+    {
+        using var selection = Select(query);
+        var required = GetRequired(query, selection);
+        var scan = new PushScan(query, labelSets, cancel);
+        foreach (var part in ListCandidates(query, selection, lines, cancel))
+        {
+            var request = selection.Read(part, query.From, query.To, required);
+            var origin = PartSelection.GetOrigin(part);
+            if (lines.IsForward) scan.Walk(request, origin, lines, null);
+            else scan.FindNewest(request, origin, lines, PartSelection.SplitNewest(part, query.From, query.To));
+        }
+
+        selection.ThrowIfDamaged();
+    }
+
+    /// <summary>The parts that hold the given lines come first. They narrow the windows, which spares most others.
+    /// </summary>
+    private void FindNeighbours(LineQuery query, Neighbours neighbours, NearestLines lines, CancellationToken cancel)
+    {
+        var scan = new PushScan(query, labelSets, cancel) { KeptFrom = store.GetKeptFrom() };
+        using var reader = new PartReader(store.Catalog);
+        foreach (var sources in neighbours.Sources.GroupBy(source => source.Tenant, StringComparer.Ordinal))
+        {
+            var from = sources.Min(source => source.Windows.From);
+            var to = sources.Max(source => source.Windows.To);
+            var parts = store.List(sources.Key.Length > 0 ? sources.Key : StoreRoutes.DefaultTenant, from, to)
+                .OrderBy(part => sources.Min(source => source.Windows.GetDistance(part.Oldest, part.Newest)))
+                .ThenBy(part => lines.IsForward ? part.Oldest : -part.Newest);
+            foreach (var part in parts.Where(part => lines.Wants(part.Oldest, part.Newest)))
             {
-                near.AddRange(store.List(tenant, [.. streams[key]], windows.From, windows.To)
-                    .Where(push => windows.Overlaps(push.Oldest, push.Newest)).Select(push => (push, windows)));
+                var keys = sources.Where(source => source.Windows.Overlaps(part.Oldest, part.Newest))
+                    .Select(source => source.StreamKey).ToHashSet();
+                bool IsNear(StreamRow stream) => keys.Contains(stream.SourceKey);
+                if (keys.Count == 0 || !store.Catalog.ListStreams(part).Any(IsNear)) continue;
+                scan.Walk(reader.ReadLines(part, IsNear, from, to), PartSelection.GetOrigin(part), lines, null);
             }
         }
 
-        return near.GroupBy(one => one.Push, one => one.Windows)
-            .OrderBy(push => push.Min(windows => windows.GetDistance(push.Key.Oldest, push.Key.Newest)))
-            .ThenBy(push => lines.IsForward ? push.Key.Oldest : -push.Key.Newest)
-            .Where(push => lines.Wants(push.Key.Oldest, push.Key.Newest)
-                && push.Any(windows => windows.Overlaps(push.Key.Oldest, push.Key.Newest)))
-            .Select(push => push.Key);
+        if (reader.DescribeDamage() is { } damage) throw new StoreDamageException(damage);
     }
 
-    private bool IsRuledOut(StoredPush push, LineQuery query, RequiredTexts required, CancellationToken cancel)
+    private Dictionary<StreamRow, long> FindReservedStarts(LineQuery query)
     {
-        cancel.ThrowIfCancellationRequested();
-        return (required.HasWords || query.Filter.Levels != LogFilter.AllLevels)
-            && store.Index.Find(push) is { } summary
-            && (!required.MayBeIn(summary)
-                || (summary.Groups.Length > 0 && !query.UsesEntryLevels
-                    && !summary.Groups.Any(group => query.Filter.Wants(group.Level))));
+        var keptFrom = store.GetKeptFrom();
+        var starts = new Dictionary<StreamRow, long>();
+        foreach (var part in store.List(query.Tenant, keptFrom, long.MaxValue).Where(part => part.IsReserved))
+        {
+            var streams = store.Catalog.ListStreams(part);
+            for (var i = 0; i < streams.Length; i++)
+                starts.TryAdd(streams[i], Math.Max(keptFrom, (part as StoreBlock)?.StreamStarts[i] ?? part.Oldest));
+        }
+
+        return starts;
     }
 
-    private IEnumerable<StreamRow> SelectStreams(LineQuery query) =>
-        (query.Tenant is null ? store.Tenants : [query.Tenant]).SelectMany(store.Streams)
-            .Where(stream => query.Filter.Selects(stream.Labels));
+    private LineQuery WithoutExpired(LineQuery query) =>
+        query with { From = Math.Max(query.From, store.GetKeptFrom()) };
 
-    private (Dictionary<long, StreamRow> Streams, List<StoredPush> Pushes) List(LineQuery query)
-    {
-        var streams = SelectStreams(query).ToDictionary(stream => stream.Id);
-        var pushes = streams.Values.GroupBy(stream => stream.Tenant, StringComparer.Ordinal)
-            .SelectMany(tenant => store.List(tenant.Key, [.. tenant], query.From, query.To));
-        return (streams, [.. pushes]);
-    }
+    private PartSelection Select(LineQuery query) =>
+        new(store, query.Tenant, query.From, query.To, stream => query.Filter.Selects(stream.Labels));
 }

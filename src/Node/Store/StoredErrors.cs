@@ -1,141 +1,230 @@
+using System.Runtime.InteropServices;
+using Weir.Node.Store.Blocks;
 using Weir.Node.Store.Indexing;
+using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
-using Weir.Protocol.Batches;
-using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>Reads the errors of one query from the store. The index names the streams of a push that have errors. The
-/// others are read only where an entry may span two pushes. Not thread-safe.</summary>
-internal sealed class StoredErrors(LogStore store, LabelSets labelSets, LineQuery query, CancellationToken cancel)
+/// <summary>Reads the errors of one query. The summary of a block has the entries within it, and the lines at its edges
+/// are joined with those of its neighbours. A block is decoded only for the text of its errors. Not thread-safe.
+/// </summary>
+internal sealed class StoredErrors : IDisposable
 {
-    private const long FirstSlice = 3600 * UnixNanoseconds.PerSecond;
+    /// <summary>Totals that are added up before they are passed on.</summary>
+    private const int SumsMax = 20_000;
 
-    /// <summary>A push that spans slices is decoded for each, so they are few.</summary>
-    private const int SliceGrowth = 4;
+    private readonly LogStore _store;
+    private readonly LineQuery _query;
+    private readonly Action<ErrorEntry> _visit;
+    private readonly CancellationToken _cancel;
+    private readonly PartSelection _selection;
+    private readonly ErrorScan _scan;
+    private readonly KindTable _kinds;
+    private readonly RequiredTexts _required;
+    private readonly LineLevel _least;
+    private readonly bool _readsText;
+    private readonly ErrorEntry _entry = new();
+    private readonly Dictionary<SummarizedKind, ErrorTotal> _sums = [];
+    private readonly Dictionary<SummarizedKind, ErrorTotal> _ofRun = [];
 
-    // By the id of each stream that is read, its key in the scan.
-    private readonly Dictionary<long, ulong> _keys = [];
-    private readonly HashSet<ulong> _allKeys = [];
+    // Reads all errors of a run for the cache, whatever the query selects.
+    private StoredErrors? _unfiltered;
 
-    // By key, its last push if that was not read.
-    private readonly Dictionary<ulong, StoredPush> _skipped = [];
+    public StoredErrors(LogStore store, LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel)
+        : this(store, query, visit, store.ErrorTotals.Open(), cancel)
+    {
+    }
 
-    /// <summary>Entries are joined oldest first, but a search needs the nearest, and so does one that runs out of time.
-    /// So the range is read in slices, the nearest first.</summary>
+    private StoredErrors(
+        LogStore store, LineQuery query, Action<ErrorEntry> visit, KindTable kinds, CancellationToken cancel)
+    {
+        _store = store;
+        _query = query;
+        _visit = visit;
+        _kinds = kinds;
+        _cancel = cancel;
+        var filter = query.Filter;
+        _selection = new PartSelection(
+            store, query.Tenant, long.MinValue, long.MaxValue, stream => filter.Selects(stream.Labels));
+        _scan = new ErrorScan(query, store.Catalog.LabelSets, visit, cancel);
+        _least = _scan.Wants(LineLevel.Warn) ? LineLevel.Warn : LineLevel.Error;
+        _required = RequiredTexts.Of(
+            query.IgnoresText ? LogFilter.All : filter, _selection.Streams.Select(stream => stream.Labels));
+        // The service of a line follows from its labels and its pod, and summaries have both.
+        var others = filter with { Fields = [.. filter.Fields.Where(field => field.Name != "service")] };
+        var filtersText = others.ReadsText || !_selection.Streams.All(stream => others.IsDecidedByLevel(stream.Labels));
+        _readsText = query.ErrorDetail == ErrorDetail.Text || (filtersText && !query.IgnoresText);
+    }
+
     /// <param name="lines">Decides the direction and when to stop; null reads everything, from the newest.</param>
-    public void Read(Action<ErrorEntry> visit, NearestLines? lines)
+    public void Read(NearestLines? lines)
     {
-        var pushes = List();
-        if (pushes.Count == 0) return;
-        var from = Math.Max(Math.Max(0, query.From), pushes.Min(push => push.Oldest));
-        var to = Math.Min(query.To - 1, pushes.Max(push => push.Newest)) + 1;
+        if (_query.From >= _query.To) return;
         var isForward = lines?.IsForward == true;
-        for (var width = FirstSlice; from < to; width = Math.Min(width, long.MaxValue / SliceGrowth) * SliceGrowth)
+        var runs = _selection.Parts.GroupBy(part => part.Tenant, StringComparer.Ordinal)
+            .SelectMany(parts => PartRun.Divide([.. parts])).Where(run => _query.Overlaps(run.Oldest, run.Newest));
+        try
         {
-            var length = Math.Min(width, to - from);
-            var start = isForward ? from : to - length;
-            var slice = query with { From = start, To = start + length };
-            if (lines?.Wants(slice.From, slice.To - 1) == false) return;
-            ReadSlice(new ErrorScan(slice, labelSets, visit, cancel), pushes);
-            if (isForward) from += length;
-            else to -= length;
-        }
-    }
-
-    /// <returns>In the order of their arrival.</returns>
-    private List<StoredPush> List()
-    {
-        var pushes = new List<StoredPush>();
-        var from = Math.Max(query.From, 0) - EntryWindows.ReachMax;
-        var to = Math.Min(query.To, long.MaxValue - EntryWindows.ReachMax) + EntryWindows.ReachMax;
-        foreach (var tenant in query.Tenant is null ? store.Tenants : [query.Tenant])
-        {
-            var streams = new List<StreamRow>();
-            foreach (var same in store.Streams(tenant).GroupBy(one => ErrorScan.GetKey(NameOf(tenant), one.Labels)))
+            foreach (var run in isForward ? runs.OrderBy(run => run.Oldest) : runs.OrderByDescending(run => run.Newest))
             {
-                if (!same.Any(one => query.Filter.Selects(one.Labels))) continue;
-                streams.AddRange(same);
-                _allKeys.Add(same.Key);
-                foreach (var stream in same) _keys[stream.Id] = same.Key;
-            }
-
-            pushes.AddRange(store.List(tenant, streams, from, to));
-        }
-
-        pushes.Sort((one, other) => one.Id.CompareTo(other.Id));
-        return pushes;
-    }
-
-    private void ReadSlice(ErrorScan scan, List<StoredPush> pushes)
-    {
-        _skipped.Clear();
-        scan.ReadEarlier = (key, timestamp) =>
-        {
-            if (!_skipped.Remove(key, out var push) || timestamp - push.Newest > EntryReader.PauseMax) return;
-            using var earlier = store.Read(push);
-            scan.Walk(earlier.Bytes, OriginOf(push), [key]);
-        };
-
-        // Pushes with errors are decoded ahead. The others wait here for their turn.
-        var planned = new Queue<Plan>();
-        foreach (var (push, request) in store.Decode(ListWithErrors(), RequiredTexts.Of(null)))
-        {
-            while (planned.Peek().Push.Id != push.Id) Follow(scan, planned.Dequeue(), null);
-            Follow(scan, planned.Dequeue(), request);
-        }
-
-        while (planned.TryDequeue(out var rest)) Follow(scan, rest, null);
-        scan.Complete();
-
-        IEnumerable<StoredPush> ListWithErrors()
-        {
-            foreach (var push in pushes.Where(one => scan.Overlaps(one.Oldest, one.Newest)))
-            {
-                cancel.ThrowIfCancellationRequested();
-                var plan = CreatePlan(scan, push);
-                planned.Enqueue(plan);
-                if (plan.WithErrors is not { Count: 0 }) yield return push;
+                if (lines?.Wants(run.Oldest, run.Newest) == false) break;
+                _query.Progress?.Reach(run.Oldest, Math.Min(run.Newest, _query.To), isForward);
+                _cancel.ThrowIfCancellationRequested();
+                if (!TryAddTotals(run)) ReadRun(run);
             }
         }
-    }
-
-    private Plan CreatePlan(ErrorScan scan, StoredPush push)
-    {
-        if (store.Index.Find(push) is not { Groups: [_, ..] groups }) return new Plan(push, null, []);
-        var withErrors = new HashSet<ulong>();
-        var others = new HashSet<ulong>();
-        foreach (var group in groups)
+        finally
         {
-            if (_keys.TryGetValue(group.Stream, out var key)) (scan.Wants(group.Level) ? withErrors : others).Add(key);
+            FlushSums();
         }
 
-        others.ExceptWith(withErrors);
-        return new Plan(push, withErrors, others);
+        _selection.ThrowIfDamaged();
+        _unfiltered?._selection.ThrowIfDamaged();
     }
 
-    /// <param name="decoded">Null if the push has not been decoded.</param>
-    private void Follow(ErrorScan scan, Plan plan, StoredRequest? decoded)
+    public void Dispose()
     {
-        var push = plan.Push;
-        var keys = plan.WithErrors ?? _allKeys;
-        foreach (var key in plan.Others)
+        _selection.Dispose();
+        _unfiltered?.Dispose();
+    }
+
+    private static void Add(Dictionary<SummarizedKind, ErrorTotal> sums, SummarizedKind kind, ErrorTotal total)
+    {
+        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(sums, kind, out _);
+        sum = sum.Add(total);
+    }
+
+    /// <summary>Uses the cache for a run that lies wholly in the period.</summary>
+    private bool TryAddTotals(PartRun run)
+    {
+        if (_readsText || _query.ErrorDetail != ErrorDetail.Totals || _kinds.IsFull) return false;
+        if (run.Oldest < _query.From || run.Newest >= _query.To) return false;
+        if (run.Parts.Exists(part => part.HasLostLines || part is HeadSegment { State: SegmentState.Open }))
+            return false;
+        var signature = run.GetSignature();
+        var totals = _store.ErrorTotals.Find(signature, _least);
+        if (totals is null)
         {
-            if (scan.ExpectsMore(key, push.Oldest)) keys.Add(key);
-            else _skipped[key] = push;
+            var all = ErrorSummary.CreateQuery(_least) with { ErrorDetail = ErrorDetail.Totals };
+            _unfiltered ??= new StoredErrors(_store, all, AddToRun, _kinds, _cancel);
+            _ofRun.Clear();
+            _unfiltered.ReadRun(run);
+            _unfiltered.FlushSums();
+            // Where nearly every error has its own kind, the totals would be as large as the entries.
+            if (_kinds.IsFull) return false;
+            totals = [.. _ofRun];
+            _store.ErrorTotals.Add(signature, _least, _kinds, totals);
         }
 
-        if (keys.Count == 0) return;
-        using var own = decoded is null ? store.Read(push) : default;
-        foreach (var key in scan.Walk((decoded ?? own).Bytes, OriginOf(push), keys)) _skipped.Remove(key);
+        foreach (var (kind, total) in totals) AddToSums(kind, total);
+        return true;
     }
 
-    private static string NameOf(string tenant) => tenant == StoreRoutes.DefaultTenant ? "" : tenant;
+    private void AddToRun(ErrorEntry error)
+    {
+        if (_kinds.IsFull) return;
+        var writtenAt = error.FindWrittenAt();
+        var kind = error.Summary ?? _kinds.GetOrAdd(error, writtenAt);
+        Add(_ofRun, kind, new ErrorTotal(error.Count, error.First, error.Timestamp, writtenAt));
+    }
 
-    private static LineOrigin OriginOf(StoredPush push) => new(NameOf(push.Tenant), push.Id);
+    private void AddToSums(SummarizedKind kind, ErrorTotal total)
+    {
+        Add(_sums, kind, total);
+        if (_sums.Count >= SumsMax) FlushSums();
+    }
 
-    /// <param name="WithErrors">The keys that have errors in the push; null if it has no counts.</param>
-    /// <param name="Others">Its other keys.</param>
-    private sealed record Plan(StoredPush Push, HashSet<ulong>? WithErrors, HashSet<ulong> Others);
+    private void FlushSums()
+    {
+        foreach (var (kind, total) in _sums)
+            if (TryLoad(kind, total)) _visit(_entry);
+        _sums.Clear();
+    }
+
+    /// <returns>Whether the query wants the kind, as far as that shows without its text.</returns>
+    private bool TryLoad(SummarizedKind kind, ErrorTotal total)
+    {
+        if (!_scan.Wants(kind.Level) || !_query.Filter.Selects(kind.Stream)) return false;
+        _entry.Load(kind, total);
+        return (_readsText || _scan.MatchesTerms(_entry)) && _scan.MatchesKind(_entry);
+    }
+
+    private void ReadRun(PartRun run)
+    {
+        var (from, to) = PartSelection.AddReach(Math.Max(run.Oldest, _query.From), Math.Min(run.Newest, _query.To));
+        foreach (var part in run.ListWithNeighbours())
+        {
+            if (!part.Overlaps(from, to) || !_selection.Needs(part)) continue;
+            _scan.IsContext = !run.Parts.Contains(part);
+            if (TryReadSummary(part)) continue;
+            var request = _selection.Reader.ReadLines(part, _selection.Needs, from, to);
+            _scan.Walk(request, PartSelection.GetOrigin(part), null);
+        }
+
+        _scan.Complete();
+    }
+
+    /// <returns>False if the lines have to be read.</returns>
+    private bool TryReadSummary(StorePart part)
+    {
+        // The summary of a damaged block still proves that an error is not new.
+        if (part.HasLostLines && _query.ErrorDetail != ErrorDetail.Totals) return false;
+        if (_selection.Reader.ReadSummary(part, Section.Errors) is not var (block, content)) return false;
+        using (content)
+        {
+            if (content.Length == 0) return false;
+            var summary = new ErrorSummaryReader(content.Span, block.Oldest);
+            var origin = PartSelection.GetOrigin(block);
+            var decoded = _scan.IsContext ? [] : ReadKinds(ref summary, block);
+            if (decoded.Count > 0 && !_selection.Reader.MayHave(block, _required)) decoded.Clear();
+            if (decoded.Count > 0)
+            {
+                var request = _selection.Reader.ReadLines(block, stream => decoded.Contains(stream.SourceKey));
+                _scan.Walk(request, origin, null);
+            }
+
+            var others = block.Streams.Where(_selection.Needs).Select(stream => stream.SourceKey).ToHashSet();
+            others.ExceptWith(decoded);
+            _scan.Walk(summary.Leading, origin, others);
+            _scan.Walk(summary.Trailing, origin, others, followsGap: true);
+            return true;
+        }
+    }
+
+    /// <returns>The sources that have to be decoded for the text of their errors.</returns>
+    private HashSet<ulong> ReadKinds(ref ErrorSummaryReader summary, StoreBlock block)
+    {
+        var sources = new HashSet<ulong>();
+        var tenant = PartSelection.GetOrigin(block).Tenant;
+        while (summary.TryReadStream(out var index))
+        {
+            var stream = block.Streams[index];
+            var kind = summary.ReadKind(_kinds, tenant, stream.Labels);
+            if (kind.Level < _least) break;
+            if (!summary.TryReadEntry(_query, out var total)) continue;
+            if (_readsText)
+            {
+                if (TryLoad(kind, total)) sources.Add(stream.SourceKey);
+            }
+            else if (_query.ErrorDetail == ErrorDetail.Totals)
+            {
+                while (summary.TryReadEntry(_query, out var next)) total = total.Add(next);
+                AddToSums(kind, total);
+            }
+            else if (TryLoad(kind, total))
+            {
+                do
+                {
+                    _entry.Load(kind, total);
+                    _visit(_entry);
+                }
+                while (summary.TryReadEntry(_query, out total));
+            }
+        }
+
+        return sources;
+    }
 }

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store.Parts;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;

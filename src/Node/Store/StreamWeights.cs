@@ -1,3 +1,5 @@
+using Weir.Node.Store.Parts;
+
 namespace Weir.Node.Store;
 
 /// <summary>Tells the streams that fill the store from the small ones, by their share of recent input. Not
@@ -15,27 +17,27 @@ internal sealed class StreamWeights(long bytesMax)
     /// history.</summary>
     private const double HalfLife = 0.25;
 
-    private readonly Dictionary<long, Weight> _streams = [];
+    private readonly Dictionary<StreamRow, Weight> _streams = [];
     private long _roundBytes;
 
     /// <summary>The stream with the most input, of the service with the most; null before the first round.</summary>
     public StreamRow? Heaviest { get; private set; }
 
-    public bool IsHeavy(long stream) => _streams.TryGetValue(stream, out var weight) && weight.IsHeavy;
+    public bool IsHeavy(StreamRow stream) => _streams.TryGetValue(stream, out var weight) && weight.IsHeavy;
 
     public void Add(StreamRow stream, long bytes)
     {
-        if (!_streams.TryGetValue(stream.Id, out var weight)) _streams[stream.Id] = weight = new Weight(stream);
+        if (!_streams.TryGetValue(stream, out var weight)) _streams[stream] = weight = new Weight(stream);
         weight.Bytes += bytes;
         _roundBytes += bytes;
     }
 
-    public void Forget(long stream) => _streams.Remove(stream);
-
     public bool IsRoundOver => _roundBytes >= bytesMax / Rounds;
 
-    public void Classify()
+    /// <param name="stored">Other streams are forgotten.</param>
+    public void Classify(HashSet<StreamRow> stored)
     {
+        foreach (var stream in _streams.Keys.Where(stream => !stored.Contains(stream))) _streams.Remove(stream);
         if (_streams.Count == 0) return;
         var services = _streams.Values.GroupBy(one => one.Stream.ServiceKey, StringComparer.Ordinal).ToList();
         var serviceMin = SmallShare * FindTypical(services.Select(Sum));

@@ -80,9 +80,11 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader, QueryGate gate
             stored.Clear();
             await foreach (var (id, push) in follower.Pushes.ReadAllAsync(closed.Token))
             {
-                if (id <= lastRead) continue;
                 var (entries, dropped) = (new List<FoundEntry>(), follower.TakeDropped());
                 reader.ReadPush(push.Body.Span, query, entries.Add);
+                // The store had this push already, but was asked only for the lines of the period.
+                if (id <= lastRead)
+                    entries.RemoveAll(line => line.Timestamp >= query.From && line.Timestamp < query.To);
                 var streams = entries.GroupBy(entry => StoreSeries.KeyOf(entry.Labels), StringComparer.Ordinal);
                 if (entries.Count > 0 || dropped > 0) await SendAsync(socket, streams, dropped, closed.Token);
             }

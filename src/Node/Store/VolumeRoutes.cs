@@ -44,7 +44,7 @@ internal sealed class VolumeRoutes(StoreReader reader, TimeProvider time) : IAdm
             var span = TimeSpan.FromTicks(
                 (isRange ? request.Step : request.To - request.From) / TimeSpan.NanosecondsPerTick);
             var evaluation = new MetricEvaluation((entries, found) => reader.Read(
-                StoreRoutes.TenantOf(context), entries,
+                StoreRoutes.TenantOf(context), entries with { Warn = warning => LokiAnswer.Warn(context, warning) },
                 entry => Regroup(entry, names, isByLabel, found), context.RequestAborted));
             var volumes = evaluation.Evaluate(
                 new RangeQuery("bytes_over_time", new LogQuery(selector, []), span, TimeSpan.Zero), steps);

@@ -72,18 +72,20 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         spool.Committed = Committed;
         var identity = NodeIdentity.ReadOrMake(Spool.Directory);
         await using var fleet = OpenFleet(identity, spool);
-        await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time);
+        var gaps = new StoreGaps(Path.GetDirectoryName(Spool.Directory)!, Store, Copy is not null, time.GetUtcNow());
+        await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time, gaps);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         spool.ReleasePositions(); // the committer has them now, and those that it forgets must be freed
         var links = fleet.Attach(delivery);
         delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
         copy?.Follow(delivery, Address);
+        await using var maintenance = Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, time);
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part()).Select(FitRemedies)];
-        var search = CreateSearch(spool, delivery, running);
+        var search = CreateSearch(spool, delivery, running, gaps);
         await using var searches = new OpenSearches(search, Events.Metrics, time);
         AlertService? alerts = null;
         var ties = Ties with { GetAlerts = () => alerts, StoragePath = Spool.Directory, MeasureStore = MeasureStore };
@@ -114,10 +116,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         if (lacksPeers) Log.Write(LogSeverity.Warn, "cluster", UnsharedWork.Fault.Message);
         shown.AddRange(() => cluster.Shown, FollowComponents(graph, lacksPeers));
 
-        var host = new Supervisor(Environment.MachineName, "host", Events, time);
-        host.Adopt(graph.Supervisor);
-        host.Adopt(delivery.Supervisor);
-        host.Adopt(cluster.Participation.Supervisor);
+        var host = CreateHost(graph.Supervisor, delivery.Supervisor, cluster.Participation.Supervisor);
         var node = new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running)
         {
             Alerts = alerts,
@@ -125,6 +124,13 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         };
         shown.AddRange(() => node.FailedTasks, () => alerts?.Shown ?? [], () => ListStoreNotes(copy));
         return await cluster.Exits.WatchAsync(() => use(node));
+    }
+
+    private Supervisor CreateHost(params Supervisor[] parts)
+    {
+        var host = new Supervisor(Environment.MachineName, "host", Events, Time);
+        foreach (var part in parts) host.Adopt(part);
+        return host;
     }
 
     private Func<IEnumerable<ComponentState>> FollowComponents(Graph graph, bool lacksPeers)
@@ -141,10 +147,11 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         component with { Health = component.Health.FitTo(component.Id, IsPromtail()) };
 
     private NodeSearch CreateSearch(
-        SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list) =>
+        SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list, StoreGaps gaps) =>
         new(spool, delivery, OpenStore(), Copy is not null, Time)
         {
             ListComponents = list,
+            Gaps = Store is null ? null : gaps,
             CopyAge = Copy?.Age,
             Coverage = Store is null ? null : new StoreCoverage(Store, Copy is not null, delivery, Address, list),
         };
@@ -171,7 +178,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     private IEnumerable<ComponentState> ListStoreNotes(LocalCopy? copy)
     {
         var now = Time.GetUtcNow();
-        if (Store?.ShortHistory.FindNote(now) is { } evicted) yield return ComponentState.Create("store", evicted, now);
+        foreach (var note in Store?.ListNotes(now) ?? []) yield return ComponentState.Create("store", note, now);
         if (copy?.FindNote() is { } skipped) yield return ComponentState.Create("store.copy", skipped, now);
     }
 

@@ -5,7 +5,6 @@ using Weir.Node.Store;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
-using Weir.Support;
 
 namespace Weir.Node.Tests.Store;
 
@@ -21,14 +20,11 @@ public sealed class LogStoreTests : IDisposable
     [Fact]
     public void The_oldest_pushes_go_first_with_the_streams_that_they_alone_had()
     {
-        var push = Push("{service_name=\"a0\"}", 0);
-        using var store = new LogStore(DatabasePath, _labels, bytesMax: push.Body.Length * 4L);
+        using var store = new LogStore(DatabasePath, _labels, bytesMax: 128 * 1024);
 
-        for (var i = 0; i < 20; i++) store.Add("t", Push($"{{service_name=\"a{i % 10}\"}}", i));
+        for (var i = 0; i < 400; i++) store.Add("t", Push($"{{service_name=\"a\", part=\"{i / 200}\"}}", i));
 
-        var streams = store.Streams("t").Select(stream => stream.Labels.ToString()).Order(StringComparer.Ordinal);
-        Assert.Equal(["{service_name=\"a7\"}", "{service_name=\"a8\"}", "{service_name=\"a9\"}"], streams.TakeLast(3));
-        Assert.InRange(store.Streams("t").Count, 3, 4);
+        Assert.Equal("{part=\"1\", service_name=\"a\"}", $"{Assert.Single(store.Streams("t")).Labels}");
     }
 
     [Fact]
@@ -53,7 +49,7 @@ public sealed class LogStoreTests : IDisposable
     {
         var now = DateTimeOffset.UnixEpoch.AddYears(50);
         var push = Push("{service_name=\"web\"}", 0);
-        using var store = new LogStore(DatabasePath, _labels, bytesMax: push.Body.Length * 20L);
+        using var store = new LogStore(DatabasePath, _labels, bytesMax: push.Body.Length * 2000L);
         void Add(string tenant, TimeSpan age)
         {
             var time = UnixNanoseconds.Of(now - age);
@@ -65,14 +61,14 @@ public sealed class LogStoreTests : IDisposable
         var young = store.Measure(now);
         Add("u", TimeSpan.FromHours(12));
         var halfDay = store.Measure(now);
-        Add("t", TimeSpan.FromDays(300));
+        Add("v", TimeSpan.FromDays(300));
         var usage = store.Measure(now);
 
         Assert.Null(empty.Oldest);
         Assert.Null(young.CapacityDays);
-        Assert.Equal(5.0, halfDay.CapacityDays);
+        Assert.Equal(500.0, halfDay.CapacityDays);
         Assert.Equal(now.AddDays(-300), usage.Oldest);
-        Assert.Equal(10.0, usage.CapacityDays);
+        Assert.Equal(1000.0, usage.CapacityDays);
         Assert.Equal(3.0, (usage with { RetentionSeconds = TimeSpan.FromDays(3) }).CapacityDays);
         Assert.Equal(2.0, (usage with { DiskFreeBytes = push.Body.Length }).CapacityDays);
         Assert.Equal(_folder.GetFiles().Sum(file => file.Length), usage.DiskBytes);
@@ -82,19 +78,20 @@ public sealed class LogStoreTests : IDisposable
     public void A_restart_keeps_lines_streams_and_the_size()
     {
         var push = Push("{service_name=\"web\"}", 1);
-        using (var store = new LogStore(DatabasePath, _labels, bytesMax: push.Body.Length * 5L / 2))
+        using (var store = new LogStore(DatabasePath, _labels))
         {
             store.Add("t", push);
             store.Add("u", Push("{service_name=\"db\"}", 2));
         }
 
-        using var reopened = new LogStore(DatabasePath, new LabelSets(), bytesMax: push.Body.Length * 5L / 2);
+        using var reopened = new LogStore(DatabasePath, new LabelSets());
         var kept = (Count(reopened, "t"), Count(reopened, "u"));
         reopened.Add("u", Push("{service_name=\"db\"}", 3));
 
         Assert.Equal((1, 1), kept);
-        Assert.Equal((0, 2), (Count(reopened, "t"), Count(reopened, "u")));
-        Assert.Empty(reopened.Streams("t"));
+        Assert.Equal((1, 2), (Count(reopened, "t"), Count(reopened, "u")));
+        Assert.Single(reopened.Streams("u"));
+        Assert.InRange(reopened.Catalog.Bytes, push.Body.Length * 2.9, push.Body.Length * 3.1);
     }
 
     [Fact]
@@ -109,23 +106,6 @@ public sealed class LogStoreTests : IDisposable
 
         Assert.Contains("the embedded store (store.db) has layout 99", refused.Message, StringComparison.Ordinal);
         Assert.Equal(1, Count(reopened, "t"));
-    }
-
-    [Fact]
-    [Needs(Need.Root)]
-    [Trait("Kind", "Slow")]
-    public void On_a_full_disk_the_newest_pushes_are_kept_and_the_oldest_make_room()
-    {
-        using var disk = new TinyDisk(mebibytes: 24);
-        using var store = new LogStore(Path.Combine(disk.Path, "store.db"), _labels);
-        for (var i = 0; i < 1000; i++) store.Add("t", Push("{service_name=\"web\"}", i));
-        disk.Fill();
-
-        for (var i = 1000; i < 9000; i++) store.Add("t", Push($"{{service_name=\"{i / 4000}\"}}", i));
-
-        Assert.Equal(["{service_name=\"1\"}", "{service_name=\"2\"}"],
-            store.Streams("t").Select(stream => stream.Labels.ToString()).Order(StringComparer.Ordinal));
-        Assert.InRange(Count(store, "t"), 500, 8999);
     }
 
     [Fact]

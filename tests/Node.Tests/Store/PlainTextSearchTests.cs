@@ -1,8 +1,7 @@
 using Weir.Node.Store;
-using Weir.Node.Store.Indexing;
+using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
 using Weir.Node.Tests.Operations.Search;
-using Weir.Protocol.Checksums;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Tests.Store;
@@ -82,25 +81,6 @@ public sealed class PlainTextSearchTests : SearchTrial
         Assert.InRange(nonEmpty, 140, 199);
     }
 
-    [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, false)]
-    [InlineData(3, false)]
-    [InlineData(4, false)]
-    [InlineData(5, false)]
-    [InlineData(6, false)]
-    [InlineData(7, false)]
-    [InlineData(8, false)]
-    [InlineData(9, true)]
-    public void A_summary_of_an_older_version_is_not_used(byte version, bool isUsed)
-    {
-        byte[] content = [version, .. new byte[13]];
-
-        var summary = PushSummary.Read([.. BitConverter.GetBytes(Crc32C.Append(7, content)), .. content], seal: 7);
-
-        Assert.Equal(isUsed, summary is not null);
-    }
-
     [Fact]
     public async Task Fields_that_the_Loki_API_offers_match_their_lines()
     {
@@ -135,10 +115,10 @@ public sealed class PlainTextSearchTests : SearchTrial
         return [.. lines.Lines.Select(line => line.Text)];
     }
 
-    /// <summary>The first push has no escapes, and the last is too small to be indexed.</summary>
+    /// <summary>The first push has no escapes, and the last stays in the head.</summary>
     private LogStore Fill(Random random)
     {
-        var store = OpenStore();
+        var store = OpenStore(blockBytes: 4096);
         for (var push = 0; push < Pushes; push++)
         {
             var first = _lines.Count;
@@ -146,11 +126,7 @@ public sealed class PlainTextSearchTests : SearchTrial
             Push(store, """{"app":"a"}""", [.. _lines.Select((line, at) => (at, line[0])).Skip(first)]);
         }
 
-        var tenant = StoreRoutes.DefaultTenant;
-        Assert.Equal(
-            Pushes - 1,
-            store.List(tenant, store.Streams(tenant), 0, long.MaxValue)
-                .Count(one => store.Index.Find(one) is not null));
+        Assert.Equal(Pushes - 1, store.Catalog.List().Count(part => part is StoreBlock));
         return store;
     }
 

@@ -74,7 +74,7 @@ public sealed class StoreDiscoveryTests
         var early = await server.GetAsync("/loki/api/v1/index/stats", "",
             ("query", """{app="web"}"""), ("start", "1"), ("end", "2"));
 
-        Assert.Matches("""^\{"streams":2,"chunks":2,"bytes":[1-9][0-9]*,"entries":3}$""", all.Text);
+        Assert.Matches("""^\{"streams":2,"chunks":1,"bytes":[1-9][0-9]*,"entries":3}$""", all.Text);
         Assert.Equal("""{"streams":0,"chunks":0,"bytes":0,"entries":0}""", none.Text);
         Assert.Equal("""{"streams":1,"chunks":0,"bytes":0,"entries":0}""", early.Text);
     }

@@ -67,7 +67,8 @@ public sealed class StoreSearchTests : IDisposable
     [Fact]
     public void Old_lines_expire()
     {
-        _store.Expire(31);
+        _store.Maintenance.Expire(31);
+        _store.Maintenance.Run();
 
         Assert.Equal("error five, warn two", Find(new LineQuery(LogFilter.All, 0, 99)));
         Assert.Equal(20, _search.Oldest);

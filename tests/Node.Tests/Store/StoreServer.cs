@@ -31,6 +31,8 @@ internal sealed class StoreServer : IAsyncDisposable
             new IPEndPoint(IPAddress.Loopback, 0), new AdminAccess(new HttpBlockOptions()));
     }
 
+    public string StorePath => _store.Catalog.Path;
+
     public HttpClient Client { get; private set; } = null!;
 
     public static async Task<StoreServer> StartAsync(long bytesMax = LogStore.BytesMaxDefault)

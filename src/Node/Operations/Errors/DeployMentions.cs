@@ -4,8 +4,9 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Errors;
 
-/// <summary>A list of errors reads only a part of the history. It may name a deploy only if no stored line shows the
-/// error earlier, so this reads the whole history of the services in question. Any thread.</summary>
+/// <summary>A list of errors can be limited to some nodes or streams, and older nodes read only a part of their
+/// history. It may name a deploy only if no stored line shows the error earlier, so this reads the whole history of the
+/// services in question. Any thread.</summary>
 internal sealed class DeployMentions(TimeProvider time)
 {
     private const int VerdictsMax = 10_000;

@@ -34,10 +34,9 @@ internal static class ErrorChanges
         // The trend holds stored entries only, and a live sample has no past.
         var stored = kind.Trend.Sum(count => (double)count);
         if (stored == 0) return ErrorChange.None;
-        // The details of a kind read further back than the list, and must get the same mark.
+        if (kind.PreviousCount == 0 && Math.Max(kind.First, from) - readFrom >= AbsenceMin) return ErrorChange.New;
         var previous = kind.PreviousCount - kind.OlderCount;
         readFrom = Math.Max(readFrom, ErrorGrouping.GetComparisonStart(from, to));
-        if (previous == 0 && Math.Max(kind.First, from) - readFrom >= AbsenceMin) return ErrorChange.New;
         var usualPause = (kind.Last - Math.Max(kind.First, from)) / stored;
         if (to - kind.Last > Math.Max(PauseMin, PauseFactor * usualPause)) return ErrorChange.None;
         var recent = kind.Trend.TakeLast(RecentBuckets).Sum(count => (double)count);

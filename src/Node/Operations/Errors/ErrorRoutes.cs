@@ -35,6 +35,7 @@ internal sealed class ErrorRoutes(
         var id = asked["id"];
         if (id.Length > 0) order.Filter = AddKind(order.Filter, id);
 
+        // Only nodes before 0.10.0 stop there. They would decode their whole store for each list.
         var historyFrom = id.Length > 0 ? 0 : ErrorGrouping.GetComparisonStart(order.From, order.To);
         order.Errors = new GroupErrors { HistoryFrom = historyFrom };
         var silences = new ErrorSilences(listSilences(), time.GetUtcNow().ToUnixTimeMilliseconds());

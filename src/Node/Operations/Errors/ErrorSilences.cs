@@ -22,8 +22,9 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
         return (namesKind || silence.Matchers.ContainsKey(Service)) && silence.Matchers.All(one => one.Key switch
         {
             ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId
-                || HasId(kind.Service, one.Value) || HasId(kind.FormerService, one.Value),
-            Service => one.Value == kind.Service || one.Value == kind.FormerService,
+                || HasId(kind.Service, one.Value) || HasId(kind.FormerService, one.Value)
+                || HasId(kind.FormerWorkload, one.Value),
+            Service => one.Value == kind.Service || one.Value == kind.FormerService || one.Value == kind.FormerWorkload,
             "tenant" => one.Value == (kind.Tenant.Length > 0 ? kind.Tenant : StoreRoutes.DefaultTenant),
             _ => namesKind,
         });

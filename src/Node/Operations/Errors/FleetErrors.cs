@@ -26,6 +26,7 @@ internal sealed class FleetErrors(
     private readonly LabelSets _labelSets = new();
     private long _unlisted;
     private long _latestStart; // of the store that has the shortest history
+    private bool _hasUnreadHistory;
 
     /// <summary>Gets a time in milliseconds. Null for a reader that sees no containers.</summary>
     public Func<long, Task<IDeployHistory>>? ReadDeploysAsync { get; init; }
@@ -77,9 +78,10 @@ internal sealed class FleetErrors(
         var part = answer.Errors!;
         _unlisted += part.Unlisted;
         if (part.Oldest < Order.To) _latestStart = Math.Max(_latestStart, part.Oldest);
+        var historyFrom = part.HasWholeHistory ? 0 : Order.Errors.HistoryFrom;
+        _hasUnreadHistory |= part.Oldest < historyFrom;
         // A node that ran out of time has not read its oldest lines.
-        var readFrom = answer.Problem is { Length: > 0 }
-            ? long.MaxValue : Math.Max(part.Oldest, Order.Errors.HistoryFrom);
+        var readFrom = answer.Problem is { Length: > 0 } ? long.MaxValue : Math.Max(part.Oldest, historyFrom);
         var history = answer.History?.IsValid() == true ? answer.History : null;
         foreach (var kind in part.Kinds)
         {
@@ -110,7 +112,8 @@ internal sealed class FleetErrors(
         var rows = _kinds.Values.OrderBy(row => row.Kind.First).ToList();
         foreach (var kind in rows.Select(row => row.Kind))
         {
-            if (Wording.TryParse(kind.Words, kind.Marks, out var wording))
+            var isRecent = kind.Count + kind.PreviousCount > kind.OlderCount;
+            if (isRecent && Wording.TryParse(kind.Words, kind.Marks, out var wording))
                 data.Add(DataWords.GetScope(kind.Tenant, kind.Service), wording);
         }
 
@@ -189,6 +192,7 @@ internal sealed class FleetErrors(
             sum.Tenant = kind.Tenant;
             sum.Service = kind.Service;
             sum.FormerService = kind.FormerService;
+            sum.FormerWorkload = kind.FormerWorkload;
             sum.Title = kind.Title;
             sum.Last = kind.Last;
             sum.File = kind.File;
@@ -226,14 +230,14 @@ internal sealed class FleetErrors(
     {
         if (HasStored)
         {
-            Notes.Add(Oldest > Order.Errors.HistoryFrom
+            Notes.Add(!_hasUnreadHistory
                 ? $"The oldest stored line is from {Format(Oldest)}, so an error can be older than its first time."
-                : $"Lines before {Format(Order.Errors.HistoryFrom)} were not read. "
+                : $"Nodes of an older release have not read the lines before {Format(Order.Errors.HistoryFrom)}. "
                     + $"{NoteCommands.ShowError} finds the first time in all stored lines.");
             if (_latestStart - Math.Max(Oldest, Order.From) > ErrorGrouping.GetStep(Order.From, Order.To))
                 Notes.Add($"The stored lines of some nodes begin as late as {Format(_latestStart)}.");
         }
-        else if (basis.Source == "store" && basis.Searched?.History is not [_, ..])
+        else if (basis.Source == "store" && HasAllStores && basis.Searched?.History is not [_, ..])
             Notes.Add($"No lines are stored. To keep a copy, start with {OwnPod.StoreCopySetting}.");
 
         if (_unlisted > 0)

@@ -120,7 +120,8 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
             _hasCentralStore |= node.IsWriter && isEndpoint;
             _hasCopies |= coverage.IsCopy && !isEndpoint;
         }
-        else if (!coverage.IsCopy && isSelected && !part.HasNoSources) _unstored.Add(node);
+        else if (!coverage.IsCopy && isSelected && !part.HasNoSources && string.IsNullOrEmpty(part.Problem))
+            _unstored.Add(node);
 
         return true;
     }

@@ -54,6 +54,7 @@ internal sealed record GroupingRequest(
         if (order.To == long.MaxValue) order.To = Math.Max(asked.Now, order.From);
         if (asked["since"].Length == 0) order.From = Math.Max(0, order.To - periodDefault);
         var seconds = asked.ReadNumber("seconds", SampleSecondsDefault, PatternScan.SampleSecondsMax);
+        await FleetSearch.WaitForStartAsync(cluster, time, cancel);
         var roster = asked.ReadRoster(cluster.Members);
         var nodes = asked.ReadNodes(roster);
         if (order.From == 0)

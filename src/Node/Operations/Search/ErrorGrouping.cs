@@ -26,6 +26,9 @@ internal sealed class ErrorKind
     /// <summary>From <see cref="ServiceName.FindFormer"/>.</summary>
     public string? FormerService { get; set; }
 
+    /// <summary>From <see cref="ServiceName.FindFormerWorkload"/>, for the latest entry.</summary>
+    public string? FormerWorkload { get; set; }
+
     /// <summary>As <see cref="Wording.Format"/> writes it. Null if the kind is not to be merged with others.</summary>
     public string? Words { get; set; }
 
@@ -143,7 +146,10 @@ internal sealed record ErrorOrigin(string Host, string Project, string Container
 /// <param name="Unlisted">Entries of the period whose kinds were over a limit.</param>
 /// <param name="Oldest">The time of the oldest stored line of the tenant, ns.</param>
 /// <param name="IsCopy">The store has everything that the node sends.</param>
-internal sealed record ErrorPart(IReadOnlyList<ErrorKind> Kinds, long Unlisted, long Oldest, bool IsCopy);
+/// <param name="HasWholeHistory">False from a node before 0.10.0, which reads only the history that was requested.
+/// </param>
+internal sealed record ErrorPart(
+    IReadOnlyList<ErrorKind> Kinds, long Unlisted, long Oldest, bool IsCopy, bool HasWholeHistory = false);
 
 /// <summary>Counts the errors of one node by kind, for a <see cref="GroupErrors"/> request. Not thread-safe.</summary>
 internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
@@ -168,9 +174,6 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     private readonly DataWords _data = new();
     private long _unlisted;
 
-    /// <summary>The period with the history before it.</summary>
-    public LineQuery Query => query with { From = Math.Min(query.From, request.HistoryFrom) };
-
     private bool HasDetails => query.Filter.ErrorKind is not null;
 
     public static bool IsValid(GroupErrors request) =>
@@ -180,9 +183,44 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     public static long GetStep(long from, long to) => (Math.Max(from, to) - from) / PatternScan.TrendBuckets + 1;
 
     /// <returns>From when entries are compared with those of the period, ns.</returns>
-    /// <remarks>With less than a day, an error that occurs every night would be new each time.</remarks>
+    /// <remarks>With less than a day, an error that occurs every night would be growing each time.</remarks>
     public static long GetComparisonStart(long from, long to) =>
         Math.Max(0, from - Math.Max(TimeSpan.SecondsPerDay * UnixNanoseconds.PerSecond, to - from));
+
+    /// <summary>Counts the errors of the period, and all earlier ones in the store.</summary>
+    /// <inheritdoc cref="ILineStore.VisitErrors"/>
+    public void Read(ILineStore store, CancellationToken cancel)
+    {
+        StoreDamageException? damage = null;
+        var comparedFrom = GetComparisonStart(query.From, query.To);
+        var earlier = query with { ErrorDetail = ErrorDetail.Totals };
+        Visit(query with { ErrorDetail = ErrorDetail.Times }, Add);
+        Visit(earlier with { From = comparedFrom, To = query.From }, Add);
+        // Whether a kind is new does not depend on the filter's words, for which every block would be decoded.
+        Visit(earlier with { From = 0, To = comparedFrom, IgnoresText = !HasDetails }, Add);
+        foreach (var kind in HasDetails ? ListDetailed(_kinds.Values) : [])
+        {
+            if (_latest.GetValueOrDefault(kind)?.Timestamp == kind.Last) continue;
+            Visit(query with { From = kind.Last, To = kind.Last + 1, Progress = null }, error =>
+            {
+                if (FindOrCreate(error) == kind) Keep(kind, error);
+            });
+        }
+
+        if (damage is not null) throw damage;
+
+        void Visit(LineQuery part, Action<ErrorEntry> visit)
+        {
+            try
+            {
+                if (part.From < part.To) store.VisitErrors(part, visit, cancel);
+            }
+            catch (StoreDamageException found)
+            {
+                damage ??= found;
+            }
+        }
+    }
 
     public void Add(ErrorEntry error)
     {
@@ -198,25 +236,22 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
 
         kind.AddScope(FindScope(error));
         if (kind.WrittenAt > 0 || kind.Count + kind.PreviousCount == 0)
-        {
-            var isOfFile = !isSampled && error.Stream.TryGet("filename", out _);
-            kind.AddWritten(isOfFile ? WrittenTime.FindIfOld(error.Text, time) : 0);
-        }
-
+            kind.AddWritten(isSampled ? 0 : error.FindWrittenAt());
         if (isInPeriod) kind.Count++;
-        else kind.PreviousCount++;
-        if (!isInPeriod && time < GetComparisonStart(query.From, query.To)) kind.OlderCount++;
+        else kind.PreviousCount += error.Count;
+        if (IsOlder(error)) kind.OlderCount += error.Count;
         if (error.Identity.Base != kind.Base) kind.BaseId = null;
         if (isInPeriod && !isSampled) kind.Trend[(time - query.From) / GetStep(query.From, query.To)]++;
         if (error.Level > kind.Level) kind.Level = error.Level;
-        if (time < kind.First)
+        if (error.First < kind.First)
         {
-            kind.First = time;
+            kind.First = Math.Max(0, error.First);
             kind.FirstStream = error.Stream;
             kind.FirstPod = PodLabels.GetPod(error.Stream, error.Metadata);
         }
 
         kind.Last = Math.Max(kind.Last, time);
+        if (time == kind.Last) kind.FormerWorkload = ServiceName.FindFormerWorkload(error.Stream, error.Metadata);
         if (time == kind.Last && StreamOrigin.FindFileOfJob(error.Stream) is { } file)
         {
             kind.File = file;
@@ -224,8 +259,8 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         }
 
         if (!HasDetails) return;
-        kind.AddHost(StreamOrigin.GetHost(error.Stream), 1);
-        if (time == kind.Last) Keep(kind, error);
+        kind.AddHost(StreamOrigin.GetHost(error.Stream), error.Count);
+        if (time == kind.Last && error.Summary is null) Keep(kind, error);
     }
 
     /// <summary>Over the limit, services take turns, each with its most frequent kinds first.</summary>
@@ -235,7 +270,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             .SelectMany(service => service.OrderByDescending(kind => kind.Count).Index())
             .OrderBy(one => (one.Item.Count == 0, one.Index)).Select(one => one.Item)
             .Take(KindsMax).ToList();
-        foreach (var kind in listed.OrderBy(row => row.IsRelated).ThenByDescending(row => row.Last).Take(DetailsMax))
+        foreach (var kind in ListDetailed(listed))
             if (_latest.TryGetValue(kind, out var entry)) kind.Entry = LineAnswer.Of(entry.ToWholeLine());
         foreach (var kind in listed)
         {
@@ -247,8 +282,15 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         }
 
         var unlisted = _unlisted + _kinds.Values.Sum(kind => kind.Count) - listed.Sum(kind => kind.Count);
-        return new ErrorPart(listed, unlisted, oldest, isCopy);
+        return new ErrorPart(listed, unlisted, oldest, isCopy, HasWholeHistory: true);
     }
+
+    private static List<ErrorKind> ListDetailed(IEnumerable<ErrorKind> kinds) =>
+        [.. kinds.OrderBy(row => row.IsRelated).ThenByDescending(row => row.Last).Take(DetailsMax)];
+
+    /// <summary>Whether it is too old for the comparison with the period.</summary>
+    private bool IsOlder(ErrorEntry error) =>
+        request.SampleSeconds == 0 && Math.Max(0, error.Timestamp) < GetComparisonStart(query.From, query.To);
 
     private void Keep(ErrorKind kind, ErrorEntry error)
     {
@@ -268,7 +310,10 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         if (HasDetails) return TryCreate(error, key, wording: null);
 
         // User names must not use up the service's kinds. The asker merges the ones that came before.
-        var wording = _data.Add(DataWords.GetScope(tenant, error.Service), error.Identity.Wording);
+        // Kinds that have gathered over weeks do not prove that their words are data.
+        var scope = DataWords.GetScope(tenant, error.Service);
+        var wording = IsOlder(error)
+            ? _data.Find(scope, error.Identity.Wording) : _data.Add(scope, error.Identity.Wording);
         key = key with { Id = ErrorKindId.Of(error.Service, wording.Fingerprint) };
         return _kinds.GetValueOrDefault(key) ?? TryCreate(error, key, wording);
     }
@@ -288,7 +333,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         ref var ofService = ref CollectionsMarshal.GetValueRefOrAddDefault(_kindsOfService, (tenant, service), out _);
         if (ofService >= CountedPerServiceMax) return null;
         ofService++;
-        var formerKind = ErrorFingerprint.GetFormerKind(error.Text, error.Metadata);
+        var formerKind = error.GetFormerKind();
         return _kinds[key] = new ErrorKind
         {
             Id = ErrorKindId.Format(key.Id), Tenant = tenant, Service = service, IsRelated = key.IsRelated,
@@ -296,7 +341,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
             FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
             FormerService = ServiceName.FindFormer(error.Stream, error.Metadata),
-            Title = ErrorFingerprint.GetTitle(error.Text, error.Metadata),
+            Title = error.GetTitle(),
         };
     }
 

@@ -19,12 +19,21 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     private const int MissingMax = 100;
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StartWaitMax = TimeSpan.FromSeconds(10);
 
     private readonly NodeNames _names = roster.Names;
     private readonly NodeAttribution _attribution = new(roster.Nodes, nodes);
 
     /// <summary>The nodes that have answered a search for lines, by id.</summary>
     public Dictionary<string, (Member Node, bool HasStore, bool HasEntries)> Answered { get; } = [];
+
+    /// <summary>A node is ready a moment before it is in its own roster, and a search would then ask nobody.</summary>
+    public static async Task WaitForStartAsync(Participation cluster, TimeProvider time, CancellationToken cancel)
+    {
+        var began = time.GetTimestamp();
+        while (cluster.Members.Find(cluster.Self.Id) is null && time.GetElapsedTime(began) < StartWaitMax)
+            await Task.Delay(AskAgainAfter, time, cancel);
+    }
 
     public string GetName(string node) => _names.Of(node);
 
@@ -149,6 +158,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         });
         // A node with a store of its own does not depend on a writer for its delivered lines.
         if (ownStores < nodes.Count) missing.AddRange(silentWriters);
+        if (roster.Heard.Count == 0) missing.Add("this node is still starting: try again");
         missing = [.. missing.Distinct().Order(StringComparer.Ordinal)];
         return new SearchReach(
             answered, stores, cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer),

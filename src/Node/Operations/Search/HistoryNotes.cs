@@ -11,6 +11,7 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
 
     private readonly List<string> _evicted = [];
     private readonly SortedDictionary<uint, int> _expired = []; // nodes, by the age limit of their copy
+    private readonly List<(string Node, StoreGap Gap)> _gaps = [];
     private int _nodes;
     private int _younger;
     private bool _hasMatches;
@@ -19,8 +20,11 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     {
         _nodes++;
         _hasMatches |= part.Lines?.Count > 0;
+        var gaps = part.Gaps?.OfType<StoreGap>().Take(StoreGaps.GapsMax).ToList() ?? [];
+        _gaps.AddRange(gaps.Select(gap => (node, gap)));
         var seconds = part.ExpiresAfterSeconds;
         if (part.History?.IsValid() == true) _evicted.Add(part.History.Describe(node));
+        else if (gaps.Exists(gap => gap.From <= 0)) return; // the copy is younger than its age limit
         else if (seconds > 0) _expired[seconds] = _expired.GetValueOrDefault(seconds) + 1;
         else if (part.BeginsLater) _younger++;
     }
@@ -31,6 +35,11 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
         // A search without a start asks for whatever is kept, so its matches need no explanation.
         if (hasStart || !_hasMatches) notes.AddRange(_expired.Take(NotesMax).Select(DescribeExpiry));
         if (_younger > 0 && !_hasMatches) notes.Add($"All stored lines{Locate(_younger)} are newer than this period.");
+        var gaps = _gaps.FindAll(known => known.Gap.From > 0 || hasStart || !_hasMatches);
+        notes.AddRange(gaps.OrderByDescending(known => known.Gap.To).Take(NotesMax)
+            .Select(known => known.Gap.Describe(known.Node)));
+        if (gaps.Count > NotesMax)
+            notes.Add($"The stores also lack {Amount.Of(gaps.Count - NotesMax, "earlier period")}.");
         return notes;
     }
 

@@ -42,6 +42,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     private readonly LabelSets _labelSets = new();
     private readonly SeenLines _seen = new();
     private readonly LogStore _store;
+    private readonly StoreGaps? _gaps;
     private readonly CopySettings _settings;
     private readonly NodeEvents _events;
     private readonly TimeProvider _time;
@@ -57,8 +58,11 @@ internal sealed class LocalCopy : IAsyncDisposable
     private int _waitingBytes;
     private long? _warnedAt;
 
-    public LocalCopy(LogStore store, CopySettings settings, NodeEvents events, TimeProvider time)
+    public LocalCopy(
+        LogStore store, CopySettings settings, NodeEvents events, TimeProvider time, StoreGaps? gaps = null)
     {
+        _gaps = gaps;
+        store.GetKeptFrom = () => UnixNanoseconds.Of(time.GetUtcNow() - settings.Age);
         (_store, _settings, _events, _time) = (store, settings, events, time);
         _waiting.Writer.TryWrite(null);
         _timer = time.CreateTimer(_ => _waiting.Writer.TryWrite(null), null, ExpireEvery, ExpireEvery);
@@ -88,6 +92,7 @@ internal sealed class LocalCopy : IAsyncDisposable
         _waiting.Writer.TryComplete();
         await _stop.CancelAsync();
         await _copying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _gaps?.Save();
         _stop.Dispose();
     }
 
@@ -98,7 +103,7 @@ internal sealed class LocalCopy : IAsyncDisposable
         var reserve = fragment.Body.Length <= SmallBytesMax ? SmallReserveBytes : 0;
         if (Volatile.Read(ref _waitingBytes) >= WaitingBytesMax + reserve)
         {
-            CountLeftOut("behind", fragment.Facts.Entries);
+            CountLeftOut("behind", fragment.Key, fragment.Facts);
             return;
         }
 
@@ -122,7 +127,7 @@ internal sealed class LocalCopy : IAsyncDisposable
             {
                 if (piece is { Body.Array: { } rented })
                 {
-                    if (!isHandled) CountLeftOut("store_failed", piece.Facts.Entries);
+                    if (!isHandled) CountLeftOut("store_failed", piece.Key, piece.Facts);
                     Interlocked.Add(ref _waitingBytes, -rented.Length);
                     ArrayPool<byte>.Shared.Return(rented);
                 }
@@ -134,7 +139,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     {
         try
         {
-            if (piece is null) _store.Expire(UnixNanoseconds.Of(_time.GetUtcNow() - _settings.Age));
+            if (piece is null) Expire();
             else if (_settings.DiskFree() >= DiskFreeMin) Store(piece);
             else LeaveOut("disk_full", piece, $"the disk has less than {DiskFreeMin >> 20} MiB free");
         }
@@ -144,17 +149,26 @@ internal sealed class LocalCopy : IAsyncDisposable
         }
     }
 
+    private void Expire()
+    {
+        _store.Maintenance.Expire(_store.GetKeptFrom());
+        _gaps?.Save();
+    }
+
     private void Store(Piece piece)
     {
         var (destination, tenant, _) = piece.Key;
         var destinations = _delivery!.Destinations.Where(one => LogFragments.HasLines(one.Id)).ToList();
-        if (destinations.Any(one => one.Id == destination && one.Settings.Endpoints.Any(to => IsOwn(to.Host)))) return;
+        if (LeadsToStore(destination)) return;
         tenant = LogFragments.TenantOf(_delivery, destination, tenant);
         var body = LogFragments.ToPush(destination, piece.Body, piece.Facts.TimestampMax, _labelSets);
         if (destinations.Count > 1) body = WithoutSeen(body, tenant);
         if (new PushDecoder(_labelSets).DecodeProtobuf(body) is { Entries: > 0 } push)
             _store.Add(tenant.Length > 0 ? tenant : StoreRoutes.DefaultTenant, push);
     }
+
+    private bool LeadsToStore(string destination) =>
+        _delivery!.Destinations.Any(one => one.Id == destination && one.Settings.Endpoints.Any(to => IsOwn(to.Host)));
 
     private bool IsOwn(string host) =>
         Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url) && _address!() is var own
@@ -179,15 +193,17 @@ internal sealed class LocalCopy : IAsyncDisposable
 
     private void LeaveOut(string reason, Piece? piece, string cause)
     {
-        CountLeftOut(reason, piece?.Facts.Entries ?? 0);
+        if (piece is not null) CountLeftOut(reason, piece.Key, piece.Facts);
         if (_warnedAt is { } at && _time.GetElapsedTime(at) < ExpireEvery) return;
         _warnedAt = _time.GetTimestamp();
         _events.Log.Write(LogSeverity.Warn, "store", "the local copy skipped lines; delivery is not affected",
             new LogField("error", cause));
     }
 
-    private void CountLeftOut(string reason, int lines)
+    private void CountLeftOut(string reason, FragmentKey key, FragmentFacts facts)
     {
+        var lines = facts.Entries;
+        if (!LeadsToStore(key.Destination)) _gaps?.Add(Math.Max(1, facts.TimestampMin), facts.TimestampMax + 1);
         _events.Metrics.Counter(
             "weir_store_uncopied_lines_total", "Lines that were sent and are not in the local copy, by reason.",
             "reason").With(reason).Add(lines);

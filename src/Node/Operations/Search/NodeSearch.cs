@@ -20,13 +20,13 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     /// <summary>Hosts in the counts of one node.</summary>
     private const int HostsMax = 5000;
 
-    private static readonly string Late =
-        $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s: narrow the time range or the filter";
-
     public Func<IReadOnlyList<ComponentState>> ListComponents { get; init; } = () => [];
 
     /// <summary>Null without a store.</summary>
     public StoreCoverage? Coverage { get; init; }
+
+    /// <summary>Null without a store.</summary>
+    public StoreGaps? Gaps { get; init; }
 
     /// <summary>How long the local copy keeps lines; null without one.</summary>
     public TimeSpan? CopyAge { get; init; }
@@ -44,6 +44,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var oldest = long.MaxValue;
         StoreHistory? history = null;
         var problem = await ReadAsync(
+            query,
             cancel =>
             {
                 if (order.SkipsSpool) return Task.CompletedTask;
@@ -73,6 +74,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     {
         var (counts, labelSets) = (new LineCounts(order.BucketsFrom, order.Step, order.Buckets), new LabelSets());
         var problem = await ReadAsync(
+            query,
             cancel =>
             {
                 if (order.SkipsSpool) return Task.CompletedTask;
@@ -115,7 +117,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var backlog = new BacklogPatterns(spool, delivery, scan, isCopy ? store!.Oldest : long.MaxValue);
         var sample = request.SampleSeconds > 0 ? new LiveSample(delivery, scan.Query, time) : null;
         var problem = await (sample is null
-            ? ReadAsync(backlog.ReadAsync, () => store!.Visit(scan.Query, scan.Visit, late), late)
+            ? ReadAsync(query, backlog.ReadAsync, () => store!.Visit(scan.Query, scan.Visit, late), late)
             : TryAsync(() => sample.ReadAsync(TimeSpan.FromSeconds(request.SampleSeconds), scan.Visit, late)));
         return new SearchPart(true, store is not null, problem, Patterns: scan.Complete() with
         {
@@ -135,7 +137,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var oldest = long.MaxValue;
         StoreHistory? history = null;
         var problem = await (sample is null
-            ? ReadAsync(_ => Task.CompletedTask, ReadStore, late)
+            ? ReadAsync(query, _ => Task.CompletedTask, ReadStore, late)
             : TryAsync(() => sample.ReadErrorsAsync(TimeSpan.FromSeconds(request.SampleSeconds), grouping.Add, late)));
         if (problem.Length == 0 && sample?.Scale > 1) problem = "sends more lines than its live sample could read";
         return new SearchPart(
@@ -144,8 +146,8 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         void ReadStore()
         {
             oldest = Math.Max(0, store!.FindOldest(query.Tenant));
-            history = store.FindHistory(grouping.Query);
-            store.VisitErrors(grouping.Query, grouping.Add, late);
+            history = store.FindHistory(query with { From = 0 });
+            grouping.Read(store, late);
         }
     }
 
@@ -156,8 +158,10 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var hasSources = components.Count == 0 || delivery.Taps.Sources.List().Count > 0
             || ComponentEdges.List(components).Any(edge => edge.Signal == SignalNames.Lines);
         var hasExpired = UnixNanoseconds.ToTime(query.From) < time.GetUtcNow() - CopyAge;
+        var keptFrom = hasExpired ? UnixNanoseconds.Of(time.GetUtcNow() - CopyAge!.Value) : query.From;
         return part with
         {
+            Gaps = Gaps?.List(Math.Max(keptFrom, part.History?.From ?? 0), query.To),
             Feed = Coverage?.Read(), HasNoSources = !hasSources,
             ExpiresAfterSeconds = hasExpired ? (uint)CopyAge!.Value.TotalSeconds : 0,
         };
@@ -176,19 +180,20 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
 
     /// <returns>Why not all was read; "" when it was.</returns>
     private async Task<string> ReadAsync(
-        Func<CancellationToken, Task> readSpool, Action readStore, CancellationToken late)
+        LineQuery query, Func<CancellationToken, Task> readSpool, Action readStore, CancellationToken late)
     {
         using var half = new CancellationTokenSource(SearchLimits.TimeMax / 2, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late, half.Token);
         var ofSpool = await TryAsync(() => readSpool(store is null ? late : either.Token));
         if (store is null) return ofSpool;
         // On a thread of its own: those of the pool are for delivery.
-        var ofStore = await TryAsync(() =>
-            Task.Factory.StartNew(readStore, late, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var ofStore = await TryAsync(
+            () => Task.Factory.StartNew(readStore, late, TaskCreationOptions.LongRunning, TaskScheduler.Default),
+            query.Progress);
         return ofStore.Length > 0 ? ofStore : ofSpool;
     }
 
-    private static async Task<string> TryAsync(Func<Task> read)
+    private static async Task<string> TryAsync(Func<Task> read, SearchProgress? progress = null)
     {
         try
         {
@@ -197,7 +202,10 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         }
         catch (OperationCanceledException)
         {
-            return Late;
+            var covered = progress?.DescribeCovered();
+            return $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s"
+                + (covered is null ? "" : $", and covers only the stored lines {covered}")
+                + ": narrow the time range or the filter";
         }
         catch (Exception unreadable) when (unreadable is IOException or PushException)
         {

@@ -83,6 +83,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         var query = new LineQuery(filter, order.From, order.To, order.Tenant.Length > 0 ? order.Tenant : null)
         {
             ReadsEntries = order.ReadsEntries,
+            Progress = new SearchProgress(),
             Neighbours = order is { NeighboursOf.Count: > 0, Buckets: <= 0, Group: null, Errors: null }
                 ? new Neighbours(order.NeighboursOf) : null,
         };

@@ -90,13 +90,14 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
 /// <param name="ExpiresAfterSeconds">The age limit of its copy, if the period begins before that; otherwise 0.</param>
 /// <param name="BeginsLater">All its stored lines are newer than the period.</param>
+/// <param name="Gaps">The parts of the period that were not stored. Null from a node before 0.10.0.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
     IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null,
     bool HasEntries = false, ErrorPart? Errors = null, bool HasErrorKinds = false, StoreFeed? Feed = null,
     long[]? TraceLines = null, StoreHistory? History = null, bool HasNoSources = false,
-    uint ExpiresAfterSeconds = 0, bool BeginsLater = false);
+    uint ExpiresAfterSeconds = 0, bool BeginsLater = false, IReadOnlyList<StoreGap>? Gaps = null);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>

@@ -34,6 +34,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         try
         {
             var asked = new SearchParameters(context, time.GetUtcNow());
+            await FleetSearch.WaitForStartAsync(cluster, time, context.RequestAborted);
             var roster = asked.ReadRoster(cluster.Members);
             var fleet = new FleetSearch(cluster, roster, asked.ReadNodes(roster), time);
             await AdminServer.JsonAsync(context, await search(asked, fleet, context.RequestAborted));

@@ -4,13 +4,14 @@ using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>Texts that each line of an answer holds. A push without one of them is not read line by line.</summary>
+/// <summary>Texts that each line of an answer holds. A block without one of them is not read line by line.</summary>
 internal sealed class RequiredTexts
 {
     /// <summary>It makes the two cases of an ASCII letter one.</summary>
@@ -19,7 +20,7 @@ internal sealed class RequiredTexts
     private readonly List<ulong> _words = [];
     private readonly List<byte[]> _texts = [];
 
-    /// <summary>Whether a summary can rule a push out.</summary>
+    /// <summary>Whether a summary can rule a block out.</summary>
     public bool HasWords => _words.Count > 0;
 
     /// <summary>The texts may be in the <see cref="PlainText"/> of a line without being in its stored bytes.</summary>
@@ -53,14 +54,35 @@ internal sealed class RequiredTexts
         return required;
     }
 
-    public bool MayBeIn(PushSummary summary) => _words.TrueForAll(summary.Words.MayHave);
+    /// <param name="filter">The bytes of a <see cref="WordFilter"/>.</param>
+    public bool MayBeInFilter(ReadOnlySpan<byte> filter)
+    {
+        foreach (var word in _words)
+            if (!WordFilter.MayHave(filter, word)) return false;
+        return true;
+    }
 
-    /// <param name="request">A whole push, decoded.</param>
+    /// <param name="request">A whole <c>PushRequest</c>.</param>
     public bool MayBeIn(ReadOnlySpan<byte> request)
     {
         foreach (var text in _texts)
-            if (!IsIn(request, text)) return false;
+            if (!IsIn(request, text) && !(ReadsPlainText && IsInPlainText(request, text))) return false;
         return true;
+    }
+
+    private static bool IsInPlainText(ReadOnlySpan<byte> request, ReadOnlySpan<byte> text)
+    {
+        var reader = new PushRequestReader(request);
+        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
+        {
+            if (token == PushToken.Stream || !PlainText.MayDiffer(reader.Line)) continue;
+            using var uncoloured = PlainText.StripColours(reader.Line);
+            using var unescaped = PlainText.Unescape(uncoloured.Bytes);
+            if (uncoloured.IsChanged && IsIn(uncoloured.Bytes, text)) return true;
+            if (unescaped.IsChanged && IsIn(unescaped.Bytes, text)) return true;
+        }
+
+        return false;
     }
 
     private void Add(ReadOnlySpan<byte> text, bool isWhole)

@@ -3,9 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>A Bloom filter of the words of a push: it tells for sure that a word is not there.</summary>
+/// <summary>A Bloom filter of the words of a block: it tells for sure that a word is not there.</summary>
 /// <remarks>A word is a run of ASCII letters, digits and underscores, in any case. Its five bits lie in one cell.
-/// Hashes are stored: another one needs another <see cref="PushSummary"/> version.</remarks>
+/// Hashes are stored: another one needs another version of the summaries.</remarks>
 internal sealed class WordFilter(ulong[] cells)
 {
     /// <summary>A filter is halved while at most this share of its bits is set then. It is then wrong for less than
@@ -60,16 +60,20 @@ internal sealed class WordFilter(ulong[] cells)
             if (letters[code] is not 0 and var letter) hash = Step(hash, letter);
             else if (hash != Start)
             {
-                CellOf(hash, out var bits) |= bits;
+                cells[Locate(hash, cells.Length, out var bits)] |= bits;
                 hash = Start;
             }
         }
 
-        if (hash != Start) CellOf(hash, out var last) |= last;
+        if (hash != Start) cells[Locate(hash, cells.Length, out var last)] |= last;
     }
 
     /// <param name="word">Of <see cref="FindWords"/>.</param>
-    public bool MayHave(ulong word) => (CellOf(word, out var bits) & bits) == bits;
+    public static bool MayHave(ReadOnlySpan<byte> filter, ulong word)
+    {
+        var stored = MemoryMarshal.Cast<byte, ulong>(filter);
+        return (stored[Locate(word, stored.Length, out var bits)] & bits) == bits;
+    }
 
     /// <summary>The same words in as few cells as will do.</summary>
     public WordFilter Shrink()
@@ -83,13 +87,13 @@ internal sealed class WordFilter(ulong[] cells)
 
     private static ulong Step(ulong hash, byte letter) => BitOperations.RotateLeft(hash, 7) * 9 + letter;
 
-    private ref ulong CellOf(ulong hash, out ulong bits)
+    private static int Locate(ulong hash, int count, out ulong bits)
     {
         hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
         hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
         // A shift takes six bits of its count.
         bits = 1UL << (int)(hash >> 58) | 1UL << (int)(hash >> 52) | 1UL << (int)(hash >> 46) | 1UL << (int)(hash >> 40)
             | 1UL << (int)(hash >> 34);
-        return ref cells[(int)((ulong)(uint)hash * (uint)cells.Length >> 32)];
+        return (int)((ulong)(uint)hash * (uint)count >> 32);
     }
 }

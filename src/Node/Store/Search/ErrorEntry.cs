@@ -19,6 +19,7 @@ internal sealed class ErrorEntry
     private int _firstLineLength;
     private int _length;
     private int _index;
+    private long _writtenAt;
 
     /// <summary>With its service.</summary>
     public LabelSet Stream { get; private set; } = null!;
@@ -26,6 +27,14 @@ internal sealed class ErrorEntry
     public LineOrigin Origin { get; private set; }
 
     public long Timestamp { get; private set; }
+
+    /// <summary>Not null if it comes from a summary. It then has no text, and no metadata but its pod.</summary>
+    public SummarizedKind? Summary { get; private set; }
+
+    /// <summary>The entries that it stands for, from <see cref="First"/> to <see cref="Timestamp"/>.</summary>
+    public long Count { get; private set; }
+
+    public long First { get; private set; }
 
     public LineLevel Level { get; set; }
 
@@ -47,12 +56,43 @@ internal sealed class ErrorEntry
         Stream = stream;
         Origin = origin;
         Timestamp = timestamp;
+        First = timestamp;
+        Count = 1;
+        Summary = null;
         _index = index;
         _metadataLength = metadata.Length;
         _firstLineLength = line.Length;
         _length = 0;
         Append(metadata);
         Append(line);
+    }
+
+    public void Load(SummarizedKind kind, ErrorTotal total)
+    {
+        if (kind != Summary)
+        {
+            Begin(kind.Stream, new LineOrigin(kind.Tenant, 0), 0, total.Last, kind.Metadata, []);
+            Summary = kind;
+            Level = kind.Level;
+            Identity = kind.Identity;
+            Service = kind.GetService();
+        }
+
+        Count = total.Count;
+        First = total.First;
+        Timestamp = total.Last;
+        _writtenAt = total.WrittenAt;
+    }
+
+    public string GetTitle() => Summary?.Title ?? ErrorFingerprint.GetTitle(Text, Metadata);
+
+    public ulong GetFormerKind() => Summary?.FormerKind ?? ErrorFingerprint.GetFormerKind(Text, Metadata);
+
+    /// <returns>The time in its text if it is an old line of a file; otherwise 0.</returns>
+    public long FindWrittenAt()
+    {
+        if (Summary is not null) return _writtenAt;
+        return Stream.TryGet("filename", out _) ? WrittenTime.FindIfOld(Text, Math.Max(0, Timestamp)) : 0;
     }
 
     public void Continue(ReadOnlySpan<byte> line)

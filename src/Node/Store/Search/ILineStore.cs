@@ -4,6 +4,18 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;
 
+/// <summary>What a caller reads of each <see cref="ErrorEntry"/>. Summaries have all but the text.</summary>
+internal enum ErrorDetail
+{
+    Text,
+
+    /// <summary>Each entry comes by itself, but may lack its text.</summary>
+    Times,
+
+    /// <summary>One entry may also stand for several of its kind.</summary>
+    Totals,
+}
+
 /// <summary>Which lines are searched.</summary>
 /// <param name="From">Inclusive, ns since the epoch.</param>
 /// <param name="To">Exclusive.</param>
@@ -12,6 +24,13 @@ internal sealed record LineQuery(LogFilter Filter, long From, long To, string? T
 {
     /// <summary>The asker joins entries.</summary>
     public bool ReadsEntries { get; init; }
+
+    public ErrorDetail ErrorDetail { get; init; }
+
+    /// <summary>Selects errors only by their stream, level and kind.</summary>
+    public bool IgnoresText { get; init; }
+
+    public SearchProgress? Progress { get; init; }
 
     /// <summary>Not null: finds these lines instead of matches.</summary>
     public Neighbours? Neighbours { get; init; }
@@ -36,7 +55,8 @@ internal delegate bool LinePredicate(string tenant, LabelSet stream, long timest
 
 /// <summary>The store as a search reads it. Any thread; calls block.</summary>
 /// <remarks>A search that is cancelled shows what it has by then, so results go to the caller as they are found. The
-/// lines around a line are a search for its labels, before and behind its time.</remarks>
+/// lines around a line are a search for its labels, before and behind its time. A search that has met a damaged block
+/// reads all others, and then throws <see cref="StoreDamageException"/>.</remarks>
 internal interface ILineStore
 {
     /// <summary>The time of its oldest line outside of the reserve; <see cref="long.MaxValue"/> when it has none.
@@ -53,7 +73,7 @@ internal interface ILineStore
     /// <summary>How far back the selected services reach; null if nothing of the query's period was evicted.</summary>
     StoreHistory? FindHistory(LineQuery query) => null;
 
-    /// <summary>By the hash of each selected stream that has reserved lines, where those begin.</summary>
+    /// <summary>By the hash of each stream that has reserved lines, where those begin.</summary>
     Dictionary<long, long> ListReserved(LineQuery query) => [];
 
     /// <summary>Adds the lines that match, the nearest blocks first, and skips those that are not wanted.</summary>
@@ -69,7 +89,7 @@ internal interface ILineStore
     /// <exception cref="IOException">The disk failed.</exception>
     void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel);
 
-    /// <summary>Passes on each error that matches, as a whole entry. The newest hour comes first.</summary>
+    /// <summary>Passes on each error that matches, as a whole entry. The newest blocks come first.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel);
 }

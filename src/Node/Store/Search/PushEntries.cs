@@ -1,6 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
-using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Routing.Expressions.Entries;
@@ -30,6 +28,9 @@ internal record struct PushLine(
 internal sealed class PushEntries(LabelSets labelSets)
 {
     private readonly List<PushLine> _lines = [];
+    private readonly StreamCache<KnownStream> _streams =
+        new(labelSets, labels => new KnownStream(labels, EntrySource.GetKey(labels), LineLevels.OfStream(labels)));
+    private readonly LabelSet _empty = labelSets.Empty;
 
     // By a line's index, its place in _lines.
     private readonly List<int> _places = [];
@@ -37,7 +38,11 @@ internal sealed class PushEntries(LabelSets labelSets)
     private bool _followsError;
 
     /// <summary>Call it before each push.</summary>
-    public void Reset() => _isJoined = false;
+    public void Reset()
+    {
+        _isJoined = false;
+        _followsError = false;
+    }
 
     /// <summary>The level of the reader's line. Unlike <see cref="LineLevels.Of"/>, it counts an entry once.</summary>
     /// <param name="index">See <see cref="PushLine.Index"/>.</param>
@@ -81,16 +86,14 @@ internal sealed class PushEntries(LabelSets labelSets)
     private void List(ReadOnlySpan<byte> request)
     {
         _lines.Clear();
-        var (stream, key, level, isSorted) = (labelSets.Empty, 0UL, (LineLevel?)null, true);
+        var (stream, key, level, isSorted) = (_empty, 0UL, (LineLevel?)null, true);
         var reader = new PushRequestReader(request);
         var index = 0;
         for (; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
         {
             if (token == PushToken.Stream)
             {
-                stream = PushDecoder.ParseLabels(Encoding.UTF8.GetString(reader.Labels), labelSets) ?? labelSets.Empty;
-                key = EntrySource.GetKey(stream);
-                level = LineLevels.OfStream(stream);
+                (stream, key, level) = _streams.Get(reader.Labels);
                 continue;
             }
 
@@ -140,4 +143,6 @@ internal sealed class PushEntries(LabelSets labelSets)
 
     private static Range Locate(ReadOnlySpan<byte> request, ReadOnlySpan<byte> part) =>
         request.Overlaps(part, out var start) ? start..(start + part.Length) : default;
+
+    private sealed record KnownStream(LabelSet Labels, ulong Key, LineLevel? Level);
 }

@@ -26,6 +26,9 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     /// <summary>Says of each line that matches whether it is counted; null: all are.</summary>
     public Func<LabelSet, long, ReadOnlySpan<byte>, bool>? IsCounted { get; init; }
 
+    /// <summary>Older neighbours have expired, ns since the epoch.</summary>
+    public long KeptFrom { get; init; } = long.MinValue;
+
     /// <summary>Gets each line that matches.</summary>
     public LineVisitor? Visit { get; init; }
 
@@ -59,10 +62,19 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     {
         _entries.Reset();
         if (query.Neighbours is { } neighbours) FindNeighbours(request, origin, neighbours, lines!);
-        else FindMatches(request, origin, lines, counts);
+        else FindMatches(request, origin, lines, counts, query.From, query.To);
     }
 
-    private void FindMatches(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
+    /// <summary>Finds the lines from a time on, and then the earlier ones if they are still wanted.</summary>
+    public void FindNewest(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines lines, long split)
+    {
+        _entries.Reset();
+        FindMatches(request, origin, lines, null, split, query.To);
+        if (lines.Wants(split, split)) FindMatches(request, origin, lines, null, query.From, Math.Min(split, query.To));
+    }
+
+    private void FindMatches(
+        ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts, long from, long to)
     {
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
@@ -78,7 +90,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
             }
 
             var time = _matcher.Timestamp = reader.Timestamp;
-            if (stream is null || !query.Overlaps(time, time) || lines?.Wants(time, time) == false) continue;
+            if (stream is null || time < from || time >= to || lines?.Wants(time, time) == false) continue;
             _matcher.Level = query.Filter.DetectsLevel ? _entries.GetLevel(request, index, ofStream, reader) : null;
             if (!_matcher.IsMatch(stream, reader.EntryContent, reader.Line)) continue;
             var level = _matcher.Level ?? _entries.GetLevel(request, index, ofStream, reader);
@@ -106,8 +118,8 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         cancel.ThrowIfCancellationRequested();
         wanted.Read(request, _entries.GetLines(request), origin.Tenant, Create, lines);
 
-        FoundLine? Create(ReadOnlySpan<byte> bytes, PushLine line) => !query.Filter.Selects(line.Stream) ? null
-            : CreateLine(
+        FoundLine? Create(ReadOnlySpan<byte> bytes, PushLine line) =>
+            line.Timestamp < KeptFrom || !query.Filter.Selects(line.Stream) ? null : CreateLine(
                 line.Timestamp, ServiceName.AddTo(line.Stream, labelSets), bytes[line.Text], line.Level, origin,
                 line.Index, new MetadataReader(bytes[line.Content]));
     }

@@ -1,6 +1,3 @@
-using System.Globalization;
-using Weir.Protocol.Time;
-
 namespace Weir.Node.Store.Search;
 
 /// <summary>How far back the reserved lines of a small service reach.</summary>
@@ -27,14 +24,11 @@ internal sealed record StoreHistory(long From, IReadOnlyList<ServiceHistory> Ser
 
     public string Describe(string node)
     {
-        var text = $"The store of {node} is full, and reaches back to {Format(From)}";
+        var text = $"The store of {node} is full, and reaches back to {SearchProgress.Format(From)}";
         if (Services.Count == 0) return text + ".";
-        var named = Services.Take(NamedMax)
-            .Select(one => $"{(one.IsPartial ? "some streams of " : "")}{one.Service} to {Format(one.From)}");
+        var named = Services.Take(NamedMax).Select(one =>
+            $"{(one.IsPartial ? "some streams of " : "")}{one.Service} to {SearchProgress.Format(one.From)}");
         var more = Services.Count > NamedMax ? ", and others: filter by a service to see its time" : "";
         return $"{text}. Small services reach further: {string.Join(", ", named)}{more}.";
     }
-
-    private static string Format(long nanoseconds) =>
-        UnixNanoseconds.ToTime(nanoseconds).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 }

@@ -108,6 +108,35 @@ internal static class NodeFaults
             + "(--store.max-bytes)",
     };
 
+    public static readonly FaultKind StoreDamaged = new("node.store_damaged", FaultLevel.Warning)
+    {
+        Meaning = "Some lines of the embedded store cannot be read. Searches of their period are marked as partial.",
+        Cause = "the store has lost lines in {count:block}, because its file is damaged",
+        Remedy = "check the disk and the kernel log; after an hour, this warning becomes a note",
+    };
+
+    public static readonly FaultKind StoreDamagedEarlier = new("node.store_damaged_earlier", FaultLevel.Note)
+    {
+        Meaning = "The embedded store still has blocks that were found to be damaged earlier.",
+        Cause = "the store has lost lines in {count:block}, so searches of their period are partial",
+        Remedy = "search a later period; the note ends when these blocks are evicted",
+    };
+
+    public static readonly FaultKind StoreConversionPaused = new("node.store_conversion_paused", FaultLevel.Note)
+    {
+        Meaning = "The store of an earlier release has to be copied once before its file can shrink, and the disk has "
+            + "no room for the copy. All lines remain searchable.",
+        Cause = "the store cannot shrink its file, because the disk needs {missing:bytes} more free space for a copy",
+        Remedy = "free space on the disk, or lower --store.max-bytes; the conversion continues by itself",
+    };
+
+    public static readonly FaultKind StoreMaintenanceFailed = new("node.store_maintenance_failed", FaultLevel.Note)
+    {
+        Meaning = "The embedded store cannot merge or delete lines, so searches get slower. It retries every 30 s.",
+        Cause = "the store cannot merge or delete lines: {error}",
+        Remedy = "free space on the disk, or check the kernel log",
+    };
+
     public static readonly FaultKind CopyIncomplete = new("node.store_copy_incomplete", FaultLevel.Note)
     {
         Meaning = "The copy of `--store.copy` has skipped lines within the last hour, because they came faster than it "

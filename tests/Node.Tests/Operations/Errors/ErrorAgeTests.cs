@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Node.Operations.Errors;
 using Weir.Node.Operations.Search;
 using Weir.Node.Store;
+using Weir.Node.Store.Search;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Operations.Search;
 

@@ -1,4 +1,5 @@
 using Weir.Node.Operations.Errors;
+using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Logging;
@@ -6,6 +7,7 @@ using Weir.Node.Store;
 using Weir.Node.Terminal;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Operations.Search;
+using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Tests.Operations.Errors;
 
@@ -33,6 +35,20 @@ public sealed class ErrorScopeTests : SearchTrial
             var details = await ListAsync(rig, $"id={row.Id}&filter={row.ScopeFilter}");
             Assert.Equal(Describe(row), Describe(Assert.Single(details)));
         }
+    }
+
+    [Fact]
+    public async Task An_error_of_a_pod_without_a_controller_keeps_the_id_that_it_had_under_the_pods_name()
+    {
+        var store = OpenStore(blockBytes: 1);
+        Push(store, """{"app":"toolbox"}""", (1, "ERROR denied"));
+        Push(store, """{"namespace":"shop","pod":"toolbox","container":"base"}""", (2, "ERROR denied"), (60, "done"));
+        await using var rig = await StartAsync(store);
+        var former = Assert.Single(await ListAsync(rig, "filter=app=toolbox")).Id;
+
+        var found = await ListAsync(rig, $"id={former}&filter=namespace=shop");
+
+        Assert.Equal("base", Assert.Single(found).Service);
     }
 
     [Fact]
@@ -85,6 +101,20 @@ public sealed class ErrorScopeTests : SearchTrial
         foreach (var line in lines) printer.Print(line);
 
         Assert.Equal(expected.Split('|'), $"{Output}".TrimEnd().Split('\n').Select(line => line.Split(' ', 3)[2]));
+    }
+
+    [Fact]
+    public async Task Without_the_answer_of_any_node_the_list_is_partial_and_claims_nothing_about_the_store()
+    {
+        await using var rig = await StartAsync(OpenStore());
+        var roster = new Roster([], null, default);
+        var request = new GroupingRequest(new() { To = Sent, Errors = new() }, roster, [], PatternSource.Store, 1);
+        var errors = new FleetErrors(rig.Part.Participation, request, TimeProvider.System, new([], []), roster.Names);
+
+        var answer = await errors.GroupAsync(1, showsDetails: false, new ErrorSilences(null, 0), default);
+
+        Assert.True(answer.Basis.Searched!.IsPartial);
+        Assert.Empty(answer.Basis.Notes);
     }
 
     private static string Describe(ErrorAnswer row) => $"{row.Scope} {row.Count} {row.LastMs / 1000 - Sent / Second}";

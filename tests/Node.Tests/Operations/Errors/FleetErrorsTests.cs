@@ -42,16 +42,20 @@ public sealed class FleetErrorsTests : SearchTrial
         Assert.Equal(1001, Assert.Single((await GetAsync(rig, $"{Day}&id={released:x12}")).Errors).Count);
     }
 
-    [Fact]
-    public async Task A_kind_has_the_same_mark_in_the_list_and_in_its_details()
+    [Theory]
+    [InlineData("ERROR retry", "", "")]
+    [InlineData("ERROR retry", "retry", "")]
+    [InlineData("ERROR other", "", "new")]
+    public async Task A_kind_is_new_only_if_no_stored_line_has_it_earlier(string earlier, string filter, string mark)
     {
         var store = OpenStore();
-        Push(store, Api, [(-90 * Hour, "ERROR retry"), .. Enumerable.Range(1, 30).Select(i => (i, "ERROR retry"))]);
+        Push(store, Api, [(-90 * Hour, earlier), .. Enumerable.Range(1, 30).Select(i => (i, "ERROR retry"))]);
         await using var rig = await JoinAsync("a", store);
 
-        var row = Assert.Single((await GetAsync(rig, Day)).Errors);
+        var row = Assert.Single((await GetAsync(rig, $"{Day}&filter={filter}")).Errors);
 
-        Assert.Equal(("new", "new"), (row.Change, (await GetAsync(rig, $"{Day}&id={row.Id}")).Errors[0].Change));
+        Assert.Equal(Milliseconds(mark == "new" ? 1 : -90 * Hour), row.FirstMs);
+        Assert.Equal((mark, mark), (row.Change, (await GetAsync(rig, $"{Day}&id={row.Id}")).Errors[0].Change));
     }
 
     [Fact]

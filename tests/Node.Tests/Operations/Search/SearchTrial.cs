@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;
+using Weir.Node.Store.Parts;
 using Weir.Node.Tests.Cluster;
 using Weir.Protocol.Batches;
 
@@ -27,9 +28,11 @@ public abstract class SearchTrial : OperatorTrial, IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    private protected LogStore OpenStore()
+    /// <summary>Its blocks are tiny, so that most tests read both blocks and the head.</summary>
+    private protected LogStore OpenStore(int blockBytes = 200)
     {
-        _stores.Add(new LogStore(Path.Combine(Folder.FullName, $"store{_stores.Count}.db"), Labels));
+        var limits = new StoreLimits(LogStore.BytesMaxDefault) { BlockBytes = blockBytes };
+        _stores.Add(new LogStore(Path.Combine(Folder.FullName, $"store{_stores.Count}.db"), Labels, limits));
         return _stores[^1];
     }
 
@@ -40,6 +43,7 @@ public abstract class SearchTrial : OperatorTrial, IAsyncLifetime
         var values = entries.Select(one => $"[\"{Sent + one.At * Second}\",{JsonSerializer.Serialize(one.Line)}]");
         store.Add(StoreRoutes.DefaultTenant, new PushDecoder(Labels).DecodeJson(Encoding.UTF8.GetBytes(
             $$"""{"streams":[{"stream":{{stream}},"values":[{{string.Join(',', values)}}]}]}""")));
+        store.Maintenance.Run();
     }
 
     /// <summary>Sends lines that stay in the spool, or are refused.</summary>

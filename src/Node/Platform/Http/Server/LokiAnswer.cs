@@ -9,6 +9,11 @@ namespace Weir.Node.Platform.Http.Server;
 /// <summary>The shape of Loki's answers.</summary>
 internal static class LokiAnswer
 {
+    private const string Warnings = "warnings";
+
+    /// <summary>Sets a warning for the answer, which Grafana shows with the result.</summary>
+    public static void Warn(HttpContext context, string warning) => context.Items[Warnings] = warning;
+
     /// <summary>Answers <c>{"status":"success","data":…}</c>.</summary>
     public static async Task WriteAsync(HttpContext context, Action<Utf8JsonWriter> data)
     {
@@ -19,6 +24,13 @@ internal static class LokiAnswer
             json.WriteString("status", "success");
             json.WritePropertyName("data");
             data(json);
+            if (context.Items[Warnings] is string warning)
+            {
+                json.WriteStartArray(Warnings);
+                json.WriteStringValue(warning);
+                json.WriteEndArray();
+            }
+
             json.WriteEndObject();
         }
 

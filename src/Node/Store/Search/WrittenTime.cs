@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Weir.Protocol.Time;
 
-namespace Weir.Node.Operations.Search;
+namespace Weir.Node.Store.Search;
 
 /// <summary>Recognizes old lines by the time in their header. A line of a file is stamped when it is read, so at a
 /// first start the whole file looks current.</summary>

@@ -1,0 +1,153 @@
+using System.Text;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Protobuf;
+
+namespace Weir.Node.Store.Blocks;
+
+/// <summary>Groups the lines of pushes by stream, in columns. It can be reused. Not thread-safe.</summary>
+/// <remarks>Answers order the lines of one instant by their arrival, also across streams. So a block lists its lines
+/// in rounds, each of which visits the streams in order. A new round begins only where such a tie requires it.
+/// </remarks>
+/// <seealso href="docs/formats/store-blocks.md"/>
+internal sealed class BlockEncoder
+{
+    private readonly OrderedDictionary<string, Columns> _streams = new(StringComparer.Ordinal);
+
+    // By timestamp, the run of the line that arrived last.
+    private readonly Dictionary<long, Run> _instants = [];
+    private readonly List<Run> _runs = [];
+    private readonly List<long> _times = [];
+
+    /// <summary>Writes the sections <see cref="Section.Labels"/> and <see cref="Section.Lines"/>.</summary>
+    /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
+    /// <returns>Null if there is no line.</returns>
+    public (long Oldest, long Newest)? Encode(
+        ReadOnlySpan<byte> request, long keptFrom, PooledBytes labels, PooledBytes lines)
+    {
+        try
+        {
+            var reader = new PushRequestReader(request);
+            for (var token = reader.Read(); token == PushToken.Stream;)
+            {
+                Columns? stream = null;
+                for (token = reader.Read(); token == PushToken.Entry; token = reader.Read())
+                {
+                    if (reader.Timestamp < keptFrom) continue;
+                    stream ??= GetColumns(Encoding.UTF8.GetString(reader.Labels));
+                    stream.Add(reader);
+                    _times.Add(reader.Timestamp);
+                }
+
+                if (stream is not null) AddToRun(stream);
+            }
+
+            Write(labels, lines);
+            return _instants.Count == 0 ? null : (_instants.Keys.Min(), _instants.Keys.Max());
+        }
+        finally
+        {
+            foreach (var stream in _streams.Values) stream.Dispose();
+            _streams.Clear();
+            _instants.Clear();
+            _runs.Clear();
+            _times.Clear();
+        }
+    }
+
+    private Columns GetColumns(string labels)
+    {
+        if (!_streams.TryGetValue(labels, out var stream)) _streams[labels] = stream = new Columns(_streams.Count);
+        return stream;
+    }
+
+    private void AddToRun(Columns stream)
+    {
+        var round = stream.LastRun?.Round ?? 0;
+        foreach (var time in _times)
+        {
+            if (_instants.TryGetValue(time, out var earlier))
+                round = Math.Max(round, earlier.Stream > stream.Index ? earlier.Round + 1 : earlier.Round);
+        }
+
+        if (stream.LastRun is null || stream.LastRun.Round != round)
+        {
+            stream.LastRun = new Run(round, stream.Index);
+            _runs.Add(stream.LastRun);
+        }
+
+        stream.LastRun.Lines += _times.Count;
+        foreach (var time in _times) _instants[time] = stream.LastRun;
+        _times.Clear();
+    }
+
+    private void Write(PooledBytes labels, PooledBytes lines)
+    {
+        foreach (var (text, stream) in _streams)
+        {
+            labels.WriteText(text);
+            labels.WriteNumber(stream.Times.Length + stream.Metadata.Length + stream.Texts.Length);
+            labels.WriteNumber(stream.Oldest);
+        }
+
+        foreach (var stream in _streams.Values) lines.WriteBytes(stream.Times.Span);
+        foreach (var stream in _streams.Values) lines.WriteBytes(stream.Lengths.Span);
+        foreach (var stream in _streams.Values) lines.WriteBytes(stream.Metadata.Span);
+        foreach (var stream in _streams.Values) lines.WriteBytes(stream.Texts.Span);
+        foreach (var run in _runs.OrderBy(run => run.Round).ThenBy(run => run.Stream))
+        {
+            lines.WriteNumber(run.Stream);
+            lines.WriteNumber(run.Lines);
+        }
+    }
+
+    /// <summary>The lines of one stream in one round.</summary>
+    private sealed record Run(int Round, int Stream)
+    {
+        public int Lines { get; set; }
+    }
+
+    private sealed class Columns(int index) : IDisposable
+    {
+        private long _time;
+
+        public int Index => index;
+
+        public long Oldest { get; private set; } = long.MaxValue;
+
+        public Run? LastRun { get; set; }
+
+        public PooledBytes Times { get; } = new();
+
+        public PooledBytes Lengths { get; } = new();
+
+        public PooledBytes Metadata { get; } = new();
+
+        public PooledBytes Texts { get; } = new();
+
+        public void Add(in PushRequestReader entry)
+        {
+            Times.WriteSigned(unchecked(entry.Timestamp - _time));
+            _time = entry.Timestamp;
+            Oldest = Math.Min(Oldest, _time);
+            Texts.Append(entry.Line);
+            var before = Metadata.Length;
+            for (var fields = new FieldReader(entry.EntryContent); fields.TryRead();)
+            {
+                if (fields.Field != PushFields.Metadata) continue;
+                var room = Metadata.Reserve(FieldWriter.Bytes(fields.Bytes.Length));
+                Metadata.Advance(FieldWriter.Write(room, PushFields.Metadata, fields.Bytes));
+            }
+
+            Lengths.WriteNumber(entry.Line.Length);
+            Lengths.WriteNumber(Metadata.Length - before);
+        }
+
+        public void Dispose()
+        {
+            Times.Dispose();
+            Lengths.Dispose();
+            Metadata.Dispose();
+            Texts.Dispose();
+        }
+    }
+}

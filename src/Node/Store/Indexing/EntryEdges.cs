@@ -1,0 +1,118 @@
+using System.Runtime.InteropServices;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Indexing;
+
+/// <summary>The place of a line among those of its source in a block.</summary>
+internal enum LinePlace : byte
+{
+    /// <summary>Its entry lies wholly in the block.</summary>
+    Inner,
+
+    /// <summary>It may continue an entry of an earlier block.</summary>
+    Leading,
+
+    /// <summary>Its entry may continue in a later block.</summary>
+    Trailing,
+}
+
+/// <summary>Finds the lines of a block whose entries depend on other blocks. Not thread-safe.</summary>
+internal sealed class EntryEdges(LabelSets labelSets)
+{
+    /// <summary>In a log without headers, no line surely begins an entry. After so many entries, the lines of an
+    /// earlier block no longer matter.</summary>
+    private const int EntriesMin = 8;
+
+    private readonly StreamCache<KnownStream> _streams =
+        new(labelSets, labels => new KnownStream(labels, EntrySource.GetKey(labels)));
+
+    /// <returns>For each line, in wire order.</returns>
+    public LinePlace[] Find(ReadOnlySpan<byte> request)
+    {
+        var sources = new Dictionary<ulong, Source>();
+        var count = 0;
+        var reader = new PushRequestReader(request);
+        for (var token = reader.Read(); token == PushToken.Stream;)
+        {
+            var stream = _streams.Get(reader.Labels);
+            for (token = reader.Read(); token == PushToken.Entry; token = reader.Read())
+            {
+                var key = stream.Key + EntrySource.GetKey(reader.EntryContent);
+                if (!sources.TryGetValue(key, out var source)) sources[key] = source = new Source(stream.Labels, []);
+                source.IsInterleaved |= !source.Stream.Equals(stream.Labels);
+                var text = request.Overlaps(reader.Line, out var start) ? start..(start + reader.Line.Length) : default;
+                source.Lines.Add(new Line(reader.Timestamp, count++, text));
+            }
+        }
+
+        var places = new LinePlace[count];
+        foreach (var source in sources.Values)
+        {
+            // In the order in which ErrorScan reads them.
+            var lines = CollectionsMarshal.AsSpan(source.Lines);
+            if (source.IsInterleaved) lines.Sort((a, b) => (a.Time, a.Index).CompareTo((b.Time, b.Index)));
+            var first = FindFirstStart(request, lines);
+            var last = first + FindLastStart(request, lines[first..]);
+            foreach (var line in lines[..first]) places[line.Index] = LinePlace.Leading;
+            foreach (var line in lines[last..]) places[line.Index] = LinePlace.Trailing;
+        }
+
+        return places;
+    }
+
+    private static int FindFirstStart(ReadOnlySpan<byte> request, ReadOnlySpan<Line> lines)
+    {
+        var reader = default(EntryReader);
+        var entries = 0;
+        for (var i = 0; i < lines.Length; i++)
+        {
+            if (IsSureStart(request, lines, i)) return i;
+            reader.Read(lines[i].Time, null, [], request[lines[i].Text]);
+            if (!reader.Continues) entries++;
+            if (entries <= EntriesMin || reader.Continues) continue;
+            // Without the beginning of its trace, each frame can look like an entry.
+            if (!IsIndented(request[lines[i].Text]) && !IsIndented(request[lines[i - 1].Text])) return i;
+            if (i > EntryJoiner.LinesMax) return i;
+        }
+
+        return lines.Length;
+    }
+
+    private static bool IsIndented(ReadOnlySpan<byte> line) => line.IsEmpty || line[0] <= (byte)' ';
+
+    /// <param name="lines">The first one begins an entry.</param>
+    private static int FindLastStart(ReadOnlySpan<byte> request, ReadOnlySpan<Line> lines)
+    {
+        var start = Math.Max(0, lines.Length - 1);
+        while (start > 0 && !IsSureStart(request, lines, start)) start--;
+        var reader = default(EntryReader);
+        var last = start;
+        var entries = 0;
+        for (var i = start; i < lines.Length; i++)
+        {
+            reader.Read(lines[i].Time, null, [], request[lines[i].Text]);
+            if (reader.Continues) continue;
+            entries++;
+            last = i;
+        }
+
+        return entries > EntriesMin ? last : start;
+    }
+
+    private static bool IsSureStart(ReadOnlySpan<byte> request, ReadOnlySpan<Line> lines, int at) =>
+        (at > 0 && lines[at].Time - lines[at - 1].Time > EntryReader.PauseMax)
+        || EntryJoiner.BeginsEntry(request[lines[at].Text]);
+
+    private sealed record KnownStream(LabelSet Labels, ulong Key);
+
+    private readonly record struct Line(long Time, int Index, Range Text);
+
+    private sealed record Source(LabelSet Stream, List<Line> Lines)
+    {
+        public bool IsInterleaved { get; set; }
+    }
+}

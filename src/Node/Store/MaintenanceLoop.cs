@@ -1,0 +1,77 @@
+using Weir.Node.Store.Search;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Store;
+
+/// <summary>Runs the <see cref="StoreMaintenance"/> whenever the store asks for it. It has no timer unless the work
+/// has paused.</summary>
+internal sealed class MaintenanceLoop : IAsyncDisposable
+{
+    private static readonly TimeSpan RetryEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TotalEvery = TimeSpan.FromHours(1);
+    private static readonly TimeSpan TotalTimeMax = TimeSpan.FromSeconds(5);
+
+    private readonly Signal _needsWork = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly LogStore _store;
+    private readonly TimeProvider _time;
+    private readonly Task _running;
+    private long? _totalledAt;
+
+    public MaintenanceLoop(LogStore store, Supervisor parent, TimeProvider time)
+    {
+        _store = store;
+        _time = time;
+        store.Catalog.NeedsWork += _needsWork.Set;
+        var supervisor = parent.CreateChild("store", "loop");
+        _running = Task.Run(() => supervisor.RunAsync(RunAsync, RestartPolicy.Forever, _stop.Token));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _store.Catalog.NeedsWork -= _needsWork.Set;
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private async Task RunAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            // On a thread of its own: those of the pool are for delivery.
+            await Task.Factory.StartNew(
+                () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            if (_store.Maintenance.Note is null) await _needsWork.WaitAsync(cancel);
+            else await Task.Delay(RetryEvery, _time, cancel);
+        }
+    }
+
+    private void Work(CancellationToken cancel)
+    {
+        _store.Maintenance.Run(cancel);
+        if (_store.IsEmpty || (_totalledAt is not null && _time.GetElapsedTime(_totalledAt.Value) < TotalEvery)) return;
+        _totalledAt = _time.GetTimestamp();
+        TotalErrors(cancel);
+    }
+
+    /// <summary>Fills the <see cref="ErrorTotalsCache"/>, so that even the first list of errors costs only what its
+    /// period holds.</summary>
+    private void TotalErrors(CancellationToken cancel)
+    {
+        using var timeUp = new CancellationTokenSource(TotalTimeMax, _time);
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
+        var until = UnixNanoseconds.Of(_time.GetUtcNow() - TotalEvery);
+        var query = new LineQuery(LogFilter.All, 0, until) { ErrorDetail = ErrorDetail.Totals };
+        try
+        {
+            new StoreSearch(_store, _store.Catalog.LabelSets).VisitErrors(query, _ => { }, late.Token);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or IOException)
+        {
+            // The next query adds the missing totals, and reports a failure.
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using Weir.Node.Store.Blocks;
+using Weir.Node.Store.Indexing;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Fingerprints;
+
+namespace Weir.Node.Store.Parts;
+
+/// <summary>Makes blocks with their summaries. It keeps a few MB of buffers between them. Not thread-safe.</summary>
+internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
+{
+    /// <summary>Summaries of another version are rebuilt in the background.</summary>
+    public const int SummaryVersion =
+        RulesVersion * 10_000 + ErrorFingerprint.Version * 100 + ErrorFingerprint.Revision;
+
+    /// <summary>Raise it when the layout of a summary changes, or a rule for words, levels, entries or titles.
+    /// </summary>
+    private const int RulesVersion = 1;
+
+    // Shares of the compressed lines. Where nearly every line is an error of its own kind, a summary of the errors
+    // saves nothing, and queries read the lines instead.
+    private const double ShareMin = 0.03;
+    private const double WordsShareMax = 0.25;
+    private const double ErrorsShareMax = 1.5;
+    private const int ErrorBytesAllowed = 16 << 10;
+
+    /// <summary>Lines that hardly compress, such as Base64, get a smaller summary, to stay near this share of their
+    /// size. Otherwise the conversion of a full store would have to evict some.</summary>
+    private const double StoredShareMax = 0.8;
+
+    private readonly SectionCodec _codec = new();
+    private readonly BlockEncoder _encoder = new();
+    private readonly LineSummary _lines = new(labelSets);
+    private readonly ErrorSummary _errors = new(labelSets);
+    private readonly BlockLabels _labels = new(labelSets);
+
+    /// <param name="sources">The parts that the lines come from, in their order.</param>
+    /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
+    /// <returns>Null if there is no line.</returns>
+    public StoreBlock? Build(ReadOnlySpan<byte> pushes, IReadOnlyList<StorePart> sources, long keptFrom)
+    {
+        using var labels = new PooledBytes();
+        using var lines = new PooledBytes(pushes.Length);
+        if (_encoder.Encode(pushes, keptFrom, labels, lines) is not var (oldest, newest)) return null;
+
+        // The summary describes the lines in the form in which queries read them.
+        using var request = new PooledBytes(pushes.Length);
+        BlockDecoder.Decode(labels.Span, lines.Span, null, request);
+        var block = new StoreBlock
+        {
+            Tenant = sources[0].Tenant, FirstPush = sources[0].FirstPush, LastPush = sources[^1].LastPush,
+            Oldest = oldest, Newest = newest, Unpacked = request.Length, IsReserved = sources[0].IsReserved,
+            HasLostLines = sources.Any(source => source.HasLostLines), HasSummary = true,
+        };
+        _labels.Read(labels.Span, block);
+        var indexes = new Dictionary<LabelSet, int>();
+        foreach (var (index, stream) in block.Streams.Index()) indexes[stream.Labels] = index;
+        int GetIndex(LabelSet stream) => indexes[ServiceName.AddTo(stream, labelSets)];
+
+        var packed = _codec.Pack(lines.Span);
+        var spareShare = StoredShareMax * request.Length / packed.Length - 1;
+        var wordsShare = Math.Clamp(spareShare, ShareMin, WordsShareMax);
+        var errorsShare = Math.Clamp(spareShare - wordsShare, ShareMin, ErrorsShareMax);
+        var words = WordFilter.Create((int)(packed.Length * wordsShare));
+        using var counts = new PooledBytes();
+        using var errors = new PooledBytes();
+        _lines.Write(request.Span, GetIndex, words, counts);
+        _errors.Write(request.Span, oldest, GetIndex, errors);
+        var packedErrors = _codec.Pack(errors.Span);
+        if (packedErrors.Length > ErrorBytesAllowed + packed.Length * errorsShare) packedErrors = _codec.Pack([]);
+        block.Sections =
+        [
+            _codec.Pack(labels.Span), packed, _codec.Pack(words.Shrink().Bytes, compresses: false),
+            _codec.Pack(counts.Span), packedErrors,
+        ];
+        block.Bytes = block.Sections.Sum(section => section.Length);
+        return block;
+    }
+
+    public void Dispose() => _codec.Dispose();
+}
+
+/// <summary>Gives a block the streams of its labels section. Not thread-safe.</summary>
+internal sealed class BlockLabels(LabelSets labelSets)
+{
+    private readonly Dictionary<string, StreamCache<StreamRow>> _tenants = new(StringComparer.Ordinal);
+
+    public StreamRow GetStream(string tenant, ReadOnlySpan<byte> labels)
+    {
+        if (!_tenants.TryGetValue(tenant, out var streams)) _tenants[tenant] = streams = CreateCache(tenant);
+        return streams.Get(labels);
+    }
+
+    public void Read(ReadOnlySpan<byte> section, StoreBlock block)
+    {
+        var streams = new List<StreamRow>();
+        var bytes = new List<int>();
+        var starts = new List<long>();
+        for (var reader = new SectionReader(section); !reader.IsAtEnd;)
+        {
+            streams.Add(GetStream(block.Tenant, reader.ReadBytes()));
+            bytes.Add((int)reader.ReadNumber());
+            starts.Add(reader.ReadNumber());
+        }
+
+        block.Streams = [.. streams];
+        block.StreamBytes = [.. bytes];
+        block.StreamStarts = [.. starts];
+    }
+
+    private StreamCache<StreamRow> CreateCache(string tenant) =>
+        new(labelSets, pushed => new StreamRow(tenant, ServiceName.AddTo(pushed, labelSets)));
+}

@@ -1,0 +1,380 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Spool;
+using Weir.Node.Store.Blocks;
+using Weir.Protocol.Batches;
+
+namespace Weir.Node.Store.Parts;
+
+/// <param name="Excess">Above 0 if the store is over its budget.</param>
+/// <param name="CanShrink">See <see cref="StoreFile.CanShrink"/>.</param>
+internal readonly record struct StoreSpace(long UsedBytes, long FreeBytes, long Excess, bool CanShrink);
+
+/// <summary>The parts of the store, in memory and in its file. Any thread, but only one at a time may replace parts.
+/// </summary>
+/// <remarks>Pushes need its lock, so a method reads or writes at most one part, and never decodes. Memory changes only
+/// after a transaction has been committed.</remarks>
+internal sealed class PartCatalog : IDisposable
+{
+    /// <summary>A full store of 0.9.0 is a little below its limit.</summary>
+    private const double FullShare = 0.9;
+
+    private readonly Lock _gate = new();
+    private readonly List<StorePart> _parts = []; // in their order of arrival
+    private readonly Dictionary<StreamRow, SharedStream> _blockStreams = [];
+    private readonly HeadSegments _head;
+    private readonly Func<long> _getNow;
+    private StoreFile? _file;
+    private bool _isDisposed;
+
+    /// <inheritdoc cref="StoreFile(string, LabelSets)"/>
+    public PartCatalog(string path, LabelSets labelSets, StoreLimits limits, Func<long> getNow)
+    {
+        _getNow = getNow;
+        Path = path;
+        LabelSets = labelSets;
+        Limits = limits;
+        _head = new HeadSegments(limits, Insert);
+        try
+        {
+            IsNew = GetFile().IsNew;
+            LoadBlocks();
+            LoadHead();
+        }
+        catch (IOException)
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>There is something to merge, evict or rebuild. Handlers must not block.</summary>
+    public event Action? NeedsWork;
+
+    public string Path { get; }
+
+    public LabelSets LabelSets { get; }
+
+    public StoreLimits Limits { get; }
+
+    /// <summary>This process has created the file.</summary>
+    public bool IsNew { get; }
+
+    /// <summary>Of all parts. Like the next three, it is read without the lock, so that a slow disk does not hold up
+    /// the node's reports.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>No line from this time on was evicted, ns since the epoch; 0 if none ever was.</summary>
+    public long EvictedUntil { get; private set; }
+
+    public int DamagedParts { get; private set; }
+
+    /// <summary>When this process last found new damage, ns since the epoch.</summary>
+    public long DamageFoundAt { get; private set; }
+
+    /// <summary>The last push that was in the head at the start.</summary>
+    public long LastLoadedPush { get; private set; }
+
+    public void RequestWork() => NeedsWork?.Invoke();
+
+    /// <returns>In their order of arrival.</returns>
+    public List<StorePart> List()
+    {
+        lock (_gate) return [.. _parts];
+    }
+
+    public HashSet<StreamRow> ListStreams()
+    {
+        lock (_gate) return [.. _blockStreams.Keys, .. GetFile().Pushes.Streams];
+    }
+
+    public StreamRow[] ListStreams(StorePart part)
+    {
+        if (part is StoreBlock block) return block.Streams;
+        lock (_gate)
+        {
+            if (part.IsRemoved) return part.Successor?.Streams ?? [];
+            var segment = (HeadSegment)part;
+            segment.Streams ??= GetFile().Pushes.ListStreams(segment.Rows);
+            return [.. segment.Streams];
+        }
+    }
+
+    public StoreSpace Measure()
+    {
+        lock (_gate)
+        {
+            var file = GetFile();
+            // Until the file of 0.9.0 has been replaced, the limit counts only the content, as it did then.
+            var excess = file.CanShrink ? file.UsedBytes - Limits.UsedBytesMax : Bytes - Limits.BytesMax;
+            return new StoreSpace(file.UsedBytes, file.FreeBytes, excess, file.CanShrink);
+        }
+    }
+
+    /// <returns>The id of the push.</returns>
+    public long Add(string tenant, DecodedPush push)
+    {
+        lock (_gate)
+        {
+            var file = GetFile();
+            var streams = new List<StreamRow>();
+            StoredPush stored = default;
+            file.Change(() => stored = file.Pushes.Insert(tenant, push, streams));
+            var sealedBefore = _head.SealedCount;
+            _head.Add(stored).Streams?.UnionWith(streams);
+            Bytes += stored.Bytes;
+            if (_head.SealedCount > sealedBefore || Measure().Excess > 0) RequestWork();
+            return stored.Id;
+        }
+    }
+
+    /// <summary>Copies a segment's pushes that overlap the period, or a block's labels and lines.</summary>
+    /// <returns>The part that now has the lines; null if they are gone.</returns>
+    public StorePart? CopyLines(StorePart listed, long from, long to, PooledBytes stored, out long lastPush)
+    {
+        lock (_gate)
+        {
+            var part = Resolve(listed);
+            lastPush = part?.LastPush ?? 0;
+            if (part is HeadSegment segment) GetFile().Pushes.CopyBodies(segment.Rows, from, to, stored);
+            if (part is not StoreBlock block) return part;
+            CopySection(block, Section.Labels, stored);
+            CopySection(block, Section.Lines, stored);
+            return block;
+        }
+    }
+
+    /// <returns>The block that the summary describes; null if there is no summary.</returns>
+    public StoreBlock? CopySummary(StorePart listed, Section section, PooledBytes stored)
+    {
+        lock (_gate)
+        {
+            if (Resolve(listed) is not StoreBlock { HasSummary: true } block) return null;
+            CopySection(block, section, stored);
+            return block;
+        }
+    }
+
+    public void MarkDamaged(StorePart part)
+    {
+        lock (_gate)
+        {
+            if (!part.HasLostLines && !part.IsRemoved) DamagedParts++;
+            if (!part.HasLostLines) DamageFoundAt = _getNow();
+            part.HasLostLines = true;
+            if (part is StoreBlock block) block.IsUnreadable = true;
+        }
+    }
+
+    public void DiscardSummary(StoreBlock block)
+    {
+        lock (_gate)
+        {
+            block.HasSummary = false;
+            RequestWork();
+        }
+    }
+
+    /// <summary>Call it before the lines of a part are read in order to replace it.</summary>
+    public void Seal(StorePart part)
+    {
+        lock (_gate)
+            if (part is HeadSegment segment) _head.Seal(segment);
+    }
+
+    public void MarkUnmergeable(HeadSegment segment)
+    {
+        lock (_gate) segment.State = SegmentState.Unmergeable;
+    }
+
+    public void MoveToReserve(StoreBlock block)
+    {
+        lock (_gate)
+        {
+            var file = GetFile();
+            file.Change(() => file.Blocks.MarkReserved(block));
+            block.IsReserved = true;
+        }
+    }
+
+    /// <summary>Replaces a part in one transaction.</summary>
+    /// <param name="successor">Has the lines that remain; null if none do.</param>
+    /// <param name="evictedUntil">See <see cref="EvictedUntil"/>.</param>
+    public void Replace(StorePart part, StoreBlock? successor, long evictedUntil = 0)
+    {
+        lock (_gate)
+        {
+            Seal(part);
+            Exchange([part], successor, Math.Max(evictedUntil, EvictedUntil));
+            part.Successor = successor;
+        }
+    }
+
+    /// <summary>Replaces small blocks by one that has all their lines.</summary>
+    public void Join(StoreBlock[] blocks, StoreBlock? joined)
+    {
+        lock (_gate)
+        {
+            var table = GetFile().Blocks;
+            var sections = Array.ConvertAll(
+                blocks, block => Array.ConvertAll(Enum.GetValues<Section>(), name => table.ReadSection(block, name)));
+            Exchange(blocks, joined, EvictedUntil);
+            for (var i = 0; i < blocks.Length; i++) blocks[i].Sections = sections[i];
+        }
+    }
+
+    /// <inheritdoc cref="StoreFile.Shrink"/>
+    public void Shrink(long bytes)
+    {
+        lock (_gate) GetFile().Shrink(bytes);
+    }
+
+    /// <summary>Replaces the file by a copy, while nothing can change.</summary>
+    /// <param name="complete">Brings the copy up to date.</param>
+    /// <param name="rename">Called while the file is closed.</param>
+    public void SwapFile(Action complete, Action rename)
+    {
+        lock (_gate)
+        {
+            complete();
+            var file = GetFile();
+            file.Checkpoint();
+            _file = null;
+            file.Dispose();
+            rename();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _file?.Dispose();
+            _file = null;
+        }
+    }
+
+    private static StorePart? Resolve(StorePart? part)
+    {
+        while (part is { IsRemoved: true } and not StoreBlock { Sections: not null }) part = part.Successor;
+        return part;
+    }
+
+    private StoreFile GetFile() =>
+        _isDisposed ? throw new IOException("the store is closed") : _file ??= new StoreFile(Path, LabelSets);
+
+    private void CopySection(StoreBlock block, Section section, PooledBytes stored)
+    {
+        if (block.Sections is null) GetFile().Blocks.CopySection(block, section, stored);
+        else stored.WriteBytes(block.Sections[(int)section]);
+    }
+
+    private void Exchange(IReadOnlyList<StorePart> removed, StoreBlock? added, long evictedUntil)
+    {
+        var file = GetFile();
+        try
+        {
+            file.Change(() => Write(freesPages: true));
+        }
+        catch (DatabaseException failure) when (failure.IsDamage && (removed[0] is StoreBlock || added is null))
+        {
+            // SQLite cannot delete a row whose pages are damaged. That must not stop all eviction.
+            file.Change(() => Write(freesPages: false));
+        }
+
+        EvictedUntil = evictedUntil;
+        if (added is not null)
+        {
+            _parts.Insert(_parts.IndexOf(removed[0]), added);
+            Register(added);
+        }
+
+        foreach (var part in removed) Forget(part);
+
+        void Write(bool freesPages)
+        {
+            // Deleting comes first, so that the new block needs no new pages.
+            foreach (var part in removed)
+            {
+                switch (part)
+                {
+                    case HeadSegment segment when freesPages: file.Pushes.Remove(segment.Rows); break;
+                    case StoreBlock block when freesPages: file.Blocks.Remove(block); break;
+                    case StoreBlock block: file.Blocks.Unlist(block); break;
+                }
+            }
+
+            if (added is not null) file.Blocks.Insert(added);
+            file.Blocks.WriteEvictedUntil(evictedUntil);
+        }
+    }
+
+    private void Insert(StorePart part) =>
+        _parts.Insert(_parts.FindLastIndex(other => other.FirstPush <= part.FirstPush) + 1, part);
+
+    private void Register(StoreBlock block)
+    {
+        block.Sections = null;
+        Bytes += block.Bytes;
+        if (block.HasLostLines) DamagedParts++;
+        foreach (ref var stream in block.Streams.AsSpan())
+        {
+            if (!_blockStreams.TryGetValue(stream, out var shared)) _blockStreams[stream] = shared = new(stream);
+            shared.Blocks++;
+            stream = shared.Stream;
+        }
+    }
+
+    private void Forget(StorePart part)
+    {
+        part.IsRemoved = true;
+        _parts.Remove(part);
+        Bytes -= part.Bytes;
+        if (part.HasLostLines) DamagedParts--;
+        foreach (var stream in (part as StoreBlock)?.Streams ?? [])
+            if (--_blockStreams[stream].Blocks == 0) _blockStreams.Remove(stream);
+    }
+
+    private void LoadBlocks()
+    {
+        var table = GetFile().Blocks;
+        var labels = new BlockLabels(LabelSets);
+        using var codec = new SectionCodec();
+        EvictedUntil = table.ReadEvictedUntil();
+        foreach (var block in table.List())
+        {
+            using var section = codec.Unpack(table.ReadSection(block, Section.Labels));
+            if (section is not null) labels.Read(section.Span, block);
+            _parts.Add(block);
+            Register(block);
+            if (section is not null) continue;
+            block.HasSummary = false;
+            MarkDamaged(block);
+        }
+    }
+
+    private void LoadHead()
+    {
+        var hasBlocks = _parts.Count > 0;
+        var hasReserve = false;
+        StoredPush? first = null;
+        foreach (var push in GetFile().Pushes.List())
+        {
+            LastLoadedPush = _head.Add(push).LastPush;
+            Bytes += push.Bytes;
+            if (push.Id < 0) hasReserve = true;
+            else first ??= push;
+        }
+
+        foreach (var part in _parts.Where(part => part.IsReserved)) Seal(part);
+        // Releases up to 0.9.0 did not record their evictions.
+        var wasFull = hasReserve || (!hasBlocks && Bytes >= Limits.BytesMax * FullShare);
+        if (wasFull && first?.Id > 1) EvictedUntil = Math.Max(EvictedUntil, first.Value.Oldest);
+    }
+
+    /// <summary>All blocks refer to one object for a stream.</summary>
+    private sealed record SharedStream(StreamRow Stream)
+    {
+        public int Blocks { get; set; }
+    }
+}

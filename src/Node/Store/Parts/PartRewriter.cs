@@ -1,0 +1,81 @@
+using Weir.Node.Spool;
+using Weir.Node.Store.Blocks;
+
+namespace Weir.Node.Store.Parts;
+
+/// <summary>Replaces parts by blocks with all or some of their lines. It builds each block outside the store's lock.
+/// Not thread-safe.</summary>
+internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
+{
+    private readonly PartReader _reader = new(catalog);
+    private readonly BlockBuilder _builder = new(catalog.LabelSets);
+
+    /// <summary>Merges a segment, or gives a block a new summary. A part without a readable line stays, so that
+    /// answers report the loss.</summary>
+    /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
+    public void Rebuild(StorePart part, long keptFrom = long.MinValue)
+    {
+        var block = Build(part, _ => true, keptFrom);
+        try
+        {
+            if (block is not null || !part.HasLostLines) catalog.Replace(part, block);
+        }
+        catch (DatabaseException failure) when (failure.IsDamage && part is HeadSegment)
+        {
+            // Its rows cannot be deleted, so a block would have its lines a second time.
+        }
+
+        if (part is HeadSegment { IsRemoved: false } segment) catalog.MarkUnmergeable(segment);
+    }
+
+    /// <summary>Keeps some streams of a part in the reserve, and removes the others.</summary>
+    /// <param name="evictedUntil">See <see cref="PartCatalog.EvictedUntil"/>.</param>
+    public void Evict(StorePart part, Func<StreamRow, bool> isKept, long keptFrom, long evictedUntil = 0)
+    {
+        catalog.Seal(part);
+        var keepsLines = part.Newest >= keptFrom && catalog.ListStreams(part).Any(isKept);
+        var block = keepsLines ? Build(part, isKept, keptFrom) : null;
+        block?.IsReserved = true;
+        try
+        {
+            catalog.Replace(part, block, evictedUntil);
+        }
+        catch (DatabaseException failure) when (failure.IsDamage && block is not null)
+        {
+            catalog.Replace(part, null, evictedUntil);
+        }
+    }
+
+    /// <summary>Changes nothing if one of the blocks turns out to be damaged.</summary>
+    public void Join(StoreBlock[] blocks)
+    {
+        using var lines = new PooledBytes();
+        foreach (var block in blocks) lines.Append(_reader.ReadLines(block, _ => true));
+        if (blocks.Any(block => block.HasLostLines)) return;
+        catalog.Join(blocks, _builder.Build(lines.Span, blocks, long.MinValue));
+    }
+
+    public void Dispose()
+    {
+        _reader.Dispose();
+        _builder.Dispose();
+    }
+
+    private StoreBlock? Build(StorePart part, Func<StreamRow, bool> isKept, long keptFrom)
+    {
+        catalog.Seal(part);
+        var lines = _reader.ReadLines(part, isKept);
+        var isBuilt = false;
+        try
+        {
+            var block = _builder.Build(lines, [part], keptFrom);
+            isBuilt = true;
+            return block;
+        }
+        finally
+        {
+            // After a bug or a lack of memory, the restarted loop must get past this segment.
+            if (!isBuilt && part is HeadSegment segment) catalog.MarkUnmergeable(segment);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Spool;
+using Weir.Node.Store.Blocks;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Parts;
+
+/// <summary>A row of the head, with the times of its oldest and newest entry.</summary>
+/// <param name="Id">Negative in the reserve of releases up to 0.9.0.</param>
+internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, long Newest, int Bytes, int Unpacked)
+{
+    /// <summary>The id of the push that its lines came with.</summary>
+    public long Arrival => Id > 0 ? Id : (Id + (1L << 62)) >> 20;
+}
+
+/// <summary>The head: recent pushes as they came, in the tables that every release reads. Not thread-safe; the caller
+/// opens transactions.</summary>
+internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
+{
+    public const string Schema =
+        """
+        CREATE TABLE IF NOT EXISTS streams(
+          id INTEGER PRIMARY KEY, tenant TEXT NOT NULL, labels TEXT NOT NULL, UNIQUE(tenant, labels));
+        CREATE TABLE IF NOT EXISTS pushes(
+          id INTEGER PRIMARY KEY AUTOINCREMENT, tenant TEXT NOT NULL,
+          oldest INTEGER NOT NULL, newest INTEGER NOT NULL,
+          bytes INTEGER NOT NULL, unpacked INTEGER NOT NULL, entries INTEGER NOT NULL, body BLOB NOT NULL);
+        CREATE INDEX IF NOT EXISTS pushes_by_time ON pushes(tenant, newest);
+        CREATE TABLE IF NOT EXISTS occurrences(
+          stream INTEGER NOT NULL, push INTEGER NOT NULL, PRIMARY KEY(stream, push)) WITHOUT ROWID;
+        CREATE INDEX IF NOT EXISTS occurrences_by_push ON occurrences(push);
+        """;
+
+    private readonly SqliteStatement _insertPush = database.Prepare(
+        "INSERT INTO pushes(tenant, oldest, newest, bytes, unpacked, entries, body) VALUES(?, ?, ?, ?, ?, ?, ?)");
+    private readonly SqliteStatement _insertStream =
+        database.Prepare("INSERT INTO streams(tenant, labels) VALUES(?, ?)");
+    private readonly SqliteStatement _insertOccurrence =
+        database.Prepare("INSERT OR IGNORE INTO occurrences(stream, push) VALUES(?, ?)");
+    private readonly SqliteStatement _deleteUnusedStream = database.Prepare(
+        "DELETE FROM streams WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM occurrences WHERE stream = ?1)");
+    private readonly SqliteStatement _read =
+        database.Prepare("SELECT body FROM pushes WHERE id = ? AND newest >= ? AND oldest < ?");
+    private readonly Dictionary<(string Tenant, LabelSet Labels), long> _ids = [];
+    private readonly Dictionary<long, StreamRow> _streams = [];
+
+    public IEnumerable<StreamRow> Streams => _streams.Values;
+
+    public IEnumerable<StoredPush> List()
+    {
+        using var row = database.Query("SELECT id, tenant, oldest, newest, bytes, unpacked FROM pushes ORDER BY id");
+        while (row.Step()) yield return new(row.Long(0), row.Text(1), row.Long(2), row.Long(3), row.Int(4), row.Int(5));
+    }
+
+    public HashSet<StreamRow> ListStreams(List<long> pushes) =>
+        [.. ListStreamIds(pushes).Select(id => _streams.GetValueOrDefault(id)).OfType<StreamRow>()];
+
+    /// <summary>Writes the length and the body of each push that overlaps the period. A damaged row is empty.</summary>
+    public void CopyBodies(List<long> pushes, long from, long to, PooledBytes bodies)
+    {
+        _read.Bind(2, from).Bind(3, to);
+        foreach (var push in pushes)
+        {
+            try
+            {
+                if (_read.Bind(1, push).Step()) bodies.WriteBytes(_read.Bytes(0));
+                _read.Reset();
+            }
+            catch (DatabaseException failure) when (failure.IsDamage)
+            {
+                bodies.WriteBytes([]);
+            }
+        }
+    }
+
+    /// <param name="streams">Gets the streams of the push.</param>
+    public StoredPush Insert(string tenant, DecodedPush push, List<StreamRow> streams)
+    {
+        _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
+            .Bind(5, push.Unpacked).Bind(6, push.Entries).Bind(7, push.Body.Span).Run();
+        var id = database.InsertedId;
+        foreach (var labels in push.Streams)
+        {
+            var stream = GetOrAddStream(tenant, ServiceName.AddTo(labels, labelSets));
+            _insertOccurrence.Bind(1, stream).Bind(2, id).Run();
+            streams.Add(_streams[stream]);
+        }
+
+        return new StoredPush(id, tenant, push.Oldest, push.Newest, push.Body.Length, push.Unpacked);
+    }
+
+    /// <summary>Also removes the streams that no other push has.</summary>
+    public void Remove(List<long> pushes)
+    {
+        var streams = ListStreamIds(pushes);
+        var ids = string.Join(',', pushes);
+        database.Execute($"DELETE FROM pushes WHERE id IN ({ids}); DELETE FROM occurrences WHERE push IN ({ids})");
+        foreach (var id in streams)
+        {
+            _deleteUnusedStream.Bind(1, id).Run();
+            if (database.Changes == 0 || !_streams.Remove(id, out var stream)) continue;
+            var key = (stream.Tenant, stream.Labels);
+            if (_ids.GetValueOrDefault(key) == id) _ids.Remove(key);
+        }
+    }
+
+    /// <summary>Call it at the start, and after a transaction was rolled back.</summary>
+    public void LoadStreams()
+    {
+        _ids.Clear();
+        _streams.Clear();
+        using var query = database.Query("SELECT id, tenant, labels FROM streams");
+        while (query.Step())
+        {
+            if (PushDecoder.ParseLabels(query.Text(2), labelSets) is { } labels)
+                Remember(query.Long(0), query.Text(1), ServiceName.AddTo(labels, labelSets));
+        }
+    }
+
+    private List<long> ListStreamIds(List<long> pushes)
+    {
+        var ids = new List<long>();
+        using var query = database.Query(
+            "SELECT DISTINCT stream FROM occurrences INDEXED BY occurrences_by_push "
+            + $"WHERE push IN ({string.Join(',', pushes)})");
+        while (query.Step()) ids.Add(query.Long(0));
+        return ids;
+    }
+
+    private long GetOrAddStream(string tenant, LabelSet labels)
+    {
+        if (_ids.TryGetValue((tenant, labels), out var known)) return known;
+        _insertStream.Bind(1, tenant).Bind(2, labels.ToString()).Run();
+        Remember(database.InsertedId, tenant, labels);
+        return database.InsertedId;
+    }
+
+    private void Remember(long id, string tenant, LabelSet labels)
+    {
+        _ids[(tenant, labels)] = id;
+        _streams[id] = new StreamRow(tenant, labels);
+    }
+}

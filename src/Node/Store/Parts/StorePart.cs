@@ -1,0 +1,109 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Parts;
+
+/// <summary>A stream that the store has seen.</summary>
+/// <param name="Labels">With its <see cref="ServiceName"/>.</param>
+internal sealed record StreamRow(string Tenant, LabelSet Labels)
+{
+    public string Service { get; } = ServiceName.OfErrors(Labels);
+
+    /// <summary>Services of different tenants are different, whatever their names.</summary>
+    public string ServiceKey => $"{Tenant}\n{Service}";
+
+    /// <summary>Equal for the streams of a tenant whose lines can form one entry.</summary>
+    public ulong SourceKey { get; } = EntrySource.GetKey(Labels);
+
+    public bool Equals(StreamRow? other) => other is not null && Labels.Equals(other.Labels) && Tenant == other.Tenant;
+
+    public override int GetHashCode() => Labels.GetHashCode() ^ StringComparer.Ordinal.GetHashCode(Tenant);
+}
+
+/// <summary>Consecutive pushes of one tenant: the unit in which the store is read, merged and evicted. Only
+/// <see cref="PartCatalog"/> changes a part, under its lock.</summary>
+internal abstract class StorePart
+{
+    public required string Tenant { get; init; }
+
+    /// <summary>The id of a push, which grows with the order of arrival.</summary>
+    public required long FirstPush { get; init; }
+
+    public long LastPush { get; set; }
+
+    /// <summary>The time of its oldest line, ns since the epoch.</summary>
+    public long Oldest { get; set; } = long.MaxValue;
+
+    public long Newest { get; set; } = long.MinValue;
+
+    /// <summary>As stored, with its summary.</summary>
+    public long Bytes { get; set; }
+
+    /// <summary>The size of its lines as a <c>PushRequest</c>.</summary>
+    public long Unpacked { get; set; }
+
+    /// <summary>It has only the lines of small services, because the others were evicted.</summary>
+    public bool IsReserved { get; set; }
+
+    /// <summary>Some or all of its lines were found to be damaged.</summary>
+    public bool HasLostLines { get; set; }
+
+    public bool IsRemoved { get; set; }
+
+    /// <summary>Has the remaining lines of a removed part, and no others. A query that has listed the part reads this
+    /// instead, so it sees each line once without holding a lock.</summary>
+    public StoreBlock? Successor { get; set; }
+
+    public bool Overlaps(long from, long to) => Newest >= from && Oldest < to;
+}
+
+internal enum SegmentState
+{
+    /// <summary>It gets the tenant's next push.</summary>
+    Open,
+
+    /// <summary>It waits to be merged into a block.</summary>
+    Sealed,
+
+    /// <summary>It stays in the head until it is evicted, because it is too large, or its rows are damaged.</summary>
+    Unmergeable,
+}
+
+/// <summary>Rows of the table <c>pushes</c> that will become one block.</summary>
+internal sealed class HeadSegment : StorePart
+{
+    public List<long> Rows { get; } = [];
+
+    public SegmentState State { get; set; }
+
+    /// <summary>The newest time in its first push.</summary>
+    public required long BeganAt { get; init; }
+
+    /// <summary>Null until they are needed.</summary>
+    public HashSet<StreamRow>? Streams { get; set; }
+}
+
+/// <summary>Lines that are grouped by stream and compressed together, with their summary.</summary>
+internal sealed class StoreBlock : StorePart
+{
+    public long Id { get; set; }
+
+    /// <summary>In the order of its labels section. Empty if that is damaged.</summary>
+    public StreamRow[] Streams { get; set; } = [];
+
+    /// <summary>The uncompressed bytes of each stream.</summary>
+    public int[] StreamBytes { get; set; } = [];
+
+    /// <summary>The time of the oldest line of each stream.</summary>
+    public long[] StreamStarts { get; set; } = [];
+
+    /// <summary>False if the summary is damaged, or has another version.</summary>
+    public bool HasSummary { get; set; }
+
+    /// <summary>None of its lines can be read.</summary>
+    public bool IsUnreadable { get; set; }
+
+    /// <summary>Its sections while it is not in the file: before it is stored, and after it was joined with another
+    /// block, for the queries that have listed it.</summary>
+    public byte[][]? Sections { get; set; }
+}

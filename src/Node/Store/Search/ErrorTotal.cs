@@ -1,0 +1,39 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Fingerprints;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>What a summary keeps of the errors of one stream, pod and kind. Compared by reference.</summary>
+internal sealed class SummarizedKind
+{
+    /// <summary>"" for none.</summary>
+    public required string Tenant { get; init; }
+
+    public required LabelSet Stream { get; init; }
+
+    public required LineLevel Level { get; init; }
+
+    public required ErrorIdentity Identity { get; init; }
+
+    /// <summary>Only the pod, from which a query derives the service.</summary>
+    public required byte[] Metadata { get; init; }
+
+    /// <summary>Of one of the entries, as is the title.</summary>
+    public required ulong FormerKind { get; init; }
+
+    public required string Title { get; init; }
+
+    /// <summary>Derived, and never stored.</summary>
+    public string GetService() => ServiceName.FindWorkload(Stream, Metadata) ?? ServiceName.OfErrors(Stream);
+}
+
+/// <summary>Several entries of one kind. Times are ns since the epoch.</summary>
+/// <param name="WrittenAt">The latest result of <see cref="ErrorEntry.FindWrittenAt"/>.</param>
+internal readonly record struct ErrorTotal(long Count, long First, long Last, long WrittenAt)
+{
+    public ErrorTotal Add(ErrorTotal other) => Count == 0 ? other : new(
+        Count + other.Count, Math.Min(First, other.First), Math.Max(Last, other.Last),
+        Math.Max(WrittenAt, other.WrittenAt));
+}
