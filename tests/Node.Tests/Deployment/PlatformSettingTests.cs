@@ -40,6 +40,23 @@ public sealed class PlatformSettingTests : IDisposable
     }
 
     [Theory]
+    [Provokes("alert.url_missing")]
+    [InlineData(null, "problems", "alert.url_missing")]
+    [InlineData("", "problems", null)]
+    [InlineData(null, null, null)]
+    public void Notifications_that_lack_only_their_URL_are_a_problem(string? url, string? topics, string? code)
+    {
+        var variables = new Dictionary<string, string?>
+        {
+            [WeirVariables.NotifyUrl] = url, [WeirVariables.NotifyOn] = topics, [WeirVariables.NotifyType] = "ntfy",
+        };
+
+        var settings = new AlertSettings(null, name => variables.GetValueOrDefault(name), null);
+
+        Assert.Equal(code, settings.Faults.SingleOrDefault()?.Code);
+    }
+
+    [Theory]
     [InlineData("--store.copy", "HISTORY", "30", "HISTORY=30")]
     [InlineData("--store.max-bytes", "HISTORY_SIZE", "30", "HISTORY_SIZE=30")]
     [InlineData("--store.copy", "HISTORY", "7d", "--store.copy 30")]

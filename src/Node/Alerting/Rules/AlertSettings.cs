@@ -38,6 +38,8 @@ internal sealed class AlertSettings
         if (Topics.HasFlag(NotifyTopics.Units)) HostChecks = (HostChecks ?? new()) with { Units = true };
         _scope = new RuleScope(Options.Tenants, Options.Destination, Options.ExampleLines);
         var url = new Secret(getVariable(UrlVariable) ?? "");
+        if (Options.Receivers.Count == 0 && LacksOnlyUrl(getVariable))
+            Faults.Add(NotificationFaults.UrlMissing.Create());
         if (block is null && url.IsEmpty && Topics == NotifyTopics.Problems) return;
 
         if (!url.IsEmpty) AddReceiverOfVariables(url, getVariable(TypeVariable) ?? "");
@@ -110,6 +112,10 @@ internal sealed class AlertSettings
     public IEnumerable<string> FindUnrouted(IEnumerable<AlertRecord> alerts) => alerts
         .Where(alert => alert.FiredAt > 0 && alert.Tenant.Length > 0 && !Receivers.Exists(one => one.Accepts(alert)))
         .Select(alert => alert.Name).Distinct();
+
+    /// <summary>An empty URL turns notifications off on purpose. An absent one is usually a missing secret.</summary>
+    private static bool LacksOnlyUrl(Func<string, string?> getVariable) => getVariable(UrlVariable) is null
+        && !string.IsNullOrEmpty(getVariable(TypeVariable)) && !string.IsNullOrEmpty(getVariable(NotifyOn.Variable));
 
     /// <returns>"" if it is invalid.</returns>
     private string CheckExternalUrl(string url)

@@ -43,6 +43,14 @@ internal static class NotificationFaults
         Remedy = "set it to the address of the web UI, such as https://weir.example.com, and restart Weir",
     };
 
+    public static readonly FaultKind UrlMissing = new("alert.url_missing", FaultLevel.Warning)
+    {
+        Meaning = "`WEIR_NOTIFY_ON` and `WEIR_NOTIFY_TYPE` ask for notifications, but there is no receiver.",
+        Cause = "notifications are requested, but WEIR_NOTIFY_URL is not set, so nobody is notified",
+        Remedy = "set WEIR_NOTIFY_URL and restart Weir; to turn notifications off, set it to an empty value",
+        Summary = "notifications cannot be sent",
+    };
+
     public static readonly FaultKind SecretMissing = new("alert.secret_missing", FaultLevel.Warning)
     {
         Meaning = "The Kubernetes Secret with the receiver's URL, or its key, was missing when the pod started. "
