@@ -63,13 +63,12 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
     private async Task FollowAsync(
         SourceKey source, JournalCoverage? coverage, JournalSequence sequence, long cursor, CancellationToken cancel)
     {
-        if (sequence.IsPartial)
-        {
-            coverage ??= new JournalCoverage(cursor);
-            coverage.Follow(sequence.Files.Select(file => file.Id), cursor);
-            await SaveAsync(source, coverage, cancel);
-        }
-        else if (coverage is not null) await SaveAsync(source, coverage: null, cancel);
+        if (coverage is null && !sequence.IsPartial) return;
+        coverage ??= new JournalCoverage(cursor);
+        coverage.Follow(sequence.Files.Select(file => file.Id), cursor);
+        var missingFrom = coverage.TrackDenied(sequence.Unreadable, sequence.AllFiles.Select(file => file.Id));
+        if (missingFrom is not null) setting.Losses.ReportGap(source, missingFrom.Value * 1000, setting.Now * 1000);
+        await SaveAsync(source, sequence.IsPartial ? coverage : null, cancel);
     }
 
     /// <summary>The record must be durable before the cursor moves. That is why it is emptied, and not forgotten.

@@ -21,13 +21,17 @@ internal sealed class JournalCoverage(long since)
     /// until they are done.</summary>
     private string[] _late = [];
 
+    /// <summary>The unreadable files that have skipped entries.</summary>
+    private string[] _denied = [];
+
     /// <returns>Null if there is no record, or it has another version.</returns>
     public static JournalCoverage? Parse(SourcePosition? record)
     {
-        if (record?.Context.Split(' ') is not [Version, var late, .. var files]) return null;
+        if (record?.Context.Split(' ') is not [Version, var late, var denied, .. var files]) return null;
         var coverage = new JournalCoverage(record.Offset)
         {
             _late = late.Split(',', StringSplitOptions.RemoveEmptyEntries),
+            _denied = denied.Split(',', StringSplitOptions.RemoveEmptyEntries),
         };
         foreach (var file in files)
         {
@@ -43,7 +47,8 @@ internal sealed class JournalCoverage(long since)
     {
         var files = _readTo.OrderBy(file => file.Key, StringComparer.Ordinal)
             .Select(file => string.Create(CultureInfo.InvariantCulture, $" {file.Key}:{file.Value}"));
-        return new SourcePosition(key, since, $"{Version} {string.Join(',', _late)}{string.Concat(files)}");
+        var context = $"{Version} {string.Join(',', _late)} {string.Join(',', _denied)}{string.Concat(files)}";
+        return new SourcePosition(key, since, context);
     }
 
     /// <summary>The entries of the file after this time were skipped.</summary>
@@ -56,6 +61,16 @@ internal sealed class JournalCoverage(long since)
         foreach (var id in files) _readTo[id] = Followed;
         var absent = _readTo.Where(file => file.Value != Followed).OrderByDescending(file => file.Value);
         foreach (var (id, _) in absent.Skip(AbsentFilesMax).ToList()) _readTo.Remove(id);
+    }
+
+    /// <param name="unreadable">When each such file was last written.</param>
+    /// <returns>If a file was removed before its skipped entries could be read, the time from which they are missing.
+    /// </returns>
+    public long? TrackDenied(IReadOnlyDictionary<string, long> unreadable, IEnumerable<string> readable)
+    {
+        var missingFrom = _denied.Except(unreadable.Keys).Except(readable).Min(id => (long?)GetReadTo(id));
+        _denied = [.. unreadable.Keys.Where(id => unreadable[id] > GetReadTo(id)).Order(StringComparer.Ordinal)];
+        return missingFrom;
     }
 
     /// <summary>Chooses the next files to catch up in: those that are furthest behind, unless others are unfinished.

@@ -5,8 +5,10 @@ namespace Weir.Node.Sources.Journal;
 /// <param name="SequenceId">From its header. Rotation passes it on to the next file.</param>
 internal sealed record JournalFile(string Path, FileIdentity Identity, long Born, string SequenceId)
 {
-    /// <summary>Survives a rotation, and a reboot that changes the device's number.</summary>
-    public string Id => $"{Identity.Inode:x}-{Born:x}";
+    public string Id => CreateId(Identity, Born);
+
+    /// <summary>An id survives a rotation, and a reboot that changes the device's number.</summary>
+    public static string CreateId(FileIdentity identity, long born) => $"{identity.Inode:x}-{born:x}";
 
     public bool IsAtPath() =>
         FileFacts.TryRead(Path, out var facts, out _) && facts.Identity == Identity && facts.Born == Born;
@@ -23,6 +25,12 @@ internal sealed record JournalSequence(string Name, IReadOnlyList<JournalFile> F
 
     /// <summary>Some files of the journal cannot be read, and they may belong to this sequence.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>When each file that cannot be read was last written, in microseconds, by its id.</summary>
+    public IReadOnlyDictionary<string, long> Unreadable { get; init; } = new Dictionary<string, long>();
+
+    /// <summary>The readable files of all sequences.</summary>
+    public IReadOnlyList<JournalFile> AllFiles { get; init; } = [];
 
     /// <summary>journald writes to several files at once, and may number them anew at each boot.</summary>
     public bool IsJournald => Name.StartsWith(Journald, StringComparison.Ordinal);
@@ -53,8 +61,12 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
                 var paths = listing.ToList();
                 var files = paths.Select(TryDescribe).OfType<JournalFile>().ToList();
                 _known = files.ToDictionary(file => file.Path);
-                if (paths.SequenceEqual(listing))
-                    return Group(files).ConvertAll(sequence => sequence with { IsPartial = access.Fault is not null });
+                var unreadable = ReadWriteTimes(paths.Where(path => !_known.ContainsKey(path)));
+                if (!paths.SequenceEqual(listing)) continue;
+                return Group(files).ConvertAll(sequence => sequence with
+                {
+                    IsPartial = access.Fault is not null, Unreadable = unreadable, AllFiles = files,
+                });
             }
         }
         catch (IOException failed) when (failed is not JournalException)
@@ -85,6 +97,18 @@ internal sealed class JournalFolder(string folder, Predicate<string> isUsable)
         }
 
         return [];
+    }
+
+    private static Dictionary<string, long> ReadWriteTimes(IEnumerable<string> paths)
+    {
+        var times = new Dictionary<string, long>();
+        foreach (var path in paths)
+        {
+            if (FileFacts.TryRead(path, out var facts, out _))
+                times[JournalFile.CreateId(facts.Identity, facts.Born)] = facts.Modified / 1000;
+        }
+
+        return times;
     }
 
     /// <summary><see cref="JournalAccess"/> reports a folder that is missing or denied.</summary>

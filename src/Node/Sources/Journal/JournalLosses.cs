@@ -32,14 +32,13 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
         metrics.CursorsLost.Increment();
         var (readTo, end) = (JournalPlace.ReadTime(gap.Cursor) * 1000, FindEnd(source));
         if (gap.Count is not null || (readTo < end && end < resumedAt)) metrics.Lose(gap.Count ?? 1);
-        else
-        {
-            _gaps.Add(Path.IsPathRooted(source.Key) ? source.Key : "the journal", UnixNanoseconds.ToTime(readTo),
-                UnixNanoseconds.ToTime(Math.Max(readTo, resumedAt)));
-        }
-
+        else ReportGap(source, readTo, resumedAt);
         LogRemoval(gap);
     }
+
+    public void ReportGap(SourceKey source, long from, long to) => _gaps.Add(
+        Path.IsPathRooted(source.Key) ? source.Key : "the journal", UnixNanoseconds.ToTime(from),
+        UnixNanoseconds.ToTime(Math.Max(from, to)));
 
     /// <summary>Reports that a later file than the one being read was removed.</summary>
     public void ReportRemoved(string cursor, long entries)

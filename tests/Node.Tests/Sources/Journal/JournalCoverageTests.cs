@@ -39,12 +39,24 @@ public sealed class JournalCoverageTests
     });
 
     [Theory]
-    [InlineData("1 a,b c:7", true)]
-    [InlineData("1 ", true)]
+    [InlineData(11, "other", 10L)]
+    [InlineData(11, "denied", null)]
+    [InlineData(9, "other", null)]
+    public void A_denied_file_that_is_removed_with_skipped_entries_is_a_gap(long written, string readable, long? from)
+    {
+        var coverage = new JournalCoverage(10);
+        coverage.TrackDenied(new Dictionary<string, long> { ["denied"] = written }, []);
+
+        Assert.Equal(from, Restart(coverage).TrackDenied(new Dictionary<string, long>(), [readable]));
+    }
+
+    [Theory]
+    [InlineData("1 a,b d,e c:7", true)]
+    [InlineData("1  ", true)]
     [InlineData("", false)]
-    [InlineData("2 a c:7", false)]
-    [InlineData("1 a c", false)]
-    [InlineData("1 a c:x", false)]
+    [InlineData("2 a d c:7", false)]
+    [InlineData("1 a d c", false)]
+    [InlineData("1 a d c:x", false)]
     public void The_record_is_stored_as_documented(string text, bool isValid) =>
         Assert.Equal(isValid ? text : null, JournalCoverage.Parse(new(Key, 5, text))?.ToRecord(Key).Context);
 
