@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Docker;
 
@@ -94,6 +95,25 @@ public sealed class DiscoveredContainers
         if (finished > _known.GetValueOrDefault(id)?.Until - StoppedHold) NoteStarted(id, now);
     }
 
+    /// <summary>Lists the containers that had stopped before a listing could show their ports.</summary>
+    internal IEnumerable<string> ListWithoutPorts() =>
+        _known.Where(pair => pair.Value.LacksPorts && !pair.Value.Expired).Select(pair => pair.Key);
+
+    /// <summary>Lets the rules that choose by port keep such a container, so that its log is read.</summary>
+    /// <param name="details">Null if it could not be inspected.</param>
+    internal void AddPorts(string id, ContainerDetails? details)
+    {
+        if (!_known.TryGetValue(id, out var known) || !known.LacksPorts) return;
+        known.LacksPorts = false;
+        if (details is null || !InspectedTargets.HasPorts(details)) return;
+        known.Targets =
+        [
+            .. known.Targets.SelectMany(target => InspectedTargets.Complete(target, details))
+                .Select(target => new Dictionary<string, string>(target) { [ScrapeTarget.StoppedLabel] = "true" }),
+        ];
+        CollectTargets();
+    }
+
     private void CollectTargets()
     {
         Targets = [.. _known.Values.Where(known => !known.Expired).SelectMany(known => known.Targets)];
@@ -122,6 +142,8 @@ public sealed class DiscoveredContainers
         {
             Targets = same ? before!.Targets : targets,
             Ran = container.State != "created",
+            LacksPorts = !container.IsRunning() && container.State != "created"
+                && targets.All(InspectedTargets.IsIncomplete),
             Until = until,
             Expired = until <= now,
         };
@@ -137,7 +159,9 @@ public sealed class DiscoveredContainers
 
     private sealed class Known
     {
-        public required IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; }
+        public required IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; set; }
+
+        public bool LacksPorts { get; set; }
 
         /// <summary>It runs or has run.</summary>
         public required bool Ran { get; init; }

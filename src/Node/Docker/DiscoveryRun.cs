@@ -94,19 +94,21 @@ internal sealed class DiscoveryRun
         }
     }
 
-    /// <summary>A listing does not show that a stopped container has run again, so each one is inspected.</summary>
+    /// <summary>A listing shows neither the ports of a stopped container nor that it has run again, so each one is
+    /// inspected.</summary>
     private async Task CheckStoppedAsync(CancellationToken cancel)
     {
-        foreach (var id in _unchecked.ToList())
+        foreach (var id in _unchecked.Union(_containers.ListWithoutPorts()).ToList())
         {
             if (_listFault is not null || _changes.Reader.Count > 0) return;
             _unchecked.Remove(id);
+            ContainerDetails? details = null;
             using var timer = new CancellationTokenSource(InspectionTimeMax, _host.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timer.Token);
             try
             {
-                if (await _engine.InspectAsync(id, either.Token) is { } details)
-                    _containers.NoteFinished(id, details.GetFinishedAt(), _host.Time.GetUtcNow());
+                details = await _engine.InspectAsync(id, either.Token);
+                if (details is not null) _containers.NoteFinished(id, details.GetFinishedAt(), _host.Time.GetUtcNow());
             }
             catch (DockerException denied) when (denied.Status < HttpStatusCode.InternalServerError)
             {
@@ -118,6 +120,7 @@ internal sealed class DiscoveryRun
                 _containers.NoteStarted(id, _host.Time.GetUtcNow()); // the reader of its log finds out
             }
 
+            _containers.AddPorts(id, details);
             Export();
         }
     }

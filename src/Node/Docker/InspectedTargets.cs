@@ -15,6 +15,8 @@ internal static class InspectedTargets
         target.GetValueOrDefault(Ip) is null or "" && target.GetValueOrDefault(Address) is [':', ..]
         && !target.ContainsKey(PrivatePort) && target.GetValueOrDefault(Meta + "container_network_mode") != "none";
 
+    public static bool HasPorts(ContainerDetails details) => ListPorts(details).Count > 0;
+
     /// <returns>One target for each TCP port, or one if there is none, as from <see cref="ContainerTargets"/>.
     /// </returns>
     public static List<IReadOnlyDictionary<string, string>> Complete(

@@ -1,4 +1,6 @@
+using Microsoft.AspNetCore.Http;
 using Weir.Node.Docker;
+using Weir.Node.Metrics.Scraping;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -131,6 +133,24 @@ public sealed class DockerDiscoveryTests
         Assert.Equal("172.17.0.2:80", exports.Targets[0]["__address__"]);
         Assert.Equal("bridge", exports.Targets[0]["__meta_docker_network_name"]);
         await run.Host.ReportedAsync("docker.networks_denied");
+    }
+
+    [Fact]
+    public async Task A_container_that_stopped_unseen_has_its_ports_for_the_rules_but_is_not_for_scrapers()
+    {
+        await using var run = await Run.StartAsync(engine =>
+        {
+            engine.Put("job", state: "exited")["NetworkSettings"]!["Networks"]!["bridge"]!["IPAddress"] = "";
+            engine.Intercept = (context, cancel) => context.Request.Path == "/containers/job/json"
+                ? context.Response.WriteAsync("""{"Config": {"ExposedPorts": {"8080/tcp": {}}}}""", cancel) : null;
+        });
+
+        var exports = await run.Host.ExportedAsync<DockerDiscoveryExports>("the port", found =>
+            found.Targets.Any(target => target.GetValueOrDefault("__meta_docker_port_private") == "8080"));
+
+        var job = ScrapeJob.Create("job", new() { Targets = exports.Targets }, client: null!, new(), default);
+        Assert.Empty(job.Targets);
+        Assert.Empty(job.Unusable);
     }
 
     private sealed class Run(FakeEngine engine, RecordingHost host, DockerDiscovery discovery) : IAsyncDisposable

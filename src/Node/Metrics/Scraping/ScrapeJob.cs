@@ -27,6 +27,7 @@ internal sealed record ScrapeJob(
         var (targets, unusable) = (new HashSet<ScrapeTarget>(), new List<string>());
         foreach (var labels in options.Targets)
         {
+            if (labels.ContainsKey(ScrapeTarget.StoppedLabel)) continue;
             if (ScrapeTarget.Create(labels, defaults, sets, out var problem) is { } target) targets.Add(target);
             else unusable.Add(problem);
         }
