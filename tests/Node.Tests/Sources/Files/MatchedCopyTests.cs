@@ -68,6 +68,28 @@ public sealed class MatchedCopyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_archive_of_the_log_is_no_unseen_file_of_the_rotated_target()
+    {
+        Write("a.log.1", 5);
+        Write("a.log", 5);
+        await Files.StartAsync("a.log{,.1}");
+        await UntilAllReadAsync();
+        await KillAsync();
+
+        Write("a.log", 2);
+        Files.Move("a.log.1", "a.log.3");
+        Files.Move("a.log", "a.log.2");
+        Files.Compress("a.log.2", keepsTime: true);
+        Write("a.log.1", 8);
+        Write("a.log", 9);
+        await Files.StartAsync("a.log{,.1}");
+        await Files.UntilDurableAsync("a.log.1", Files.Read("a.log.1").Length);
+        await Files.UntilDurableAsync("a.log", Files.Read("a.log").Length);
+
+        AssertEachOnce();
+    }
+
+    [Fact]
     public async Task A_second_log_with_the_same_banner_and_a_rotated_name_is_read_whole()
     {
         await StartAsync();

@@ -76,6 +76,28 @@ public sealed class RepeatedReportTests
     }
 
     [Fact]
+    public async Task A_log_that_is_moved_to_another_disk_while_it_is_read_is_not_sent_again()
+    {
+        await using var files = new FileSourceFixture();
+        var written = TimeProvider.System.GetUtcNow().UtcDateTime.AddMinutes(-1);
+        foreach (var name in (string[])["a.log", "moved"])
+        {
+            files.Write(name, "one\n");
+            File.SetLastWriteTimeUtc(files.PathOf(name), written);
+        }
+
+        await files.StartAsync("a.log");
+        await files.UntilShownAsync("the first line", state => state.Position > 0);
+        var inode = files.States[0].Inode;
+        File.Move(files.PathOf("moved"), files.PathOf("a.log"), overwrite: true);
+        await files.UntilShownAsync("the new file", state => state.Inode != inode);
+        files.Write("a.log", "two\n");
+        await files.Receiver.UntilLineAsync("two");
+
+        Assert.Equal(["one", "two"], files.Receiver.Texts);
+    }
+
+    [Fact]
     public async Task An_identical_report_that_was_written_during_a_stop_is_read()
     {
         await using var files = new FileSourceFixture();

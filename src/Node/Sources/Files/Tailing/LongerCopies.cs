@@ -95,7 +95,7 @@ internal sealed class LongerCopies(
         // A rotated name shows that a file is a copy. At the path itself, it may be a job's next report.
         ContentMatch Examine(OpenedFile copy)
         {
-            var match = Compare(copy, file, whole);
+            var match = Compare(copy, file, whole, atPath);
             if (match != ContentMatch.Complete || !atPath) return match;
             skip = folder.FindSkipEvidence(copy, whole);
             return skip == SkipEvidence.None ? ContentMatch.Repeated : match;
@@ -110,11 +110,13 @@ internal sealed class LongerCopies(
         return new ReadPart(file.Position with { Offset = end.Offset }, end.GetPlace(file.Started, isDone: false));
     }
 
-    private ContentMatch Compare(OpenedFile copy, Generation file, in ReadPart whole)
+    private ContentMatch Compare(OpenedFile copy, Generation file, in ReadPart whole, bool atPath)
     {
-        var isLonger = whole.Place.EndsAt(copy.Content, copy.Facts.Size, whole.Offset)
-            && copy.Content.Read(stackalloc byte[1], whole.Offset) > 0;
-        if (!isLonger || (files.Contains(file) && !copy.StartsWith(file.File, whole.Offset)))
+        // A move to another disk keeps the modification time, which an equal report of a later run would not have.
+        var isMoved = atPath && copy.Facts.Modified == whole.Place.Modified && copy.Facts.Born != copy.Facts.Modified;
+        var hasAll = whole.Place.EndsAt(copy.Content, copy.Facts.Size, whole.Offset)
+            && (isMoved || copy.Content.Read(stackalloc byte[1], whole.Offset) > 0);
+        if (!hasAll || (files.Contains(file) && !copy.StartsWith(file.File, whole.Offset)))
             return ContentMatch.Different;
         // A job's next output may repeat the deleted one, and then this is a copy of that output.
         foreach (var later in files)

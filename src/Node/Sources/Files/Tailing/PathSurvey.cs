@@ -122,11 +122,14 @@ internal sealed class PathSurvey(
         }
 
         if (siblings.TrueForAll(file => file.Path == path.Name)) return true;
+        // To app.log.1, app.log.2.gz looks like a rotated file of its own, but the tail of app.log reads it.
+        var originals = path.Setting.Targets.Rotated.ListOriginals(path.Name);
         // Plain files first: an archive may be a duplicate of one.
         foreach (var evidence in folder.DescribeWithArchives(siblings).OrderBy(one => one.File.IsCompressed))
         {
             var (file, identity) = (evidence.File, evidence.File.Facts.Identity);
             if (identity == evidence.Current.Identity || files.IsOpen(identity) || folder.IsFinished(file)) continue;
+            if (originals.Exists(log => IsRotationOf(log, file))) continue;
             switch (folder.Identify(evidence, one => Compare(one, named, found), out var opened))
             {
                 case FileVerdict.NeedsContent: return false;
@@ -143,6 +146,9 @@ internal sealed class PathSurvey(
 
         return true;
     }
+
+    private static bool IsRotationOf(string log, Sibling file) =>
+        RotatedNames.Classify(Path.GetFileName(file.Path), Path.GetFileName(log)) == Kinship.Rotated;
 
     private bool IsToOpen(FileFacts named)
     {
