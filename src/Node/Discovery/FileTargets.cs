@@ -47,7 +47,11 @@ public sealed record FileTargetsOptions : IValidated
 /// last targets stay.</summary>
 public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
 {
+    /// <summary>inotify cannot watch what Weir may not read, so nothing announces a new permission.</summary>
+    private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(10);
+
     private readonly PathWatch _watch;
+    private bool _hasProblem;
     private Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>> _known =
         new(StringComparer.Ordinal);
 
@@ -62,7 +66,8 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
     }
 
     /// <inheritdoc/>
-    protected override TimeSpan PeriodOf(FileTargetsOptions options) => options.RefreshInterval;
+    protected override TimeSpan PeriodOf(FileTargetsOptions options) =>
+        _hasProblem && RetryPeriod < options.RefreshInterval ? RetryPeriod : options.RefreshInterval;
 
     /// <inheritdoc/>
     protected override async ValueTask LookAsync(FileTargetsOptions options, CancellationToken cancel)
@@ -88,7 +93,8 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
 
         _known = found;
         Publish(new DiscoveredTargets([.. found.Values.SelectMany(targets => targets)]));
-        if (problem.Length > 0) throw new ComponentException(problem);
+        _hasProblem = problem.Length > 0;
+        if (_hasProblem) throw new ComponentException(problem);
         if (warning.Length > 0) Host.Report([DiscoveryFaults.ContentIgnored.Create().With("error", warning)]);
         else Host.Report(HealthState.Healthy, $"watching {found.Count} files");
     }
