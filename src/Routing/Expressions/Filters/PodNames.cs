@@ -25,6 +25,10 @@ internal static partial class PodNames
     /// <summary>Schedulers such as Airflow and GitLab Runner name their pods themselves.</summary>
     private const string TaskId = "-[a-z0-9]{8}";
 
+    /// <summary>Jenkins adds the number of the build and three random parts. Argo Workflows adds a random part or a
+    /// time for the run, the name of the step, and a hash.</summary>
+    private const string RunId = "(-[0-9]+)?(-" + Random + "){3}|-(" + Random + "|[0-9]{10})(-.+)?-[0-9]{6,10}";
+
     private const string AnyTaskId = "-????????";
 
     /// <summary>One random id in 14 has no digit, so only a list tells the usual names of this length from ids.
@@ -88,7 +92,8 @@ internal static partial class PodNames
         {
             if (IsGenerated(group)) return CreateGeneratedPattern(GetWorkloadOfGroup(group));
             // A node of 0.9.0 reports each pod of a task as a group.
-            if (IsOfTask(group) || FindTask(group) is not null) return Regex.Escape(GetWorkloadOfGroup(group)) + TaskId;
+            if (IsOfTask(group) || FindTask(group) is not null)
+                return $"{Regex.Escape(GetWorkloadOfGroup(group))}({TaskId}|{RunId})";
             return group != workload && GetWorkload(group) == workload ? name + Ordinal : Regex.Escape(group);
         }
     }
@@ -111,8 +116,8 @@ internal static partial class PodNames
     private static int? FindGenerated(ReadOnlySpan<char> pod) => FindSuffix(GeneratedSuffix(), pod)
         ?? (pod.Length == PrefixLengthMax + RandomLength ? FindSuffix(CutSuffix(), pod) : null);
 
-    private static int? FindTaskId(ReadOnlySpan<char> pod) =>
-        FindGenerated(pod) is null || IsCutInTaskId(pod) ? FindSuffix(TaskSuffix(), pod) : null;
+    private static int? FindTaskId(ReadOnlySpan<char> pod) => FindSuffix(RunSuffix(), pod)
+        ?? (FindGenerated(pod) is null || IsCutInTaskId(pod) ? FindSuffix(TaskSuffix(), pod) : null);
 
     /// <summary>Airflow also cuts long names to 63 characters, but keeps the dash before the id.</summary>
     private static bool IsCutInTaskId(ReadOnlySpan<char> pod) => FindGenerated(pod) == PrefixLengthMax;
@@ -128,6 +133,9 @@ internal static partial class PodNames
 
     [GeneratedRegex("(?:-[0-9bcdf]{1,10})?" + Random + "$")]
     private static partial Regex CutSuffix();
+
+    [GeneratedRegex("(" + RunId + ")$", RegexOptions.ExplicitCapture)]
+    private static partial Regex RunSuffix();
 
     [GeneratedRegex(TaskId + "(?<!" + Words + ")$")]
     private static partial Regex TaskSuffix();

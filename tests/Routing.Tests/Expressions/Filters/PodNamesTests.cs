@@ -15,6 +15,8 @@ public sealed class PodNamesTests
     [InlineData("cart-bff-x7k2p", "cart-bff")]
     [InlineData("cart-exporter-x7k2p", "cart-exporter")]
     [InlineData("cart-2-6d4cf56db6-x7k2p", "cart-2")]
+    [InlineData("cart-httpd-x7k2p", "cart-httpd")]
+    [InlineData("cart-mssql-29979360-x7k2p", "cart-mssql")]
     [InlineData("cart-db-0", "cart-db")]
     [InlineData("cart-redis", "cart-redis")]
     [InlineData("c.rt-0", "c.rt")]
@@ -68,6 +70,8 @@ public sealed class PodNamesTests
     [InlineData("runner-t1ab2cde-project-7-concurrent-0-0k3xuw9a", "runner-t1ab2cde-project-7-concurrent-0")]
     [InlineData("warehouse-nightly-load-orders-from-the-european-region-a1bcdfg2",
         "warehouse-nightly-load-orders-from-the-european-region")]
+    [InlineData("shop-main-129-69b72-v2mnc-x7k2p", "shop-main")]
+    [InlineData("etl-pt2l6-load-orders-1234567890", "etl")]
     [InlineData("build-x7k2p-clone-pod", "base")]
     [InlineData("shop-frontend", "base")]
     [InlineData("toolbox", "base")]

@@ -5,6 +5,7 @@
 const dockerName = /[/_.]|-.+-\d+$/;
 const podSuffix = /-(?:[^-.aeiouy]{6,10}-[^-]{5}|[^-.aeiouy]{5}|\d+)$/;
 const cutSuffix = /(?:-[0-9bcdf]{1,10})?[^-.aeiouy]{5}$/;
+const runSuffix = /(?:(?:-\d+)?(?:-[^-.aeiouy]{5}){3}|-(?:[^-.aeiouy]{5}|\d{10})(?:-.+)?-\d{6,10})$/;
 const taskSuffix = /-[a-z0-9]{8}$/;
 const words = ['consumer', 'database', 'debugger', 'exporter', 'frontend', 'importer', 'keycloak', 'launcher',
   'listener', 'migrator', 'netshoot', 'operator', 'postgres', 'producer', 'rabbitmq', 'receiver', 'registry'];
@@ -30,6 +31,7 @@ export function workloadOf(line) {
   if (!pod || service !== labels.container || applicationLabels.some(name => labels[name])) return undefined;
   const ofNode = `-${labels.node_name ?? labels.node ?? ''}`;
   if (pod.endsWith(ofNode)) return pod.slice(0, -ofNode.length);
+  if (runSuffix.test(pod)) return pod.replace(runSuffix, '');
   if (podSuffix.test(pod)) return pod.replace(podSuffix, '');
   if (taskSuffix.test(pod) && !words.some(word => pod.endsWith(word))) return pod.replace(taskSuffix, '');
   return pod.length === cutLength && cutSuffix.test(pod) ? pod.replace(cutSuffix, '') : undefined;
