@@ -211,6 +211,23 @@ def judge_outcomes():
     expect("a start and a stop resolve", list_findings, [])
 
 
+def define_timers(program, calendar):
+    for name, command, schedule in ("report", program, "*:*:0/5"), ("export", "/bin/true", calendar):
+        define(name, "Type=oneshot", f"ExecStart={command}")
+        write(f"{UNITS}/{name}.timer", f"[Timer]\nOnCalendar={schedule}\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n")
+    systemctl("daemon-reload")
+
+
+def break_timers():
+    define_timers("/bin/true", "yearly")
+    systemctl("enable --now report.timer export.timer", "start report export")
+    define_timers("./report.sh", "dayly")
+    expect("a job that its timer cannot start is found", list_findings, [("export", "UnitFailed"), ("report", "UnitFailed")])
+    define_timers("/bin/true", "yearly")
+    systemctl("restart report.timer export.timer")
+    expect("and the repair resolves", list_findings, [])
+
+
 def recover():
     await_watch()
     failed = ["at-boot", "backup", "database@main"]
@@ -253,6 +270,7 @@ if BOOT == 1:
     reboot()
 recover()
 judge_outcomes()
+break_timers()
 if os.path.exists("/root/weir-former.deb"):
     upgrade()
 end()

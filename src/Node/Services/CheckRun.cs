@@ -61,6 +61,8 @@ internal static class CheckRun
             return $"OK: {Amount.Of(check.Running, $"{noun} is", $"{noun}s are")} up.";
         if (check.Failures.Count > 0)
             return $"See {screen.Suggest("weir services", check.Failures[0].Service.GetTitle())}.";
+        if (check.Judged == 0 && check.HasUnits)
+            return "Cannot tell: there is no container or workload to check, and a unit counts only if you name it.";
         if (check.Judged == 0)
         {
             return "Cannot tell: there is no container, unit or workload to check, the token is limited to tenants, "

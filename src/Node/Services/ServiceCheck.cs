@@ -20,6 +20,9 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
     /// <summary>On purpose, while others run.</summary>
     public List<Objection> Stopped { get; init; } = [];
 
+    /// <summary>A node watches systemd, whose units count only if they are named.</summary>
+    public bool HasUnits { get; init; }
+
     public int Running { get; init; }
 
     /// <summary>That of all judged instances, or that of containers if they differ.</summary>
@@ -51,6 +54,8 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
         return new ServiceCheck(isAllStopped ? stopped : failures, doubts, judged.Count, isPartial)
         {
             Stopped = isAllStopped ? [] : stopped, Running = running.Count,
+            HasUnits = !isNamed && (list.Platforms ?? []).Any(platform =>
+                platform.CheckedCount > 0 && platform.Name == PlatformRow.GetName(PlatformKind.Systemd)),
             Platform = Array.Find(Enum.GetValues<PlatformKind>(), kind => judged.TrueForAll(known => known.IsOn(kind))),
         };
 

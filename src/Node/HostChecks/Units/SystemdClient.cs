@@ -55,11 +55,11 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         return properties is null ? null : await CompleteSetupAsync(properties, cancel);
     }
 
-    /// <returns>The services that a socket activates.</returns>
+    /// <returns>The services that a socket, timer or path unit activates.</returns>
     public async Task<List<string>> ListActivatedAsync(string unit, CancellationToken cancel)
     {
         var properties = await ReadPropertiesAsync(unit, cancel);
-        return [.. properties?.Triggers.Where(UnitNames.IsService) ?? []];
+        return [.. properties?.Activated.Where(UnitNames.IsService) ?? []];
     }
 
     /// <inheritdoc cref="ReadSetupAsync"/>
@@ -96,7 +96,7 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
 
     private async Task<UnitSetup> CompleteSetupAsync(UnitProperties unit, CancellationToken cancel)
     {
-        var setup = unit.ReadSetup() with { Socket = await FindSocketAsync(unit, cancel) };
+        var setup = unit.ReadSetup() with { Trigger = await FindTriggerAsync(unit, cancel) };
         if (setup.IsEnabled && unit.HasLeftActive)
             setup = setup with { HasLostDependency = await HasLostBindingAsync(unit, cancel) };
         if (unit.State != UnitState.Deactivating || !unit.HasJob) return setup;
@@ -105,14 +105,16 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         return setup with { IsRestarting = job.Type == VariantValueType.String && job.GetString() != "stop" };
     }
 
-    private async Task<SocketFacts?> FindSocketAsync(UnitProperties unit, CancellationToken cancel)
+    private async Task<TriggerFacts?> FindTriggerAsync(UnitProperties unit, CancellationToken cancel)
     {
-        SocketFacts? listening = null;
-        foreach (var name in unit.Sockets.Take(RequirementsMax))
+        TriggerFacts? listening = null;
+        foreach (var name in unit.Triggers.Take(RequirementsMax))
         {
             var properties = await ReadPropertiesAsync(name, cancel);
-            if (properties?.State == UnitState.Failed) return new SocketFacts(name, properties.ReadStatus());
-            if (properties?.IsActive == true) listening = new SocketFacts(name, properties.ReadStatus());
+            if (properties is null) continue;
+            var trigger = new TriggerFacts(name, properties.ReadStatus(), properties.LoadError);
+            if (trigger.HasFailed) return trigger;
+            if (properties.IsActive && name.EndsWith(".socket", StringComparison.Ordinal)) listening = trigger;
         }
 
         return listening;

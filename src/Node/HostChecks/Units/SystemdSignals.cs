@@ -17,7 +17,7 @@ internal sealed class SystemdSignals
     private const int QueuedMax = 4 * UnitTable.UnitsMax;
 
     private readonly Channel<UnitSignal> _queue = Channel.CreateBounded<UnitSignal>(QueuedMax);
-    private readonly Dictionary<string, UnitState> _sockets = [];
+    private readonly Dictionary<string, UnitState> _triggers = [];
 
     // systemd sends one change as two signals in a row: the properties of the service, and then those of the unit.
     private string? _changedPath;
@@ -35,7 +35,7 @@ internal sealed class SystemdSignals
         await bus.ListenAsync(MatchChange("Service"), ReceiveServiceChange, cancel);
         await bus.ListenAsync(MatchChange("Unit"), ReceiveUnitChange, cancel);
         await bus.ListenAsync(MatchManager("JobRemoved"), ReceiveJobEnd, cancel);
-        await bus.ListenAsync(MatchManager("Reloading"), _ => Add(new UnitSignal.Reconfigured()), cancel);
+        await bus.ListenAsync(MatchManager("Reloading"), _ => Add(new UnitSignal.Reconfigured(IsReload: true)), cancel);
         await bus.ListenAsync(MatchManager("UnitFilesChanged"), _ => Add(new UnitSignal.Reconfigured()), cancel);
 
         MatchRule MatchManager(string member) =>
@@ -75,20 +75,20 @@ internal sealed class SystemdSignals
         var values = _changed;
         _changed = null;
         var unit = UnitPaths.Parse(signal.PathAsString ?? "");
-        if (SocketFacts.IsSocket(unit)) ReceiveSocketChange(unit, new UnitProperties(ReadProperties(signal)));
+        if (TriggerFacts.IsTrigger(unit)) ReceiveTriggerChange(unit, new UnitProperties(ReadProperties(signal)));
         if (values is null || signal.PathAsString != _changedPath || !UnitNames.IsService(unit)) return;
         foreach (var (name, value) in ReadProperties(signal)) values[name] = value;
         Add(new UnitSignal.Changed(unit, new UnitProperties(values).ReadStatus()));
     }
 
-    /// <summary>systemd also signals each connection of some sockets, and each reload.</summary>
-    private void ReceiveSocketChange(string socket, UnitProperties properties)
+    /// <summary>systemd also signals each connection of some sockets, each run of a timer, and each reload.</summary>
+    private void ReceiveTriggerChange(string trigger, UnitProperties properties)
     {
         var state = properties.IsActive ? UnitState.Running : properties.State;
-        if (_sockets.TryGetValue(socket, out var before) && before == state) return;
-        if (_sockets.Count >= UnitTable.UnitsMax) _sockets.Clear();
-        _sockets[socket] = state;
-        Add(new UnitSignal.SocketChanged(socket, []));
+        if (_triggers.TryGetValue(trigger, out var before) && before == state) return;
+        if (_triggers.Count >= UnitTable.UnitsMax) _triggers.Clear();
+        _triggers[trigger] = state;
+        Add(new UnitSignal.TriggerChanged(trigger, []));
     }
 
     private void ReceiveJobEnd(Message signal)

@@ -28,7 +28,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     private string StateCause => status?.IsDown == true && status.HasJob
         ? "its start waits for other jobs of systemd" : $"systemd shows it as {status?.StateText}";
 
-    private string SocketCause => $"{setup?.Socket?.Name} does not listen, result {setup?.Socket?.Status.Result}";
+    private string TriggerCause => $"nothing starts it, because {setup?.Trigger?.Cause}";
 
     private bool IsDown => unit.Failure is not null || unit.Phase == UnitPhase.Restarting;
 
@@ -95,7 +95,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         part.Remedy = part.Condition switch
         {
             ServiceCondition.NotBack or ServiceCondition.Awaited => UnitRemedy.ForAbsence(name),
-            ServiceCondition.Failed when unit.Failure is null => UnitRemedy.ForFailure(name, setup?.Socket?.Name ?? ""),
+            ServiceCondition.Failed when unit.Failure is null =>
+                UnitRemedy.ForFailure(name, setup?.Trigger?.Name ?? ""),
             ServiceCondition.Failed => UnitRemedy.ForFailure(name, Result),
             ServiceCondition.Stalled => UnitRemedy.ForFailure(name, UnitRemedy.NotRunning),
             _ => "",
@@ -108,10 +109,10 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private IEnumerable<Outage> ListFailures()
     {
-        if (unit.SocketFailure is not null && (unit.Failure is null || unit.Result == UnitRules.Dependency))
+        if (unit.TriggerFailure is not null && (unit.Failure is null || unit.Result == UnitRules.Dependency))
         {
-            var outage = CreateOutage(ServiceCondition.Failed, unit.SocketFailure);
-            yield return outage with { Cause = SocketCause, Detail = setup?.Socket?.Name ?? "", LastAt = 0 };
+            var outage = CreateOutage(ServiceCondition.Failed, unit.TriggerFailure);
+            yield return outage with { Cause = TriggerCause, Detail = setup?.Trigger?.Name ?? "", LastAt = 0 };
         }
 
         if (unit.Failure is not null)
@@ -153,9 +154,10 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private string Explain(ServiceCondition condition) => condition switch
     {
-        ServiceCondition.Failed => SocketCause,
+        ServiceCondition.Failed => TriggerCause,
         ServiceCondition.Stalled => StateCause,
         ServiceCondition.Unknown when status?.State == UnitState.Unknown => StateCause,
+        ServiceCondition.Unknown when setup?.LoadError.Length > 0 => $"systemd cannot load its file: {setup.LoadError}",
         ServiceCondition.Unknown when KeepsEnding => "it keeps ending with 0 within a minute of its start",
         _ => "",
     };
@@ -163,7 +165,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     private ServiceCondition Decide()
     {
         if (IsDown && IsInCrashLoop) return ServiceCondition.Crashing;
-        if (unit.Failure is not null || unit.SocketFailure is not null) return ServiceCondition.Failed;
+        if (unit.Failure is not null || unit.TriggerFailure is not null) return ServiceCondition.Failed;
         if (unit.Phase == UnitPhase.Restarting) return ServiceCondition.Crashed;
         if (unit.Shortfall is not null && ServiceJudge.IsLasting(unit.Shortfall.Since, now))
             return ServiceCondition.Stalled;
@@ -174,13 +176,15 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             return missingMs < ReturnMsMax ? ServiceCondition.Awaited : ServiceCondition.NotBack;
         return unit.Phase switch
         {
+            // The old process keeps running after a restart that systemd has rejected.
+            UnitPhase.Active or UnitPhase.Finished when setup?.LoadError.Length > 0 => ServiceCondition.Unknown,
             _ when status?.State == UnitState.Unknown => ServiceCondition.Unknown,
             UnitPhase.Active when KeepsEnding => ServiceCondition.Unknown,
             UnitPhase.Active when status?.State is null or UnitState.Deactivating or UnitState.Failed =>
                 ServiceCondition.Unknown,
             UnitPhase.Active => ServiceCondition.Up,
             UnitPhase.Starting => ServiceCondition.Starting,
-            _ when setup?.Socket is not null => ServiceCondition.Up,
+            _ when setup?.Trigger is not null => ServiceCondition.Up,
             UnitPhase.Finished => ServiceCondition.Finished,
             _ => unit.HasExited ? ServiceCondition.Exited : ServiceCondition.Stopped,
         };

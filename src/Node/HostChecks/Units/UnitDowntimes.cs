@@ -37,8 +37,8 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
             unit.Shortfall = new UnitDowntime { Since = GetChangeTime(status) };
 
         // In a container, journald runs well although its audit socket has failed.
-        if (setup.Socket?.HasFailed != true || status.IsActive) unit.SocketFailure = null;
-        else unit.SocketFailure ??= new UnitDowntime { Since = GetChangeTime(setup.Socket.Status, status) };
+        if (setup.Trigger?.HasFailed != true || status.IsActive) unit.TriggerFailure = null;
+        else unit.TriggerFailure ??= new UnitDowntime { Since = GetChangeTime(setup.Trigger.Status, status) };
 
         UpdateRestartWait();
     }

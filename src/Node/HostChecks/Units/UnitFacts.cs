@@ -70,6 +70,9 @@ internal sealed record UnitSetup
     /// <summary>Its file is gone, or it is masked.</summary>
     public bool IsRemoved { get; init; }
 
+    /// <summary>systemd's word for a unit file that it rejects, such as <c>bad-setting</c>; otherwise "".</summary>
+    public string LoadError { get; init; } = "";
+
     public bool IsEnabled { get; init; }
 
     /// <summary>It is disabled, and no other unit and no bus name can activate it.</summary>
@@ -104,8 +107,8 @@ internal sealed record UnitSetup
     /// <summary>The path that systemd could not execute, without arguments; "" if there is none.</summary>
     public string FailedProgram { get; init; } = "";
 
-    /// <summary>The worst of the sockets that activate it; null if all are stopped, or if it has none.</summary>
-    public SocketFacts? Socket { get; init; }
+    /// <summary>A failed unit that should activate it, or else a listening socket; null if it has neither.</summary>
+    public TriggerFacts? Trigger { get; init; }
 
     /// <summary>A unit that it is bound to has failed while it ran.</summary>
     public bool HasLostDependency { get; init; }
@@ -114,14 +117,16 @@ internal sealed record UnitSetup
     public bool IsRestarting { get; init; }
 }
 
-/// <summary>A socket that listens, or has failed.</summary>
-internal sealed record SocketFacts(string Name, UnitFacts Status)
+/// <summary>A socket, timer or path unit that activates a service.</summary>
+/// <param name="LoadError">As in <see cref="UnitSetup"/>.</param>
+internal sealed record TriggerFacts(string Name, UnitFacts Status, string LoadError = "")
 {
-    public const string Suffix = ".socket";
+    public bool HasFailed => Status.State == UnitState.Failed || LoadError.Length > 0;
 
-    public bool HasFailed => Status.State == UnitState.Failed;
+    public string Cause =>
+        LoadError.Length > 0 ? $"systemd cannot load {Name}: {LoadError}" : $"{Name} has the result {Status.Result}";
 
-    public static bool IsSocket(string unit) => unit.EndsWith(Suffix, StringComparison.Ordinal);
+    public static bool IsTrigger(string unit) => Path.GetExtension(unit) is ".socket" or ".timer" or ".path";
 }
 
 internal sealed record UnitSnapshot(string Name, UnitFacts Status, UnitSetup Setup)
@@ -139,8 +144,9 @@ internal abstract record UnitSignal
     public sealed record JobEnded(string Unit, string Result) : UnitSignal;
 
     /// <param name="Services">Those that it activates. The signal does not name them, so they are read later.</param>
-    public sealed record SocketChanged(string Socket, List<string> Services) : UnitSignal;
+    public sealed record TriggerChanged(string Trigger, List<string> Services) : UnitSignal;
 
     /// <summary>The <see cref="UnitSetup"/> of any unit may have changed.</summary>
-    public sealed record Reconfigured : UnitSignal;
+    /// <param name="IsReload">systemd reads all unit files again, which can also break a working unit.</param>
+    public sealed record Reconfigured(bool IsReload = false) : UnitSignal;
 }

@@ -25,11 +25,13 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
     /// <summary>Unlike <see cref="State"/>, it also applies to sockets and mounts.</summary>
     public bool IsActive => GetText("ActiveState") is "active" or "reloading" or "refreshing";
 
+    public string LoadError => GetText("LoadState") is "bad-setting" or "error" ? GetText("LoadState") : "";
+
     public string JobPath => HasJob ? values["Job"].GetItem(1).GetObjectPathAsString() : "";
 
-    public IEnumerable<string> Sockets => ListUnits("TriggeredBy").Where(SocketFacts.IsSocket);
+    public IEnumerable<string> Triggers => ListUnits("TriggeredBy").Where(TriggerFacts.IsTrigger);
 
-    public IEnumerable<string> Triggers => ListUnits("Triggers");
+    public IEnumerable<string> Activated => ListUnits("Triggers");
 
     /// <summary>The units whose end stops it, whatever the reason.</summary>
     public IEnumerable<string> Bindings => ListUnits("BindsTo");
@@ -99,6 +101,7 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         {
             IsTransient = TryGet("Transient", VariantValueType.Bool, out var transient) && transient.GetBool(),
             IsRemoved = GetText("LoadState") is "not-found" or "masked",
+            LoadError = LoadError,
             IsEnabled = GetText("UnitFileState") is "enabled" or "enabled-runtime" or "generated",
             IsManual = GetText("UnitFileState") == "disabled" && !canBeActivated,
             HasTimer = !isServer && triggers.Exists(unit => unit.EndsWith(".timer", StringComparison.Ordinal)),

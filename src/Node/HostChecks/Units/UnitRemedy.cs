@@ -29,7 +29,7 @@ internal static class UnitRemedy
             EarlierBoot => $"It failed before the last reboot. Fix the cause, and run `sudo systemctl start {quoted}`; "
                 + "if it is no longer needed, stop and disable its timer, or remove the unit.",
             NotRunning => $"Read its state with `systemctl status {quoted}`. {ForCrashes(unit)}",
-            _ when SocketFacts.IsSocket(result) =>
+            _ when TriggerFacts.IsTrigger(result) =>
                 $"Find the cause with `sudo systemctl status {ShellWord.Quote(result)}`. {ForCrashes(result)}",
             _ => $"{ForCrashes(unit)} To dismiss the failure, run `sudo systemctl reset-failed {quoted}`.",
         };

@@ -42,7 +42,9 @@ internal sealed class UnitTable(SystemdRecord record)
         {
             UnitSignal.Changed changed => IsRepeated(changed) ? [] : [changed.Unit],
             UnitSignal.JobEnded ended => [ended.Unit],
-            UnitSignal.SocketChanged socket => socket.Services,
+            UnitSignal.TriggerChanged trigger => trigger.Services,
+            UnitSignal.Reconfigured { IsReload: true } =>
+                [.. record.Units.Where(unit => unit.Value.HasTimer || !IsIdle(unit.Value)).Select(unit => unit.Key)],
             _ => ListTroubled(),
         }).Distinct(),
     ];
@@ -77,7 +79,7 @@ internal sealed class UnitTable(SystemdRecord record)
                 rules?.ApplyJobEnd(ended.Result);
                 rules?.ApplyChange();
                 break;
-            case UnitSignal.Reconfigured or UnitSignal.SocketChanged:
+            case UnitSignal.Reconfigured or UnitSignal.TriggerChanged:
                 foreach (var name in ListAffected([signal]).Where(setups.ContainsKey))
                     Observe(name, GetStatus(name), setups[name], now)?.ApplyChange();
                 break;
@@ -85,7 +87,7 @@ internal sealed class UnitTable(SystemdRecord record)
     }
 
     private static bool IsTroubled(UnitRecord unit) =>
-        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0 || unit.SocketFailure is not null;
+        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0 || unit.TriggerFailure is not null;
 
     private static bool IsIdle(UnitRecord unit) =>
         unit.Phase is UnitPhase.Stopped or UnitPhase.Finished && !IsTroubled(unit);
@@ -93,7 +95,7 @@ internal sealed class UnitTable(SystemdRecord record)
     private void Inherit(UnitSnapshot listed, long before)
     {
         if (!record.Units.TryGetValue(listed.Name, out var unit)) return;
-        unit.SocketFailure?.IsInherited = unit.SocketFailure.Since < before;
+        unit.TriggerFailure?.IsInherited = unit.TriggerFailure.Since < before;
         if (listed.Status.ChangedAt >= before) return;
         unit.Failure?.IsInherited = true;
         unit.RestartWait?.IsInherited = true;

@@ -182,8 +182,8 @@ internal sealed class UnitWatch : IServicePlatform
 
     private async Task ApplyAsync(SystemdClient systemd, List<UnitSignal> signals, CancellationToken cancel)
     {
-        foreach (var changed in signals.OfType<UnitSignal.SocketChanged>())
-            changed.Services.AddRange(await systemd.ListActivatedAsync(changed.Socket, cancel));
+        foreach (var changed in signals.OfType<UnitSignal.TriggerChanged>())
+            changed.Services.AddRange(await systemd.ListActivatedAsync(changed.Trigger, cancel));
         List<string> names;
         lock (_gate) names = _table.ListAffected(signals);
         if (names.Count == 0) return;

@@ -129,17 +129,17 @@ public sealed class UnitOutcomeTests : UnitLife
     [Fact]
     public void An_idle_service_is_judged_by_its_socket()
     {
-        ChangeSocket(new SocketFacts("orders.socket", new UnitFacts(UnitState.Failed)));
+        ChangeSocket(new TriggerFacts("orders.socket", new UnitFacts(UnitState.Failed)));
         AssertState(ServiceCondition.Failed, HostCheck.UnitFailed);
-        ChangeSocket(new SocketFacts("orders.socket", new UnitFacts(UnitState.Running)));
+        ChangeSocket(new TriggerFacts("orders.socket", new UnitFacts(UnitState.Running)));
         AssertState(ServiceCondition.Up, null);
         ChangeSocket(null);
         AssertState(ServiceCondition.Stopped, null);
 
-        void ChangeSocket(SocketFacts? socket)
+        void ChangeSocket(TriggerFacts? socket)
         {
-            Setup = Setup with { Socket = socket };
-            Send(new UnitSignal.SocketChanged("orders.socket", [Name]));
+            Setup = Setup with { Trigger = socket };
+            Send(new UnitSignal.TriggerChanged("orders.socket", [Name]));
             Pass(seconds: 30);
             RestartWeir();
         }
@@ -190,6 +190,24 @@ public sealed class UnitOutcomeTests : UnitLife
 
         Assert.Equal(["orders", "shop.service", "shop"], unit.Aliases);
         Assert.Contains("/srv/gunicorn", unit.Cause);
+    }
+
+    [Theory]
+    [InlineData("", "", "Finished")]
+    [InlineData("bad-setting", "", "Unknown")]
+    [InlineData("", "bad-setting", "Failed")]
+    public void A_reload_can_break_a_job_or_its_timer(string ofJob, string ofTimer, string condition)
+    {
+        Setup = new UnitSetup { HasTimer = true };
+        Start();
+        Change(Status with { State = UnitState.Inactive });
+
+        var timer = ofTimer.Length > 0 ? new TriggerFacts("orders.timer", new(UnitState.Running), ofTimer) : null;
+        Setup = Setup with { LoadError = ofJob, Trigger = timer };
+        Send(new UnitSignal.Reconfigured(IsReload: true));
+        Pass(seconds: 30);
+
+        AssertState(Enum.Parse<ServiceCondition>(condition), timer is null ? null : HostCheck.UnitFailed);
     }
 
     private UnitFacts Terminate(string result, int activeMs) => Status with
