@@ -5,6 +5,7 @@ With WEIR_RECORDING=NAME, it also writes the changes of the shop's objects to th
 RecordedClusterTests replays such a file.
 """
 import atexit
+import functools
 import json
 import os
 import subprocess
@@ -22,6 +23,11 @@ FINDINGS = {
     'cart': 'WorkloadCrashing', 'hog': 'WorkloadCrashing', 'pull': 'WorkloadStuck', 'secret': 'WorkloadStuck',
     'mount': 'WorkloadStuck', 'overdue': 'WorkloadStuck', 'search': 'WorkloadDown', 'backup': 'JobFailed',
 }
+# The namespace lab has the trouble that no container reports, and routine that looks alike. It takes 15 minutes.
+LAB = 'kubectl -n lab'
+LAB_FINDINGS = {'probed': 'WorkloadCrashing', 'evicted': 'WorkloadCrashing', 'rejected': 'WorkloadStuck',
+                'replaced': 'WorkloadStuck', 'half': 'WorkloadStuck'}
+UNREADY_BY_DESIGN = {'shop/worker', 'lab/standby'}
 
 
 def template(name, script=SERVE, pod=(), **container):
@@ -30,13 +36,13 @@ def template(name, script=SERVE, pod=(), **container):
     return {'metadata': {'labels': {'app': name}}, 'spec': {'terminationGracePeriodSeconds': 1, 'containers': [app], **dict(pod)}}
 
 
-def create(kind, name, **spec):
+def create(kind, name, kubectl=SHOP, **spec):
     group = 'batch/v1' if kind.endswith('Job') else 'apps/v1'
-    run(f'{SHOP} apply -f -', json.dumps({'apiVersion': group, 'kind': kind, 'metadata': {'name': name}, 'spec': spec}))
+    run(f'{kubectl} apply -f -', json.dumps({'apiVersion': group, 'kind': kind, 'metadata': {'name': name}, 'spec': spec}))
 
 
-def deploy(name, script=SERVE, kind='Deployment', spec=(), **settings):
-    create(kind, name, selector={'matchLabels': {'app': name}}, template=template(name, script, **settings), **dict(spec))
+def deploy(name, script=SERVE, kind='Deployment', spec=(), kubectl=SHOP, **settings):
+    create(kind, name, kubectl, selector={'matchLabels': {'app': name}}, template=template(name, script, **settings), **dict(spec))
 
 
 def deploy_server(name, before='', **settings):
@@ -51,10 +57,15 @@ def run_backup(name, script):
     run(f'{SHOP} create job {name} --from cronjob/backup')
 
 
-def list_announced(status):
+def list_alerts(of_lab=False):
+    alerts = [alert for message in read_notifications() for alert in json.loads(message['body'])['alerts']]
+    return [alert for alert in alerts if (alert['labels'].get('namespace') == 'lab') == of_lab]
+
+
+def list_announced(status, of_lab=False):
     """A message repeats the other open alerts of its name, so each alert counts once."""
     alerts = {(alert['labels'].get('service', ''), alert['labels']['alertname'], alert['startsAt'], alert['labels'].get('severity'))
-              for message in read_notifications() for alert in json.loads(message['body'])['alerts'] if alert['status'] == status}
+              for alert in list_alerts(of_lab) if alert['status'] == status}
     return sorted(alert[:2] for alert in alerts)
 
 
@@ -64,6 +75,33 @@ def expect_announced(status, findings):
 
 def expect_check(arguments, code):
     expect_output(f'{WRITER} weir services {arguments} --check 2>&1; echo "exit $?"', f'exit {code}')
+
+
+def list_unready():
+    unready = set()
+    for item in json.loads(run('kubectl get deployments,statefulsets,daemonsets,jobs -A -o json'))['items']:
+        status = item['status']
+        wanted = item['spec'].get('replicas', status.get('desiredNumberScheduled', 1))
+        if status.get('readyReplicas', status.get('numberReady', status.get('succeeded', 0))) < wanted:
+            unready.add('{namespace}/{name}'.format(**item['metadata']))
+    return unready - UNREADY_BY_DESIGN
+
+
+def expect_never_greener():
+    before = list_unready()
+    rows = json.loads(run(f'{WRITER} weir services --check --json || true'))['services']
+    green = {f"{row['project']}/{row['name']}" for row in rows for instance in row['containers']
+             if instance.get('workload_kind') and instance['condition'] in ('up', 'finished')}
+    assert green, 'no workload is checked'
+    assert not green & before & list_unready(), f'kubectl shows these as not ready: {green & before}'
+
+
+def compared(step):
+    @functools.wraps(step)
+    def run_and_compare():
+        step()
+        eventually(expect_never_greener, seconds=20)
+    return run_and_compare
 
 
 def record_changes(path, output):
@@ -110,10 +148,61 @@ def start_the_shop():
     deploy('exporter', kind='DaemonSet')
     wait_for_rollout('shop')
     eventually(expect_check, 'shop', 0)
-    deploy('huge', spec={'progressDeadlineSeconds': 3600}, resources={'requests': {'cpu': '1000'}})
+
+
+def keep_scaling():
+    """Adds a slow pod before the last one is ready, as a busy autoscaler does."""
+    for replicas in [2, 3, 4, 5] * 4:
+        subprocess.run(f'{LAB} scale deployment/scaled --replicas {replicas}', shell=True, capture_output=True)
+        time.sleep(70)
+
+
+def start_the_lab():
+    run('kubectl create namespace lab')
+    eventually(run, f'{LAB} get serviceaccount default')
+    graceful = 'trap "exit 0" TERM; sleep inf & wait'
+    deploy('probed', graceful, kubectl=LAB, livenessProbe={'tcpSocket': {'port': 80}, 'initialDelaySeconds': 60, 'periodSeconds': 3})
+    deploy('evicted', f'dd if=/dev/zero of=/a/f bs=1M count=3; {graceful}', kubectl=LAB, volumeMounts=[{'name': 'a', 'mountPath': '/a'}],
+           pod={'volumes': [{'name': 'a', 'emptyDir': {'sizeLimit': '1Mi'}}]})
+    for name in 'half', 'standby':
+        deploy_server(name, 'hostname | grep -q 0 && ', kind='StatefulSet', spec={'replicas': 2}, kubectl=LAB)
+    run(f'{LAB} annotate statefulset standby weir/standby=true')
+    for name, policy, account in ('rejected', 'Forbid', 'missing'), ('replaced', 'Replace', 'default'):
+        job = {'template': template(name, 'exit 1', pod={'restartPolicy': 'OnFailure', 'serviceAccountName': account})}
+        create('CronJob', name, LAB, schedule='* * * * *', concurrencyPolicy=policy, jobTemplate={'spec': job})
+    sidecar = {'name': 'proxy', 'image': 'busybox:1', 'restartPolicy': 'Always'}
+    create('Job', 'long', LAB, template=template('long', 'sleep 960', pod={'restartPolicy': 'Never', 'initContainers': [sidecar]}))
+    deploy_server('scaled', 'sleep 80; ', kubectl=LAB)
+    threading.Thread(target=keep_scaling, daemon=True).start()
+    rolling = {'kind': 'StatefulSet', 'spec': {'replicas': 3}, 'kubectl': LAB}
+    deploy_server('rolling', **rolling)
+    run(f'{LAB} rollout status statefulset/rolling --timeout {TIMEOUT_SECONDS}s')
+    deploy_server('rolling', 'sleep 310; ', **rolling)
+
+
+def expect_lab_findings():
+    assert set(list_announced('firing', of_lab=True)) == set(LAB_FINDINGS.items()), list_announced('firing', of_lab=True)
+
+
+def judge_the_lab():
+    run(f'{LAB} wait --for condition=Complete job/long --timeout 20m')
+    eventually(expect_check, 'lab/rolling', 0)
+    eventually(expect_lab_findings)
+    # A webhook also gets the end of a warning that has become critical.
+    assert {name for name, _ in list_announced('resolved', of_lab=True)} <= {'evicted'}
+    for text in 'Liveness probe failed', 'Readiness probe failed', 'exceeds the limit', 'serviceaccount':
+        assert text in str(list_alerts(of_lab=True)), f'no message has {text!r}'
+    for name, code in ('half', 1), ('rejected', 1), ('replaced', 1), ('standby', 0), ('long', 0):
+        expect_check(f'lab/{name}', code)
+    assert 'crashed' not in run(f'{WRITER} weir services lab/long')
+
+
+def close_the_lab():
+    run(f'{LAB} delete deployments,statefulsets,cronjobs,jobs --all')
 
 
 def do_routine():
+    deploy('huge', spec={'progressDeadlineSeconds': 3600}, resources={'requests': {'cpu': '1000'}})
     deploy_server('slow', 'sleep 150; ')
     deploy('worker', 'sleep 65')
     attempts = {'restartPolicy': 'OnFailure', 'volumes': [{'name': 'attempts', 'emptyDir': {}}]}
@@ -143,7 +232,7 @@ def break_workloads():
 
 
 def disturb_the_watcher():
-    messages = len(read_notifications())
+    alerts = len(list_alerts())
     run(f'{SHOP} delete job backup-first')
     run(f'{SHOP} delete pods -l app=hog')
     run(f'{CLUSTER} restart-api 10')
@@ -152,7 +241,7 @@ def disturb_the_watcher():
     wait_for_rollout()
     eventually(expect_check, 'shop/web', 0)
     time.sleep(70)  # the watcher reviews every minute
-    assert len(read_notifications()) == messages, read_notifications()[messages:]
+    assert len(list_alerts()) == alerts, list_alerts()[alerts:]
 
 
 def look_for_the_canary():
@@ -198,6 +287,6 @@ def break_an_agent():
     eventually(run, f'{WRITER} weir status --check')
 
 
-run_steps(prepare_cluster, install_with_a_receiver, start_recording, start_the_shop, do_routine, break_workloads,
-          disturb_the_watcher, look_for_the_canary, repair_workloads, drain_a_node, delete_the_unschedulable_workload,
-          break_an_agent)
+run_steps(prepare_cluster, install_with_a_receiver, start_recording, *map(compared, [
+    start_the_shop, start_the_lab, do_routine, break_workloads, disturb_the_watcher, look_for_the_canary, repair_workloads,
+    judge_the_lab, close_the_lab, drain_a_node, delete_the_unschedulable_workload, break_an_agent]))

@@ -78,6 +78,7 @@ public sealed class OverviewTests : SinkTrial
         await _page.GotoAsync($"{_address}#/cluster");
         await Expect(_page.Locator("aside [aria-current]")).ToHaveTextAsync("Cluster");
         await ShowProjectsAsync();
+        await ShowTroubleWithoutAlertAsync(alerts);
         await _page.UnrouteAsync("**/api/v1/alerts");
     }
 
@@ -108,6 +109,32 @@ public sealed class OverviewTests : SinkTrial
             copy["trouble"] = trouble;
             copy["is_finished_run"] = project.Length == 0;
             return copy;
+        }
+    }
+
+    /// <param name="alerts">The answer that the browser gets.</param>
+    private async Task ShowTroubleWithoutAlertAsync(JsonNode alerts)
+    {
+        const string Route = "**/api/v1/services/status";
+        var list = await GetAsync("services/status");
+        var row = list["services"]![0]!;
+        var name = (string)row["name"]!;
+        row["trouble"] = "failed";
+        await _page.RouteAsync(Route, asked => asked.FulfillAsync(new() { Body = list.ToJsonString() }));
+        await ExpectAsync(".judgement.warning h1", name);
+
+        row["is_trouble_inherited"] = true;
+        await ExpectAsync("main:has(.judgement.ok)", $"watched: {name}");
+
+        row["is_trouble_inherited"] = false;
+        alerts["silences"] = JsonNode.Parse($$"""[{"matchers": {"service": "{{name}}"} }]""");
+        await ExpectAsync("main:has(.judgement.ok)", $"Silenced: {name}");
+        await _page.UnrouteAsync(Route);
+
+        async Task ExpectAsync(string selector, string text)
+        {
+            await _page.ReloadAsync();
+            await Expect(_page.Locator(selector)).ToContainTextAsync(text);
         }
     }
 
