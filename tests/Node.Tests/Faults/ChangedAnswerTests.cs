@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
+using Weir.Node.Sources;
+using Weir.Node.Sources.Push;
 using Weir.Node.Tests.OpenTelemetry;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Protocol.Batches;
@@ -109,7 +111,12 @@ public sealed class ChangedAnswerTests : FaultTrial
     [InlineData(0, "otelcol.exporter.otlphttp \"w\" {\n client {\n endpoint = URL\n verify_receiver = false\n }\n }")]
     public async Task The_doctor_reports_a_site_that_answers_204_to_anything(int urls, string configuration)
     {
-        await using var server = await LoopbackServer.StartAsync(_ => Task.CompletedTask);
+        var relay = new ListenerProgress(Time); // one that rejects the tests must not report its sender
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            SenderObserver.Observe(context, StatusCodes.Status400BadRequest, relay);
+            return Task.CompletedTask;
+        });
         await StartWithAsync(configuration.Replace("URL", $"\"{server.Url}\""));
 
         await UntilAsync("the result of the tests", async () =>
@@ -120,6 +127,7 @@ public sealed class ChangedAnswerTests : FaultTrial
         });
 
         Assert.Equal(urls == 0, server.Seen.IsEmpty);
+        Assert.Empty(relay.Read().Faults);
     }
 
     private static string Configure(string component, Uri url) =>

@@ -14,6 +14,7 @@ namespace Weir.Node.Sources.Push;
 internal static class SenderObserver
 {
     private const byte TlsHandshake = 0x16;
+    private const int ReceiverTestBytesMax = 32; // with the framing of gzip
 
     /// <summary>A connection that is silent for longer is served without being observed.</summary>
     private static readonly TimeSpan FirstBytesWait = TimeSpan.FromSeconds(1);
@@ -46,6 +47,7 @@ internal static class SenderObserver
     {
         // A browser whose preflight request is forbidden never posts.
         if (status < Status400BadRequest || (status != Status403Forbidden && !HasData(context))) return;
+        if (status == Status400BadRequest && IsReceiverTest(context.Request)) return;
         if (status == Status503ServiceUnavailable) progress.Defer();
         var kind = status switch
         {
@@ -83,6 +85,10 @@ internal static class SenderObserver
         connection.Items[Established] = null;
         return next(connection);
     };
+
+    /// <summary><c>weir doctor</c> on a sender posts four invalid bytes on purpose.</summary>
+    private static bool IsReceiverTest(HttpRequest request) => request.ContentLength <= ReceiverTestBytesMax
+        && request.Headers.UserAgent.ToString().StartsWith("weir/", StringComparison.Ordinal);
 
     private static bool HasData(HttpContext context) => HttpMethods.IsPost(context.Request.Method)
         && context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true;

@@ -6,6 +6,25 @@ namespace Weir.Routing.Tests.Delivery.Writers;
 /// <summary>A failure is no problem while its first retry can still repair it.</summary>
 public sealed class FirstFailureTests : LokiTrial
 {
+    [Fact]
+    public void The_first_failure_of_the_lookup_before_a_retry_is_excused_too()
+    {
+        var attempts = 0;
+        var excused = new List<bool>();
+        var client = new ScriptedPushClient((_, _) => new(ScriptedPushClient.Status(++attempts == 1 ? 408 : 204)));
+        using var query = new ScriptedLogQuery(() => []);
+        query.Instead = _ =>
+        {
+            excused.Add(LaneErrors.IsFirstFailure(Fixture.Delivery.Lanes[0].Fault));
+            return ScriptedLogQuery.Status(408);
+        };
+        var lookup = new EndpointLookup(query, sharesServer: true, isInsisted: false, Fixture.Time);
+
+        Run(DeliveryFixture.Endpoint(client) with { Lookup = lookup }, () => SendAsync(["web"], [0]));
+
+        Assert.Equal([true, true, false], excused.Take(3));
+    }
+
     [Theory]
     [InlineData(1, 0, true)]
     [InlineData(1, 6, false)]

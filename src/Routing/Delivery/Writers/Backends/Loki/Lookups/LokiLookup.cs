@@ -29,7 +29,10 @@ internal sealed class LokiLookup(BackendContext lane, IPushPort port) : ILookup
             if (lookup.Outcome == LookupOutcome.Unreachable && lane.Endpoint.Lookup!.SharesServer)
                 return lookup with { IsServerDown = true };
             if (tries == 1 || lookup.Outcome is not (LookupOutcome.Failed or LookupOutcome.Unreachable)) return lookup;
-            await port.WaitAsync(new PushStep.Wait(SettleTime, lookup.ToAnswer()), cancel);
+
+            // Queries have connections of their own, which a load balancer closes as well.
+            var wait = new PushStep.Wait(SettleTime, lookup.ToAnswer());
+            await port.WaitAsync(wait with { IsFirstFailure = tries == Reconciliation.FailuresMax }, cancel);
         }
     }
 
