@@ -186,7 +186,7 @@ internal sealed class StoreMaintenance : IDisposable
             _catalog.Seal(part);
             // Most blocks expire as a whole within an hour. Only one with late lines is worth rewriting.
             var hasLateLines = part.Oldest < keptFrom - StoreLimits.Hour;
-            if (part.Newest < keptFrom) _catalog.Replace(part, null);
+            if (part.Newest < keptFrom) _catalog.Replace(part, null, part.Newest + 1);
             else if (hasLateLines && CanRebuild(part)) GetRewriter().Rebuild(part, keptFrom);
             else continue;
             return true;

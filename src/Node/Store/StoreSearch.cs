@@ -32,7 +32,10 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         }
 
         return new StoreHistory(
-            from, [.. services.OrderBy(one => one.Service, StringComparer.Ordinal).Take(StoreHistory.ServicesMax)]);
+            from, [.. services.OrderBy(one => one.Service, StringComparer.Ordinal).Take(StoreHistory.ServicesMax)])
+        {
+            HasRoom = -store.Catalog.Measure().Excess > store.Catalog.Limits.BytesMax / 8,
+        };
     }
 
     public Dictionary<long, long> ListReserved(LineQuery query)

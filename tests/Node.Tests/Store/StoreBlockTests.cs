@@ -226,6 +226,23 @@ public sealed class StoreBlockTests : StoreTrial
     }
 
     [Fact]
+    public void After_the_age_limit_was_raised_answers_say_what_had_expired()
+    {
+        Fill();
+        var keptFrom = StoreModel.Start + 100 * StoreModel.Second;
+        Store.GetKeptFrom = () => keptFrom;
+        Store.Maintenance.Expire(keptFrom);
+        Store.Maintenance.Run();
+        Assert.Null(Search.FindHistory(All));
+
+        Close();
+
+        var history = Search.FindHistory(All)!;
+        Assert.True(history.HasRoom);
+        Assert.Equal(Model.ListMissing(Store).Max(line => line.Time) + 1, history.From);
+    }
+
+    [Fact]
     public void A_cancelled_search_has_all_lines_of_the_period_that_it_names()
     {
         Fill();
@@ -243,6 +260,19 @@ public sealed class StoreBlockTests : StoreTrial
         bool IsCovered(long time) => string.CompareOrdinal(SearchProgress.Format(time - 1), edge) >= 0;
         Assert.InRange(times.Count(IsCovered), 200, 500);
         Assert.Equal(Model.Lines.Count(line => IsCovered(line.Time)), times.Count(IsCovered));
+    }
+
+    [Fact]
+    public void The_stored_form_of_lines_does_not_change()
+    {
+        var json = """{"streams":[{"stream":{"a":"b"},"values":[["5","x"],["4","yz",{"k":"v"}]]}]}"""u8;
+        using PooledBytes labels = new(), lines = new();
+        using var codec = new SectionCodec();
+
+        new BlockEncoder().Encode(PushDecoder.RequestOf(json, out _), 0, labels, lines);
+
+        Assert.Equal("010A000000" + "077B613D2262227D0D04", Convert.ToHexString(codec.Pack(labels.Span).AsSpan(4)));
+        Assert.Equal("020A01" + "0401000208" + "081A060A016B120176" + "0378797A0002", Convert.ToHexString(lines.Span));
     }
 
     [Fact]

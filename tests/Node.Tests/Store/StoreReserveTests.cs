@@ -149,6 +149,8 @@ public sealed class StoreReserveTests : SearchTrial
         Assert.Contains("pay to 2023-11-14 22:13:21", $"{Errors}");
         Assert.Contains("cannot send", $"{Output}");
         Assert.DoesNotMatch(@"\bnew\b", $"{Output}");
+        var counts = await rig.GetAsync("/api/v1/logs/counts");
+        Assert.Equal(1, counts.GetProperty("searched").GetProperty("history").GetArrayLength());
         var all = new LineQuery(LogFilter.ParseSearch(""), 0, long.MaxValue);
         Assert.Empty(search.FindHistory(all with { Tenant = "other" })!.Services);
         Assert.Null(search.FindHistory(all with { From = Sent + 190 * Second }));

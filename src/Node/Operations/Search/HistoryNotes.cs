@@ -21,6 +21,8 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
         _nodes++;
         _hasMatches |= part.Lines?.Count > 0;
         var gaps = part.Gaps?.OfType<StoreGap>().Take(StoreGaps.GapsMax).ToList() ?? [];
+        // Where the store is the endpoint, there is no other place that has earlier lines.
+        if (part.Feed?.IsEndpoint == true) gaps.RemoveAll(gap => gap.From <= 0);
         _gaps.AddRange(gaps.Select(gap => (node, gap)));
         var seconds = part.ExpiresAfterSeconds;
         if (part.History?.IsValid() == true) _evicted.Add(part.History.Describe(node));

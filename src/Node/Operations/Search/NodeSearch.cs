@@ -73,6 +73,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     public async Task<SearchPart> CountAsync(LineQuery query, SearchLines order, CancellationToken late)
     {
         var (counts, labelSets) = (new LineCounts(order.BucketsFrom, order.Step, order.Buckets), new LabelSets());
+        StoreHistory? history = null;
         var problem = await ReadAsync(
             query,
             cancel =>
@@ -100,11 +101,15 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
                     spool, delivery, labelSets, query.Tenant, waiting.Overlaps,
                     (body, _) => scan.Count(body.Span, counts)).ReadAsync(isForward: false, cancel);
             },
-            () => store!.Count(query, counts, late), late);
+            () =>
+            {
+                history = store!.FindHistory(query);
+                store.Count(query, counts, late);
+            }, late);
         return new SearchPart(
             true, store is not null, problem,
             Levels: [.. Enum.GetValues<LineLevel>().Select(level => counts.Of(level).ToArray())],
-            Labels: LabelCount.ListOf(counts), TraceLines: counts.TraceLines,
+            Labels: LabelCount.ListOf(counts), TraceLines: counts.TraceLines, History: history,
             Hosts: [.. counts.GetHosts().OrderByDescending(host => host.Value).Take(HostsMax)
                 .Select(host => new NodeCount("", host.Key, host.Value))]);
     }

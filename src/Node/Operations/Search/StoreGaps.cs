@@ -13,7 +13,7 @@ namespace Weir.Node.Operations.Search;
 internal sealed record StoreGap(long From, long To)
 {
     public string Describe(string node) => From <= 0
-        ? $"The local copy of {node} began at {SearchProgress.Format(To)}. Search your endpoint for earlier lines."
+        ? $"The local copy of {node} began at {SearchProgress.Format(To)}, and lacks the lines sent before."
         : $"The store of {node} did not get all lines between {SearchProgress.Format(From)} and "
             + $"{SearchProgress.Format(To)}. Search your endpoint for that period.";
 }

@@ -63,7 +63,7 @@ internal sealed class PartCatalog : IDisposable
     /// the node's reports.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>No line from this time on was evicted, ns since the epoch; 0 if none ever was.</summary>
+    /// <summary>No line from this time on was evicted or has expired, ns since the epoch; 0 if none ever was.</summary>
     public long EvictedUntil { get; private set; }
 
     public int DamagedParts { get; private set; }

@@ -18,7 +18,7 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
         var block = Build(part, _ => true, keptFrom);
         try
         {
-            if (block is not null || !part.HasLostLines) catalog.Replace(part, block);
+            if (block is not null || !part.HasLostLines) catalog.Replace(part, block, keptFrom);
         }
         catch (DatabaseException failure) when (failure.IsDamage && part is HeadSegment)
         {

@@ -15,6 +15,9 @@ internal sealed record StoreHistory(long From, IReadOnlyList<ServiceHistory> Ser
 
     private const int NamedMax = 5;
 
+    /// <summary>A limit was raised after the lines had been deleted, or the disk was full.</summary>
+    public bool HasRoom { get; init; }
+
     /// <summary>Another node may have sent anything.</summary>
     public bool IsValid() => Services is { Count: <= ServicesMax } && Services.All(one => one?.Service is not null);
 
@@ -24,7 +27,8 @@ internal sealed record StoreHistory(long From, IReadOnlyList<ServiceHistory> Ser
 
     public string Describe(string node)
     {
-        var text = $"The store of {node} is full, and reaches back to {SearchProgress.Format(From)}";
+        var reason = HasRoom ? "has deleted older lines" : "is full";
+        var text = $"The store of {node} {reason}, and reaches back to {SearchProgress.Format(From)}";
         if (Services.Count == 0) return text + ".";
         var named = Services.Take(NamedMax).Select(one =>
             $"{(one.IsPartial ? "some streams of " : "")}{one.Service} to {SearchProgress.Format(one.From)}");

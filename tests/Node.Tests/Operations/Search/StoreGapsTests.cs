@@ -48,14 +48,15 @@ public sealed class StoreGapsTests : SearchTrial
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(Sent - Hour)]
-    public void An_answer_names_a_gap(long from)
+    [InlineData(0, false, 1)]
+    [InlineData(0, true, 0)]
+    [InlineData(Sent - Hour, true, 1)]
+    public void An_answer_names_a_gap_but_not_the_start_of_the_endpoint(long from, bool isEndpoint, int count)
     {
         var notes = new HistoryNotes(hasStart: true, UnixNanoseconds.ToTime(Sent));
 
-        notes.Add("a", new SearchPart(IsDone: true, Gaps: [new StoreGap(from, Sent)]));
+        notes.Add("a", new SearchPart(IsDone: true, Feed: new(isEndpoint, false, false), Gaps: [new(from, Sent)]));
 
-        Assert.Contains("2023-11-14 22:13:20", Assert.Single(notes.List()));
+        Assert.Equal(count, notes.List().Count(note => note.Contains("2023-11-14 22:13:20")));
     }
 }
