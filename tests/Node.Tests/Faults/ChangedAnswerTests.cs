@@ -95,11 +95,14 @@ public sealed class ChangedAnswerTests : FaultTrial
         await UntilAsync("the push and its test", () => server.Seen.Count == 2 && IsEmpty);
         await StopAsync();
         await StartWithAsync(Configure(Logs, server.Url));
-        await ExpectProblemsAsync("endpoint.accepts_anything");
+        await UntilAsync("the warning", async () =>
+            await CheckAsync() == 1 && $"{Output}".Contains("endpoint.accepts_anything", StringComparison.Ordinal));
 
         Assert.Equal(0, await AskAsync(Regex.Match($"{Output}", "lanes accept [0-9a-f]{16}").Value.Split(' ')));
 
-        await ExpectHealthyAsync();
+        await UntilAsync("the end of the warning", async () => await CheckAsync() == 0);
+        await AskAsync("status");
+        Assert.Contains("delivery.unverified", $"{Output}");
     }
 
     [Theory]

@@ -79,10 +79,18 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         }
     }
 
-    public override Task RunAsync(CancellationToken cancel)
+    public override async Task RunAsync(CancellationToken cancel)
     {
         Fault[]? reported = null;
-        return Tenants.RunAsync(HealthEvery, ReportHealth, cancel);
+        Delivery.Successes.TestSucceeded += Tenants.Wake;
+        try
+        {
+            await Tenants.RunAsync(HealthEvery, ReportHealth, cancel);
+        }
+        finally
+        {
+            Delivery.Successes.TestSucceeded -= Tenants.Wake;
+        }
 
         void ReportHealth()
         {

@@ -53,6 +53,9 @@ internal sealed class TenantDirectory(
         if (endpoints.Count > 0) _changed.Set();
     }
 
+    /// <summary>Starts the next round early.</summary>
+    public void Wake() => _changed.Set();
+
     /// <summary>Follows the files until it is cancelled.</summary>
     /// <param name="period">Longest time between two rounds.</param>
     /// <param name="refreshed">Called after each round.</param>

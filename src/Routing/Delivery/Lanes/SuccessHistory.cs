@@ -22,6 +22,9 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
     private readonly Dictionary<string, KnownUrl> _acceptable = []; // the other lanes that an operator can accept
     private readonly Dictionary<string, Retest> _retests = []; // by URL
 
+    /// <summary>A URL accepts anything, and still gets data. Not under the lock.</summary>
+    public event Action? TestSucceeded;
+
     /// <inheritdoc cref="SuccessRows.ShareWith"/>
     /// <param name="share">Called under the lock.</param>
     public void ShareWith(Action<SuccessRow> share)
@@ -96,11 +99,14 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
             if (result == UrlTest.Succeeded)
                 _retests[url.Key] = new Retest(time.GetTimestamp(), RetestSucceededAfter, Count: 0);
             if (result != facts.Test) _rows.SetTest(url, result);
-            if (shape is null || result == UrlTest.Held) return;
-
-            if (facts.Record is null) Adopt(url, shape);
-            if (result == UrlTest.Rejected) _rows.SetEndpoint(url, shape);
+            if (shape is not null && result != UrlTest.Held)
+            {
+                if (facts.Record is null) Adopt(url, shape);
+                if (result == UrlTest.Rejected) _rows.SetEndpoint(url, shape);
+            }
         }
+
+        if (result == UrlTest.Succeeded) TestSucceeded?.Invoke();
     }
 
     /// <summary>The lane keeps its data, because the URL gives this answer.</summary>

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers.Backends;
 using Weir.Routing.Delivery.Writers.Bodies;
@@ -77,12 +78,24 @@ internal sealed class LaneWriter : LaneRunner
         _driver.Metrics.SentEntries.Add(sent);
         if (sent > 0) _lane.Writer.Events.Delivered();
 
-        var unverified = _driver.IsUnverified ? ListAccepted(result, letters)
+        var isUnverified = _driver.IsUnverified;
+        if (isUnverified) NoteUnverified(sent - result.Unverified.Sum(origin => (long)origin.Entries));
+        var unverified = isUnverified ? ListAccepted(result, letters)
             : result.Unverified.ConvertAll(origin => new UnverifiedLines(origin.Fragment.Account, origin.Entries));
         _lane.Queue.Acknowledge(InFlight, letters,
             fragment => result.Expired.Contains(fragment) ? LedgerOutcome.DroppedPrefix + DropReason.TooOld : null,
             unverified);
         InFlight.Clear();
+    }
+
+    /// <summary>The endpoint's warning ends when its URL is corrected, but the lines that it got stay in doubt.
+    /// </summary>
+    /// <param name="lines">Without those that the backend has reported.</param>
+    private void NoteUnverified(long lines)
+    {
+        if (lines <= 0 || FragmentKinds.Of(_lane.Lane.Destination) != FragmentKind.LokiPush) return;
+        _lane.Writer.LookupEvents.EntriesUnverified(
+            _lane.Lane.Destination, _lane.Endpoint.Host, _lane.Tenant, lines, hasRejections: false);
     }
 
     private List<UnverifiedLines> ListAccepted(PushResult result, List<DeadLetter> letters)

@@ -39,7 +39,8 @@ internal static class LossFaults
 
     public static readonly FaultKind Unverified = new("delivery.unverified", FaultLevel.Note)
     {
-        Meaning = "Loki accepted late or fast streams in requests whose response can hide a rejection.",
+        Meaning = "Loki accepted late or fast streams in requests whose response can hide a rejection, or lines went "
+            + "to a URL that accepts any request.",
         Cause = "Loki accepted {count:line}, but its response does not prove that it stored them" + Streams,
         Remedy = "`weir audit` compares the delivered lines with Loki",
         Runbook = Section,
