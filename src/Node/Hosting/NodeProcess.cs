@@ -136,7 +136,7 @@ internal sealed class NodeProcess(
         MemoryRelease.EndPhase();
         var events = new NodeEvents(log, _metrics) { Supervision = actors };
         // The listener ends after the node, because it may be a destination (the store).
-        using var store = settings.ServesStore || settings.CopyAge is not null
+        using var store = settings.ServesStore || settings.Retention is not null
             ? new LogStore(Path.Combine(settings.StoragePath, "store.db"), _labels, settings.StoreBytesMax) : null;
         var listen = settings.Address ?? PromtailEndpoint() ?? ListenEndpoint.Default;
         var access = CreateAccess(listen.Address);
@@ -152,8 +152,8 @@ internal sealed class NodeProcess(
         {
             Labels = _labels,
             Store = store,
-            Copy = settings.CopyAge is { } age
-                ? new CopySettings(age, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
+            Copy = settings.Retention is { } retention
+                ? new CopySettings(retention, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
             Access = access,
             ExpectsPeers = settings.ExpectsPeers,
             IsPromtail = () => reader.IsPromtail,

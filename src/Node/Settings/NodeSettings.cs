@@ -1,12 +1,12 @@
 using System.Net;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
+using Weir.Node.Operations.Search;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Spool;
 using Weir.Node.Store;
-using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Faults;
 
@@ -57,10 +57,7 @@ internal sealed record NodeSettings(
     public long StoreBytesMax { get; init; } = LogStore.BytesMaxDefault;
 
     /// <summary>How long the store keeps a copy of what the node sends; null: it keeps none.</summary>
-    public TimeSpan? CopyAge { get; init; }
-
-    /// <summary>The same as the user wrote it.</summary>
-    public WrittenSetting? WrittenCopyAge { get; init; }
+    public CopyRetention? Retention { get; init; }
 
     /// <summary>The given flags that also have a variable.</summary>
     public IReadOnlyList<VariableOverride> Overrides { get; init; } = [];

@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Weir.Node.Configuration;
 using Weir.Node.Migration.Takeover;
+using Weir.Node.Operations.Search;
 using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.RabbitMq;
@@ -185,7 +186,7 @@ internal sealed class RunFlags
 
         if (!TryReadBudget(parsed, _spool, out var spoolBytesMax, out problem)
             || !TryReadBudget(parsed, _storeBytes, out var storeBytesMax, out problem)
-            || !TryReadCopyAge(parsed, out var copyAge, out problem)) return false;
+            || !TryReadRetention(parsed, out var retention, out problem)) return false;
 
         var (path, hostFolder) = (_path.Value(parsed), parsed.GetValue(_hostFolder));
         if (path is not null && hostFolder is not null)
@@ -214,9 +215,8 @@ internal sealed class RunFlags
             parsed.GetResult(_address) is { Implicit: false } ? endpoint : null, parsed.GetValue(_token),
             storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed), cluster)
         {
-            Fleet = fleet, Managed = managed, CopyAge = copyAge, WatchesConfiguration = parsed.GetValue(_watch),
+            Fleet = fleet, Managed = managed, Retention = retention, WatchesConfiguration = parsed.GetValue(_watch),
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
-            WrittenCopyAge = copyAge is null ? null : FindWritten(_copy, parsed.GetValue(_copy)!),
             Overrides = [.. ListOverrides(parsed)],
             PathPrefix = parsed.GetValue(_pathPrefix) ?? "",
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
@@ -255,13 +255,15 @@ internal sealed class RunFlags
         return true;
     }
 
-    private bool TryReadCopyAge(ParseResult parsed, out TimeSpan? age, out string problem)
+    private bool TryReadRetention(ParseResult parsed, out CopyRetention? retention, out string problem)
     {
-        (age, problem) = (null, "");
+        (retention, problem) = (null, "");
         if (parsed.GetValue(_copy) is not { } text) return true;
-        if (LogQlQuantity.TryDuration(text, out var read) && read > TimeSpan.Zero) age = read;
-        else problem = $"{FindWritten(_copy, text)}: expected a duration such as 3d or 12h";
-        return age is not null;
+        var written = FindWritten(_copy, text);
+        if (LogQlQuantity.TryDuration(text, out var age) && age > TimeSpan.Zero)
+            retention = new CopyRetention(age) { Written = written };
+        else problem = $"{written}: expected a duration such as 3d or 12h";
+        return retention is not null;
     }
 
     private static bool TryReadBudget(ParseResult parsed, Option<string> option, out long bytes, out string problem)

@@ -73,19 +73,19 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         var identity = NodeIdentity.ReadOrMake(Spool.Directory);
         await using var fleet = OpenFleet(identity, spool);
         var gaps = new StoreGaps(Path.GetDirectoryName(Spool.Directory)!, Store, Copy is not null, time.GetUtcNow());
-        await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time, gaps);
+        await using var copy = OpenCopy(gaps);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         spool.ReleasePositions(); // the committer has them now, and those that it forgets must be freed
         var links = fleet.Attach(delivery);
         delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
-        copy?.Follow(delivery, Address);
+        copy?.Follow(delivery, new OwnEndpoint(Address, links.Roles));
         await using var maintenance = Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, time);
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part()).Select(FitRemedies)];
-        var search = CreateSearch(spool, delivery, running, gaps);
+        var search = CreateSearch(spool, delivery, running, gaps, copy, links);
         await using var searches = new OpenSearches(search, Events.Metrics, time);
         AlertService? alerts = null;
         var ties = Ties with { GetAlerts = () => alerts, StoragePath = Spool.Directory, MeasureStore = MeasureStore };
@@ -126,6 +126,21 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         return await cluster.Exits.WatchAsync(() => use(node));
     }
 
+    private LocalCopy? OpenCopy(StoreGaps gaps)
+    {
+        if (Store is null) return null;
+        if (Copy is null)
+        {
+            CopyRetention.Forget(Spool.Directory);
+            return null;
+        }
+
+        var now = Time.GetUtcNow();
+        var retention = Copy.Retention.Resume(Spool.Directory, Store.FindOldest(null, includesReserve: true), now);
+        if (retention.FindWarning(now) is { } held) Log.Write(LogSeverity.Warn, "store", held.Message);
+        return new LocalCopy(Store, Copy with { Retention = retention }, Events, Time, gaps);
+    }
+
     private Supervisor CreateHost(params Supervisor[] parts)
     {
         var host = new Supervisor(Environment.MachineName, "host", Events, Time);
@@ -147,13 +162,15 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         component with { Health = component.Health.FitTo(component.Id, IsPromtail()) };
 
     private NodeSearch CreateSearch(
-        SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list, StoreGaps gaps) =>
+        SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list, StoreGaps gaps,
+        LocalCopy? copy, ClusterLinks links) =>
         new(spool, delivery, OpenStore(), Copy is not null, Time)
         {
             ListComponents = list,
             Gaps = Store is null ? null : gaps,
-            CopyAge = Copy?.Age,
-            Coverage = Store is null ? null : new StoreCoverage(Store, Copy is not null, delivery, Address, list),
+            GetCopyAge = () => copy?.GetAge(),
+            Coverage = Store is null ? null
+                : new StoreCoverage(Store, Copy is not null, delivery, new OwnEndpoint(Address, links.Roles), list),
         };
 
     private ServiceReporter CreateReporter(
@@ -179,11 +196,12 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     {
         var now = Time.GetUtcNow();
         foreach (var note in Store?.ListNotes(now) ?? []) yield return ComponentState.Create("store", note, now);
+        if (copy?.FindWarning() is { } held) yield return ComponentState.Create("store.retention", held, now);
         if (copy?.FindNote() is { } skipped) yield return ComponentState.Create("store.copy", skipped, now);
     }
 
     private StoreUsage? MeasureStore() =>
-        Store is null ? null : Store.Measure(Time.GetUtcNow()) with { RetentionSeconds = Copy?.Age };
+        Store is null ? null : Store.Measure(Time.GetUtcNow()) with { RetentionSeconds = Copy?.Retention.Age };
 
     private void Drain()
     {

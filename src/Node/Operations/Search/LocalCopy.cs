@@ -16,9 +16,9 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Operations.Search;
 
 /// <summary>What <c>--store.copy</c> says, and what the copy asks of the host.</summary>
-/// <param name="Age">Older lines are removed.</param>
+/// <param name="Retention">Older lines are removed.</param>
 /// <param name="DiskFree">Bytes that the disk of the store has free.</param>
-internal sealed record CopySettings(TimeSpan Age, Func<long> DiskFree);
+internal sealed record CopySettings(CopyRetention Retention, Func<long> DiskFree);
 
 /// <summary>Puts what a node sends into its store as well. Delivery never waits for it: what it cannot take is left out
 /// of the copy, and counted.</summary>
@@ -54,7 +54,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     private long _skipped;
     private long _skippedAt;
     private NodeDelivery? _delivery;
-    private Func<Uri>? _address;
+    private OwnEndpoint? _own;
     private int _waitingBytes;
     private long? _warnedAt;
 
@@ -62,7 +62,7 @@ internal sealed class LocalCopy : IAsyncDisposable
         LogStore store, CopySettings settings, NodeEvents events, TimeProvider time, StoreGaps? gaps = null)
     {
         _gaps = gaps;
-        store.GetKeptFrom = () => UnixNanoseconds.Of(time.GetUtcNow() - settings.Age);
+        store.GetKeptFrom = () => UnixNanoseconds.Of(time.GetUtcNow() - GetAge());
         (_store, _settings, _events, _time) = (store, settings, events, time);
         _waiting.Writer.TryWrite(null);
         _timer = time.CreateTimer(_ => _waiting.Writer.TryWrite(null), null, ExpireEvery, ExpireEvery);
@@ -70,10 +70,17 @@ internal sealed class LocalCopy : IAsyncDisposable
         _copying = Task.Run(() => _supervisor.RunAsync(_ => CopyAsync(), RestartPolicy.Forever, _stop.Token));
     }
 
-    /// <param name="address">Where the node listens: what it pushes to itself is in the store anyway.</param>
-    public void Follow(NodeDelivery delivery, Func<Uri> address)
+    /// <summary>How long lines are kept at present.</summary>
+    public TimeSpan GetAge() => _settings.Retention.GetAge(_time.GetUtcNow());
+
+    /// <summary>Reports that a lower retention is about to apply.</summary>
+    public Fault? FindWarning() => _settings.Retention.FindWarning(_time.GetUtcNow());
+
+    /// <param name="own">Lines that the node pushes to itself are in the store anyway.</param>
+    public void Follow(NodeDelivery delivery, OwnEndpoint own)
     {
-        (_delivery, _address) = (delivery, address);
+        _delivery = delivery;
+        _own = own;
         delivery.Stored = Take;
         delivery.Supervisor.Adopt(_supervisor);
     }
@@ -167,12 +174,8 @@ internal sealed class LocalCopy : IAsyncDisposable
             _store.Add(tenant.Length > 0 ? tenant : StoreRoutes.DefaultTenant, push);
     }
 
-    private bool LeadsToStore(string destination) =>
-        _delivery!.Destinations.Any(one => one.Id == destination && one.Settings.Endpoints.Any(to => IsOwn(to.Host)));
-
-    private bool IsOwn(string host) =>
-        Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url) && _address!() is var own
-        && url.Port == own.Port && (url.IsLoopback || url.Host == own.Host);
+    private bool LeadsToStore(string destination) => _delivery!.Destinations
+        .Any(one => one.Id == destination && one.Settings.Endpoints.Any(to => _own!.Is(to.Host)));
 
     private ReadOnlyMemory<byte> WithoutSeen(ReadOnlyMemory<byte> body, string tenant)
     {

@@ -29,7 +29,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     public StoreGaps? Gaps { get; init; }
 
     /// <summary>How long the local copy keeps lines; null without one.</summary>
-    public TimeSpan? CopyAge { get; init; }
+    public Func<TimeSpan?> GetCopyAge { get; init; } = () => null;
 
     /// <summary>It keeps delivered lines. A store that nothing is pushed to does not count.</summary>
     public bool HasStore => isCopy || store?.IsEmpty == false;
@@ -162,13 +162,14 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var components = ListComponents();
         var hasSources = components.Count == 0 || delivery.Taps.Sources.List().Count > 0
             || ComponentEdges.List(components).Any(edge => edge.Signal == SignalNames.Lines);
-        var hasExpired = UnixNanoseconds.ToTime(query.From) < time.GetUtcNow() - CopyAge;
-        var keptFrom = hasExpired ? UnixNanoseconds.Of(time.GetUtcNow() - CopyAge!.Value) : query.From;
+        var copyAge = GetCopyAge();
+        var hasExpired = UnixNanoseconds.ToTime(query.From) < time.GetUtcNow() - copyAge;
+        var keptFrom = hasExpired ? UnixNanoseconds.Of(time.GetUtcNow() - copyAge!.Value) : query.From;
         return part with
         {
             Gaps = Gaps?.List(Math.Max(keptFrom, part.History?.From ?? 0), query.To),
             Feed = Coverage?.Read(), HasNoSources = !hasSources,
-            ExpiresAfterSeconds = hasExpired ? (uint)CopyAge!.Value.TotalSeconds : 0,
+            ExpiresAfterSeconds = hasExpired ? (uint)copyAge!.Value.TotalSeconds : 0,
         };
     }
 

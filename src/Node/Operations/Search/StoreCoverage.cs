@@ -19,9 +19,8 @@ internal sealed record StoreFeed(bool IsEndpoint, bool IsIdle, bool IsBypassed);
 
 /// <summary>Compares what a node sends with what its store gets. Old lines in a store prove nothing, because the
 /// endpoint may have been changed since.</summary>
-/// <param name="address">Where the node listens.</param>
 internal sealed class StoreCoverage(
-    LogStore store, bool isCopy, NodeDelivery delivery, Func<Uri> address,
+    LogStore store, bool isCopy, NodeDelivery delivery, OwnEndpoint own,
     Func<IReadOnlyList<ComponentState>> listComponents)
 {
     public StoreFeed Read()
@@ -91,7 +90,5 @@ internal sealed class StoreCoverage(
 
     /// <summary>A container often pushes to itself by the name of its service, which the node cannot recognise.
     /// </summary>
-    private bool LeadsHere(string host) =>
-        Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url) && url.Port == address().Port
-        && (url.IsLoopback || (!isCopy && store.Tenants.Count > 0));
+    private bool LeadsHere(string host) => own.Is(host) || (!isCopy && own.MayBe(host) && store.Tenants.Count > 0);
 }

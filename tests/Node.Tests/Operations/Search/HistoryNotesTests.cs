@@ -29,7 +29,7 @@ public sealed class HistoryNotesTests : SearchTrial
         await using var rig = await ClusterRig.StartAsync();
         var search = new NodeSearch(rig.Spool, rig.Delivery, new StoreSearch(store, Labels), isCopy: true, time)
         {
-            CopyAge = TimeSpan.FromDays(3),
+            GetCopyAge = () => TimeSpan.FromDays(3),
         };
         var query = new LineQuery(
             LogFilter.ParseSearch(word), Sent + (1 - sinceDays) * Day ?? 0, Sent + (1 - untilDays) * Day);

@@ -14,21 +14,22 @@ namespace Weir.Node.Tests.Operations.Search;
 
 public sealed class LocalCopyTests : SearchTrial
 {
-    private static readonly TimeSpan Decades = TimeSpan.FromDays(14_600);
+    private static readonly CopyRetention Decades = new(TimeSpan.FromDays(14_600));
 
     private readonly ScriptedPushClient _endpoint = new();
 
     [Theory]
     [InlineData("loki:3100", long.MaxValue, 2, "")]
     [InlineData("localhost:12345", long.MaxValue, 0, "")]
+    [InlineData("localhost:12345", long.MaxValue, 2, "", "agent")]
     [InlineData("loki:3100", LocalCopy.DiskFreeMin - 1, 0, "weir_store_uncopied_lines_total{reason=\"disk_full\"} 4")]
     public async Task What_goes_to_two_destinations_is_copied_once_unless_the_store_gets_it_anyway_or_the_disk_is_full(
-        string host, long diskFree, int copied, string metric)
+        string host, long diskFree, int copied, string metric, string role = "writer")
     {
         var store = OpenStore();
         await using var rig = await ClusterRig.StartAsync();
         var batch = new[] { "one"u8.ToArray(), "two"u8.ToArray() };
-        await using (Follow(rig, store, new CopySettings(Decades, () => diskFree)))
+        await using (Follow(rig, store, new CopySettings(Decades, () => diskFree), role))
         {
             await ApplyAsync(rig, "loki.write.a", host);
             await ApplyAsync(rig, "loki.write.b", host);
@@ -72,18 +73,36 @@ public sealed class LocalCopyTests : SearchTrial
             $"uncopied_lines_total{{reason=\"behind\"}} {skipped}", rig.Metrics.Render(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Lines_leave_the_copy_when_they_are_too_old()
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(5, 1)]
+    [InlineData(15, 2)]
+    public async Task Lines_leave_the_copy_when_they_are_too_old_and_no_wait_holds_them(int waitMinutes, int kept)
     {
         var (store, time) = (OpenStore(), new ManualTime());
         var age = time.GetUtcNow() - DateTimeOffset.FromUnixTimeSeconds(Sent / Second);
         Push(store, """{"job":"a"}""", (60, "soon too old"));
         Push(store, """{"job":"a"}""", (3600, "stays"));
+        var retention = new CopyRetention(age, Decades.Age, time.GetUtcNow().AddMinutes(waitMinutes));
 
-        await using (new LocalCopy(store, new CopySettings(age, () => 0), new(new RecordingLog(), new()), time))
+        await using (new LocalCopy(store, new CopySettings(retention, () => 0), new(new RecordingLog(), new()), time))
             time.Advance(TimeSpan.FromMinutes(10));
 
-        Assert.Equal(1, Count(store));
+        Assert.Equal(kept, Count(store));
+    }
+
+    [Theory]
+    [InlineData("writer", true)]
+    [InlineData("agent", false)]
+    public async Task An_endpoint_feeds_the_store_only_on_a_node_that_pushes(string role, bool isFed)
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        await ApplyAsync(rig, "loki.write.a", "127.0.0.1:12345");
+        var own = new OwnEndpoint(() => new Uri("http://127.0.0.1:12345/"), [role]);
+
+        var feed = new StoreCoverage(OpenStore(), isCopy: false, rig.Delivery, own, () => []).Read();
+
+        Assert.Equal((isFed, !isFed), (feed.IsEndpoint, feed.IsIdle));
     }
 
     [Fact]
@@ -120,10 +139,10 @@ public sealed class LocalCopyTests : SearchTrial
         Assert.Equal(1, rig.Metrics.Sum("weir_store_uncopied_lines_total"));
     }
 
-    private static LocalCopy Follow(ClusterRig rig, LogStore store, CopySettings settings)
+    private static LocalCopy Follow(ClusterRig rig, LogStore store, CopySettings settings, string role = "writer")
     {
         var copy = new LocalCopy(store, settings, new NodeEvents(rig.Log, rig.Metrics), TimeProvider.System);
-        copy.Follow(rig.Delivery, () => new Uri("http://127.0.0.1:12345/"));
+        copy.Follow(rig.Delivery, new OwnEndpoint(() => new Uri("http://127.0.0.1:12345/"), [role]));
         return copy;
     }
 
