@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Settings;
 
-/// <summary>Reports the lines of an environment file that systemd ignores. It shows no part of them.</summary>
+/// <summary>Reports the mistakes in an environment file of systemd. It shows no part of a line.</summary>
 internal static class EnvironmentFileCheck
 {
     private const string Code = "environment-file";
@@ -12,16 +12,27 @@ internal static class EnvironmentFileCheck
     {
         // Findings get only the line breaks, because the file holds secrets.
         var lines = new SourceFile(path, new string('\n', text.AsSpan().Count('\n'))) { IsSecret = true };
-        return UnitText.FindIgnoredLines(text)
+        return UnitText.FindSuspectLines(text)
             .Select(line => Describe(line, new SourcePlace(lines, line.Number - 1, 0)) with { Code = Code });
     }
 
-    private static Diagnostic Describe(IgnoredLine line, SourcePlace place) => line.IsLogged
-        ? new Diagnostic(
+    private static Diagnostic Describe(SuspectLine line, SourcePlace place) => line.Mistake switch
+    {
+        LineMistake.InvalidName => new Diagnostic(
             DiagnosticSeverity.Error, place, "systemd ignores this line, and copies it to the journal with its value",
             "write NAME=value without \"export\", with only letters, digits and underscores in the name. If the "
-            + "service has started with this line, change the secret in it, because it is now in your logs")
-        : new Diagnostic(
+            + "service has started with this line, change the secret in it, because it is now in your logs"),
+        LineMistake.UnclosedQuote => new Diagnostic(
+            DiagnosticSeverity.Error, place, "a quote is not closed, so the following lines become part of this value",
+            "close the quote at the end of the value"),
+        LineMistake.CommentInValue => new Diagnostic(
+            DiagnosticSeverity.Warning, place, "the # and the text after it are part of the value",
+            "move the comment to a line of its own, or put the whole value in quotes"),
+        LineMistake.RepeatedName => new Diagnostic(
+            DiagnosticSeverity.Warning, place, "this line replaces the value of an earlier line with the same name",
+            "combine the two lines, or remove one"),
+        _ => new Diagnostic(
             DiagnosticSeverity.Warning, place, "systemd ignores this line, because it has no equals sign",
-            "write NAME=value on one line, or begin a comment with #");
+            "write NAME=value on one line, or begin a comment with #"),
+    };
 }

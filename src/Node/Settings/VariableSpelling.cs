@@ -10,7 +10,7 @@ internal static partial class VariableSpelling
     private const int TyposMax = 2;
 
     /// <summary>Any name that continues like this after the prefix is meant for Weir.</summary>
-    private static readonly string[] Families = ["LOKI_", "NOTIF", "CLUSTER_", "TOKEN_"];
+    private static readonly string[] Families = ["LOKI_", "NOTIF", "CLUSTER_", "TOKEN_", "OPT"];
 
     // The prefix is left out, because it would make all short names similar.
     private static readonly string[] Known =

@@ -23,6 +23,20 @@ public sealed class EnvironmentFileTests
     }
 
     [Theory]
+    [InlineData("A=\"1\nB=2\n", "1 UnclosedQuote")]
+    [InlineData("A=\"1\nB=\"2\"\n", "1 UnclosedQuote")]
+    [InlineData("A=1 # live", "1 CommentInValue")]
+    [InlineData("A='1' # live", "1 CommentInValue")]
+    [InlineData("A=1\nA=2", "2 RepeatedName")]
+    public void A_line_that_systemd_reads_differently_than_intended_is_found(string text, string expected)
+    {
+        var line = Assert.Single(UnitText.FindSuspectLines(text));
+
+        Assert.Equal(expected, $"{line.Number} {line.Mistake}");
+    }
+
+    [Theory]
+    [InlineData("A=#1#\nB=\"1 # 2\"\nC=it's\n")]
     [InlineData("# export A=1\n  ; export B=2\n\r\n \t\n")]
     [InlineData("A = 1\nexport=2\n_b=\n")]
     [InlineData("A=\"1\nexport B=2\"\nC=1 \\\n--flag=2\n")]

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Checking.Doctor;
 using Weir.Node.Configuration;
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Platform;
@@ -26,6 +27,7 @@ public sealed partial class UnusedVariablesTests
     [InlineData("WEIR_LOKI_ENDPOINT=http://loki", "WEIR_LOKI_URL")]
     [InlineData("WEIR_CLUSTER_NODE_NAME=a", "WEIR_NODE_NAME")]
     [InlineData("WEIR_OPTION=a", "WEIR_OPTIONS")]
+    [InlineData("WEIR_OPTS=a", "WEIR_OPTIONS")]
     [InlineData("weir_token=a", "WEIR_TOKEN")]
     public void A_misspelt_variable_is_named_with_the_one_that_it_resembles(string variable, string meant)
     {
@@ -146,6 +148,13 @@ public sealed partial class UnusedVariablesTests
         Assert.NotEmpty(variables);
         Assert.Empty(Find(string.Join(' ', variables), node));
     }
+
+    [Theory]
+    [InlineData("WEIR_NOTIFY_URL=http://chat/ WEIR_NOTIFY_TYPE=webhook", 0)]
+    [InlineData("WEIR_NOTIFY_URL=http://chat/ WEIR_NOTIFY_TYPE=teams", 1)]
+    [InlineData("WEIR_NOTIFY_URL=chat/hook WEIR_NOTIFY_TYPE=webhook", 1)]
+    public void Validation_finds_an_invalid_receiver_in_the_variables(string variables, int findings) =>
+        Assert.Equal(findings, VariableFindings.CheckReceiver(Parse(variables).GetValueOrDefault).Count());
 
     [Fact]
     public void The_source_names_no_variable_that_the_list_lacks()

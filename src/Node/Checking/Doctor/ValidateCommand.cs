@@ -64,6 +64,7 @@ internal static class ValidateCommand
             else read = await ComponentTrial.RunAsync(read, cancel);
             read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
             read = read.AddFindings([.. service?.Findings ?? [], .. VariableFindings.List(read, service, isOffline)]);
+            read = read.AddFindings([.. VariableFindings.CheckReceiver(Environment.GetEnvironmentVariable)]);
             if (parsed.GetValue(output) == "json") streams.Output.WriteLine(FindingsJson.Render(read));
             else Print(name, read, streams.Output, streams.Error);
             return read.Plans is null ? 1 : 0;

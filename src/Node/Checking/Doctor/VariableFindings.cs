@@ -6,10 +6,21 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <summary>The warnings of <c>weir validate</c> about unused variables.</summary>
+/// <summary>The warnings of <c>weir validate</c> about unused and invalid variables.</summary>
 internal static class VariableFindings
 {
     private const string Code = "unused-variable";
+
+    private static readonly SourcePlace Place = new(new SourceFile("environment", "") { IsSecret = true }, 0, 0);
+
+    /// <summary>Finds the values of the notification variables that a node would report as invalid.</summary>
+    public static IEnumerable<Diagnostic> CheckReceiver(Func<string, string?> environment)
+    {
+        // AlertingTrial checks the topics.
+        var settings = new AlertSettings(null, name => name == NotifyOn.Variable ? null : environment(name), null);
+        return settings.Faults.Select(fault =>
+            new Diagnostic(DiagnosticSeverity.Warning, Place, fault.Cause, fault.Remedy) { Code = "alerting" });
+    }
 
     /// <param name="service">Null: a file is checked with the caller's environment.</param>
     /// <param name="isOffline">The receiver's URL is a secret, which is missing here.</param>
@@ -22,11 +33,10 @@ internal static class VariableFindings
         var hasClusterBlock = read.Plans.Any(plan => plan.Name == "cluster");
         var node = service is null ? new VariableContext() : ReadContext(service.Node, hasClusterBlock);
         var variables = service is null ? UnusedVariables.ReadProcess() : new UnusedVariables(service.Variables);
-        var place = new SourcePlace(new SourceFile("environment", "") { IsSecret = true }, 0, 0);
         return variables.Find(node with { Configuration = read, Alerting = isOffline ? null : alerting })
             .Select(fault => fault.FitTo("", isPromtail: read.PositionsFile is not null))
             .Select(fault =>
-                new Diagnostic(DiagnosticSeverity.Warning, place, fault.Cause, fault.Remedy) { Code = Code });
+                new Diagnostic(DiagnosticSeverity.Warning, Place, fault.Cause, fault.Remedy) { Code = Code });
     }
 
     private static VariableContext ReadContext(NodeSettings settings, bool hasClusterBlock)

@@ -26,9 +26,10 @@ internal static class ServiceCommand
         }
 
         command.Adopt();
+        var advice = unit.Name == ServiceUnit.Packaged ? "\nCheck WEIR_OPTIONS in /etc/weir/environment." : "";
         return command.TryParse(out var settings, out var problem)
             ? new ServiceSettings(settings, command.Variables, findings)
-            : throw new IOException($"cannot use the command line of {unit.Name}: {problem}");
+            : throw new IOException($"cannot use the command line of {unit.Name}: {problem}{advice}");
     }
 
     /// <param name="findings">Gets the mistakes in the environment files.</param>

@@ -3,9 +3,26 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Node.Platform.LocalService;
 
+internal enum LineMistake
+{
+    None,
+
+    /// <summary>systemd ignores the line, and copies it to the journal at each start.</summary>
+    InvalidName,
+
+    NoEqualsSign,
+
+    /// <summary>The value takes in the following lines.</summary>
+    UnclosedQuote,
+
+    /// <summary>systemd has comments only at the start of a line.</summary>
+    CommentInValue,
+
+    RepeatedName,
+}
+
 /// <param name="Number">The first line is 1.</param>
-/// <param name="IsLogged">It assigns to an invalid name, so systemd copies it to the journal at each start.</param>
-internal sealed record IgnoredLine(int Number, bool IsLogged);
+internal sealed record SuspectLine(int Number, LineMistake Mistake);
 
 /// <summary>Reads and writes systemd's environment files, and its lists of quoted words.</summary>
 /// <seealso href="https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html#EnvironmentFile="/>
@@ -19,10 +36,18 @@ internal static partial class UnitText
             string.Concat(line.Groups["quoted"].Captures.Select(part => UnquoteValue(part.Value)))
                 + Unescape(line.Groups["bare"].Value.Replace("\\\n", "", StringComparison.Ordinal)).TrimEnd()));
 
-    /// <summary>Finds the lines of an environment file that set no variable, except for comments.</summary>
-    public static IEnumerable<IgnoredLine> FindIgnoredLines(string text) =>
-        Assignment().Matches(text).Where(line => !IsValid(line)).Select(line => new IgnoredLine(
-            text.AsSpan(0, line.Index).Count('\n') + 1, IsLogged: line.Groups["bare"].Success));
+    /// <summary>Finds the lines of an environment file that systemd probably reads differently than intended.</summary>
+    public static IEnumerable<SuspectLine> FindSuspectLines(string text)
+    {
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (Match line in Assignment().Matches(text))
+        {
+            var mistake = FindMistake(line, isRepeated: !names.Add(line.Groups["name"].Value.TrimEnd()));
+            if (mistake == LineMistake.None) continue;
+            var number = text.AsSpan(0, line.Index).Count('\n') + 1;
+            yield return new SuspectLine(number, mistake);
+        }
+    }
 
     public static string WriteEnvironment(IEnumerable<KeyValuePair<string, string>> variables) =>
         string.Concat(variables.Select(variable => $"{variable.Key}={Quote(variable.Value)}\n"));
@@ -40,6 +65,21 @@ internal static partial class UnitText
         words.SelectMany(word => word is ['$', not ('{' or '$'), ..]
             ? SplitWords(variables.GetValueOrDefault(word[1..], ""))
             : [Variable().Replace(word, name => variables.GetValueOrDefault(name.Groups[1].Value, ""))]);
+
+    private static LineMistake FindMistake(Match line, bool isRepeated)
+    {
+        if (!line.Groups["bare"].Success) return LineMistake.NoEqualsSign;
+        if (!IsValid(line)) return LineMistake.InvalidName;
+
+        var quoted = line.Groups["quoted"].Value;
+        var bare = line.Groups["bare"].Value.TrimEnd();
+        if (bare.StartsWith('"') || bare.StartsWith('\'')) return LineMistake.UnclosedQuote;
+        if (quoted.Length > 0 && bare.StartsWith('#')) return LineMistake.CommentInValue;
+        // The opening quote of a later value has closed this one.
+        if (quoted.Contains('\n') && bare.Length > 0) return LineMistake.UnclosedQuote;
+        if (bare.Contains(" #", StringComparison.Ordinal)) return LineMistake.CommentInValue;
+        return isRepeated ? LineMistake.RepeatedName : LineMistake.None;
+    }
 
     private static bool IsValid(Match line) => line.Groups["bare"].Success && Name().IsMatch(line.Groups["name"].Value);
 
