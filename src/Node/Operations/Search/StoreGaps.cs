@@ -61,7 +61,7 @@ internal sealed class StoreGaps
     /// <param name="from">Inclusive.</param>
     public List<StoreGap> List(long from, long to)
     {
-        lock (_gate) return _gaps.FindAll(gap => gap.To > from && gap.From < to);
+        lock (_gate) return _gaps.FindAll(gap => Math.Max(gap.From, from) < Math.Min(gap.To, to));
     }
 
     /// <summary>It only changes memory.</summary>

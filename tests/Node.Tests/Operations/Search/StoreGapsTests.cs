@@ -33,6 +33,7 @@ public sealed class StoreGapsTests : SearchTrial
         var listed = gaps!.List(0, long.MaxValue).Select(gap => $"{Format(gap.From)}..{Format(gap.To)}");
         Assert.Equal(expected, string.Join(' ', listed));
         Assert.Empty(gaps.List(Sent + 3 * Hour, long.MaxValue));
+        Assert.Empty(gaps.List(Sent - Hour, Sent - 2 * Hour)); // the whole period has expired
     }
 
     [Fact]
