@@ -133,6 +133,35 @@ public sealed class ChangedAnswerTests : FaultTrial
         Assert.Empty(relay.Read().Faults);
     }
 
+    [Fact]
+    public async Task The_finding_of_the_doctor_outlasts_a_204_and_a_restart_until_a_test_is_rejected()
+    {
+        var status = 204;
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = Volatile.Read(ref status);
+            return Task.CompletedTask;
+        });
+        await StartWithAsync(Configure(Samples, server.Url));
+        await UntilAsync("the warning", async () => await TestAndCheckAsync() == 1);
+        var requests = server.Seen.Count;
+        await SendAsync(Samples);
+        await UntilAsync("the push", () => server.Seen.Count > requests && IsEmpty);
+        await StopAsync();
+        await StartWithAsync(Configure(Samples, server.Url));
+        await ExpectProblemsAsync("endpoint.accepts_anything");
+
+        Volatile.Write(ref status, 400);
+
+        await UntilAsync("the end of the warning", async () => await TestAndCheckAsync() == 0);
+
+        async Task<int> TestAndCheckAsync()
+        {
+            using var response = await Admin.Client.PostAsync("/api/v1/receivers/test", null);
+            return await CheckAsync();
+        }
+    }
+
     private static string Configure(string component, Uri url) =>
         $"{component} \"w\" {{\n endpoint {{\n url = \"{url}\"\n remote_timeout = \"1h\"\n }}\n }}";
 

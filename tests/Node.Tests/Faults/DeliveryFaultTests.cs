@@ -131,6 +131,7 @@ public sealed class DeliveryFaultTests : DeliveryTrial
         await StartAsync(configuration);
         await ExpectOutputAsync("delivery.unverified", "status");
         await ExpectOutputAsync("All 24 lines", "status");
+        Assert.DoesNotContain("are delivered", $"{Output}".Split('\n')[0]);
         Assert.Equal(0, await CheckAsync());
 
         var oldest = Time.GetUtcNow().AddHours(-1);

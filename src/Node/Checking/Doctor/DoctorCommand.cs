@@ -138,11 +138,12 @@ internal static class DoctorCommand
 
     private static async Task<int> ExamineAsync(AdminClient client, CancellationToken cancel)
     {
+        var receivers = await TestReceiversAsync(client, cancel);
         var overview = await client.GetOverviewAsync(cancel);
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var configuration = await client.GetAsync<ConfigurationAnswer>(ConfigurationPath, cancel);
         var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
-        own = own.Concat(await TestReceiversAsync(client, cancel));
+        own = own.Concat(receivers.Where(found => !overview.Problems.Any(shown => shown.Cause == found.Cause)));
         var problems = overview.Problems.Concat(own.Select(client.CompleteRemedy))
             .OrderByDescending(problem => problem.Level).ToList();
         if (problems.Count == 0)

@@ -8,7 +8,7 @@ using Weir.Routing.Delivery.Writers.Sending;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <param name="Problems">The endpoints that accept an invalid request, unless the status reports them.</param>
+/// <param name="Problems">The endpoints that accept an invalid request, unless delivery has found that.</param>
 internal sealed record ReceiversAnswer(IReadOnlyList<Problem> Problems);
 
 /// <summary>Tests every URL to which this node pushes over HTTP, for <c>weir doctor</c>. Delivery itself never tests a
@@ -18,6 +18,10 @@ internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery deliver
     public const string Route = "/api/v1/receivers/test";
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
+
+    /// <summary>The doctor reads the status next, and must not print the warning that its test has just ended.
+    /// </summary>
+    private static readonly TimeSpan StatusUpdatedWithin = TimeSpan.FromSeconds(2);
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, AnswerAsync);
 
@@ -35,7 +39,9 @@ internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery deliver
     private async Task<Problem?> TestAsync(string destination, EndpointSettings endpoint, CancellationToken deadline)
     {
         var url = endpoint.Url;
-        if (url is null || url.History.Read(url).Test is UrlTest.Accepted or UrlTest.Succeeded) return null;
+        if (url is null) return null;
+        var facts = url.History.Read(url);
+        if (!facts.IsFlagged && facts.Test is UrlTest.Accepted or UrlTest.Succeeded) return null;
         if (url.History.IsSuspect(url, url.Lane)) return null;
 
         // A gateway may need the tenant to route the request.
@@ -44,7 +50,14 @@ internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery deliver
             .Concat(endpoint.Tenants?.Current.Entries.Keys ?? [])
             .FirstOrDefault(id => endpoint.GetRule(id) == TenantRule.Send, "");
         var test = await ReceiverProbe.SendAsync(endpoint, tenant, deadline);
-        if (test != UrlTest.Succeeded) return null;
+        if (test == UrlTest.None) return null;
+        var hasChanged = url.History.TrySetFlagged(url, isFlagged: test == UrlTest.Succeeded);
+        if (test == UrlTest.Rejected)
+        {
+            if (hasChanged) await Task.Delay(StatusUpdatedWithin, time, CancellationToken.None);
+            return null;
+        }
+
         var fault = ReceiverProbe.ReportAcceptsAnything(endpoint);
         return Problem.Create(fault, cluster.Self.Name, destination, "configuration", null);
     }

@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -60,8 +61,13 @@ public sealed record ClusterOverview(
             facts.Destinations.Select(one => one.LagSeconds).DefaultIfEmpty(0).Max());
         var problems = found.SelectMany(one => one.Problems).OrderByDescending(one => one.Level).ToList();
         var name = facts.Names.Of(self);
+        List<Problem> notes =
+        [
+            .. StormAdvice.FindNotes(facts, problems), .. ComponentProblems.FindNotes(facts),
+            .. LossProblems.FindNotes(facts),
+        ];
         var sentence = found is [var (worst, its), ..]
-            ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting);
+            ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting, notes);
         if (facts.IsSettling) sentence += " This writer has just started, and may not know of absent nodes yet.";
         return new ClusterOverview(
             name, now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok, sentence,
@@ -72,11 +78,7 @@ public sealed record ClusterOverview(
             Signals = SignalTraffic.Sum(facts, waiting),
             AllProblems = problems,
             IsSettling = facts.IsSettling,
-            Notes = Present(
-            [
-                .. StormAdvice.FindNotes(facts, problems), .. ComponentProblems.FindNotes(facts),
-                .. LossProblems.FindNotes(facts),
-            ]),
+            Notes = Present(notes),
         };
 
         List<Problem> Present(List<Problem> all) =>
@@ -92,9 +94,13 @@ public sealed record ClusterOverview(
         + (others > 0 ? $"; {Amount.Of(others, "more problem")}." : ".");
 
     /// <summary>Where nothing is wrong.</summary>
-    private static string Praise(ClusterFacts facts, WaitingAmount waiting) =>
-        facts.Lines?.Describe(waiting.Bytes == 0 && facts.Shards.All(one => one.Ready + one.Unacknowledged == 0))
-            ?? "No problem is known.";
+    private static string Praise(ClusterFacts facts, WaitingAmount waiting, List<Problem> notes)
+    {
+        var isAllSent = waiting.Bytes == 0 && facts.Shards.All(one => one.Ready + one.Unacknowledged == 0);
+        var hasUnverified = notes.Exists(
+            note => note.Code == LossFaults.Unverified.Code || note.Code == EndpointFaults.AcceptsAnything.Code);
+        return facts.Lines?.Describe(isAllSent, hasUnverified) ?? "No problem is known.";
+    }
 
     /// <summary>Merges identical problems. One node can have several of them, and counts once.</summary>
     private static IEnumerable<Problem> Joined(List<Problem> problems) => problems

@@ -21,14 +21,17 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
 
     /// <summary>A sentence for when nothing is wrong.</summary>
     /// <param name="isAllDelivered">Nothing waits, neither in spools nor in the broker.</param>
-    public string Describe(bool isAllDelivered)
+    public string Describe(bool isAllDelivered) => Describe(isAllDelivered, hasUnverified: false);
+
+    /// <param name="hasUnverified">An endpoint may not have stored what it has accepted.</param>
+    internal string Describe(bool isAllDelivered, bool hasUnverified)
     {
         var signals = Signals.Where(one => one.Total.Read.Lines > 0).ToList();
         var lines = signals.Count > 0 ? signals.ConvertAll(one => one.Total) : OfLines;
         var (read, time) = (lines.Sum(one => one.Read.Lines), Amount.Time(Until - Since));
         var sources = lines.Select(one => one.Key);
         if (read <= 0) return $"Nothing was read in the last {time}, and no problem is known.";
-        List<string> fates = ["delivered"];
+        List<string> fates = [hasUnverified ? "sent" : "delivered"];
         var dropped = lines.SelectMany(one => one.Dropped).ToList();
         if (dropped.Exists(one => !Losses.IsLoss(one.Reason))) fates.Add("dropped by your rules");
         // The ledger counts whole hours, so it can still include a loss that is no longer a problem.
@@ -40,6 +43,7 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
         var (unit, amount) = signals.Count > 0 ? (signals[0].Signal[..^1], SignalBalance.DescribeRead(signals))
             : (Counted.One(sources), Counted.Of(read, sources));
         return (read == 1 ? $"The only {unit} of the last {time} is " : $"All {amount} of the last {time} are ")
-            + $"{string.Join(", ", fates.Take(Math.Max(fates.Count - 1, 1)))}{last}.";
+            + $"{string.Join(", ", fates.Take(Math.Max(fates.Count - 1, 1)))}{last}"
+            + (hasUnverified ? ", but some deliveries are unverified." : ".");
     }
 }

@@ -82,14 +82,14 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     public override async Task RunAsync(CancellationToken cancel)
     {
         Fault[]? reported = null;
-        Delivery.Successes.TestSucceeded += Tenants.Wake;
+        Delivery.Successes.Tested += Tenants.Wake;
         try
         {
             await Tenants.RunAsync(HealthEvery, ReportHealth, cancel);
         }
         finally
         {
-            Delivery.Successes.TestSucceeded -= Tenants.Wake;
+            Delivery.Successes.Tested -= Tenants.Wake;
         }
 
         void ReportHealth()
@@ -258,7 +258,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         foreach (var endpoint in endpoints)
         {
             var facts = endpoint.Url?.History.Read(endpoint.Url);
-            if (facts?.Test != UrlTest.Succeeded) continue;
+            if (facts?.IsUnverified != true) continue;
             var fault = ReceiverProbe.ReportAcceptsAnything(endpoint);
             var isNote = facts.Value.IsUpgraded && !endpoint.Url!.IsRoot;
             yield return isNote ? fault with { Level = FaultLevel.Note } : fault;

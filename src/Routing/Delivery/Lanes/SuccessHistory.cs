@@ -22,8 +22,8 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
     private readonly Dictionary<string, KnownUrl> _acceptable = []; // the other lanes that an operator can accept
     private readonly Dictionary<string, Retest> _retests = []; // by URL
 
-    /// <summary>A URL accepts anything, and still gets data. Not under the lock.</summary>
-    public event Action? TestSucceeded;
+    /// <summary>A test has changed whether delivery to a URL is unverified. Not under the lock.</summary>
+    public event Action? Tested;
 
     /// <inheritdoc cref="SuccessRows.ShareWith"/>
     /// <param name="share">Called under the lock.</param>
@@ -95,6 +95,7 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
         {
             var facts = _rows.Read(url);
             if (facts.Test == UrlTest.Accepted) return;
+            if (result == UrlTest.Rejected) _rows.TrySetFlagged(url, isFlagged: false);
             if (result == UrlTest.None) result = facts.Test == UrlTest.None ? CountInconclusive(url) : facts.Test;
             if (result == UrlTest.Succeeded)
                 _retests[url.Key] = new Retest(time.GetTimestamp(), RetestSucceededAfter, Count: 0);
@@ -106,7 +107,17 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
             }
         }
 
-        if (result == UrlTest.Succeeded) TestSucceeded?.Invoke();
+        if (result == UrlTest.Succeeded) Tested?.Invoke();
+    }
+
+    /// <summary>Records a conclusive test of the doctor. It never holds a lane.</summary>
+    /// <returns>False if that changes nothing.</returns>
+    public bool TrySetFlagged(KnownUrl url, bool isFlagged)
+    {
+        lock (_gate)
+            if (!_rows.TrySetFlagged(url, isFlagged)) return false;
+        Tested?.Invoke();
+        return true;
     }
 
     /// <summary>The lane keeps its data, because the URL gives this answer.</summary>
@@ -154,6 +165,7 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
             url = suspect?.Url ?? url;
             if (url is null) return [];
             _rows.SetTest(url, proof);
+            _rows.TrySetFlagged(url, isFlagged: false);
             if (suspect is null) return [lane];
 
             var record = _rows.Read(url).Record;

@@ -15,7 +15,7 @@ internal sealed record SuccessRow(string Key, string Text, long ChangedAtMs)
 /// <seealso href="docs/formats/successes.md"/>
 internal sealed class SuccessRows
 {
-    /// <summary>A URL has up to four. One that is forgotten while in use is recorded again with its next success.
+    /// <summary>A URL has up to five. One that is forgotten while in use is recorded again with its next success.
     /// </summary>
     private const int RowsMax = 4000;
 
@@ -50,7 +50,18 @@ internal sealed class SuccessRows
         // Any site can say "OK", so such an answer could not tell two servers apart.
         if (former?.Body == SuccessBody.Other) former = null;
         return new UrlFacts(
-            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey($"{url.Key}/upgraded"));
+            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey($"{url.Key}/upgraded"))
+        {
+            IsFlagged = _rows.GetValueOrDefault($"{url.Key}/flagged")?.Text == Version + "true",
+        };
+    }
+
+    /// <returns>False if that changes nothing.</returns>
+    public bool TrySetFlagged(KnownUrl url, bool isFlagged)
+    {
+        if (Read(url).IsFlagged == isFlagged) return false;
+        Set($"{url.Key}/flagged", Version + (isFlagged ? "true" : "false"));
+        return true;
     }
 
     public void SetRecord(KnownUrl url, SuccessRecord record) => Set(url.Key, record.Write());

@@ -44,7 +44,14 @@ internal enum SuccessKind : byte
 /// <summary>What is stored about a URL.</summary>
 /// <param name="Former">How its endpoint has reported success at any URL.</param>
 /// <param name="IsUpgraded">A release without these tests has run with this URL.</param>
-internal readonly record struct UrlFacts(SuccessRecord? Record, SuccessShape? Former, UrlTest Test, bool IsUpgraded);
+internal readonly record struct UrlFacts(SuccessRecord? Record, SuccessShape? Former, UrlTest Test, bool IsUpgraded)
+{
+    /// <summary>The doctor's test has succeeded. A 204 does not refute that, so it lasts until a test is rejected.
+    /// </summary>
+    public bool IsFlagged { get; init; }
+
+    public bool IsUnverified => Test == UrlTest.Succeeded || (IsFlagged && Test != UrlTest.Held);
+}
 
 /// <summary>Decides whether a success comes from a receiver. Pure.</summary>
 /// <seealso href="docs/reference/answers.md"/>

@@ -177,7 +177,8 @@ internal static class EndpointFaults
             + "does. Delivery goes on. For a URL with a path that was configured before 0.10.0, this is a note.",
         Cause = "{subject} also reports success for an invalid request, so it may not store what it is sent",
         Remedy = "check that the data arrives; if not, correct the URL[[, which probably lacks the path {path}]] (what "
-            + "was sent until then is not sent again); if it does, run `weir lanes accept {lane}`",
+            + "was sent until then is not sent again); if it does, run `weir lanes accept {lane}`"
+            + "[[{is_flagged:if}; after a repair of the gateway, `weir doctor` tests the URL again]]",
         Summary = "delivery to {count:endpoint} is unverified",
         Runbook = RefusesNode,
     };

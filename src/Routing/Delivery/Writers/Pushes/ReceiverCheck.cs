@@ -47,7 +47,7 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
     public bool IsHeld => url?.History.Read(url) is { Test: UrlTest.Held, IsUpgraded: false };
 
     /// <summary>The URL is known to accept anything, and gets the data nevertheless.</summary>
-    public bool IsUnverified => url?.History.Read(url).Test == UrlTest.Succeeded;
+    public bool IsUnverified => url?.History.Read(url).IsUnverified == true;
 
     /// <summary>A test vouches only for the request before it, so the first request to a URL is sent alone.</summary>
     public bool AllowsParallel => url is null || (!IsHeld && (_wasAnswered || url.History.Read(url).Record != null));

@@ -37,6 +37,7 @@ internal static class ReceiverProbe
         url.History.AllowAccept(url, url.Lane);
         return EndpointFaults.AcceptsAnything.Create(DisplayUrl.ShowEndpoint(endpoint.Name))
             .With("lane", url.Lane)
+            .With("is_flagged", url.History.Read(url).IsFlagged)
             .With("path", url.IsRoot ? KnownUrl.GetUsualPath(url.Wire) : null);
     }
 }
