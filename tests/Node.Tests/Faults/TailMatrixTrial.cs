@@ -41,7 +41,8 @@ public abstract class TailMatrixTrial : FaultTrial
         await StayHealthyAsync(AlarmTime);
 
         await ExpectRecoveryAsync();
-        var progress = Running.Running().Select(one => one.Progress).Single(one => one is not null)!;
+        var progress = Running.Running().Where(one => !one.Name.StartsWith("discovery.", StringComparison.Ordinal))
+            .Select(one => one.Progress).Single(one => one is not null)!;
         Assert.Equal((TimeSpan.Zero, true), (progress.Lag, progress.LastContact is not null));
     }
 
