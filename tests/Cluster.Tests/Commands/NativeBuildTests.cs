@@ -13,9 +13,9 @@ namespace Weir.Cluster.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
-    /// <summary>Release 0.9.0 has 31.5 MB. That is 1.1 MB more than 0.8.0, with the messages and JSON types of
-    /// systemd units, Kubernetes workloads and the events of services. A further rise needs its reason here.</summary>
-    private const long TableBytesMax = 31_700_000;
+    /// <summary>Release 0.10.0 has 32.2 MB. That is 0.7 MB more than 0.9.0, with the types of the store's blocks,
+    /// the audit's windows and the outcomes of services. A further rise needs its reason here.</summary>
+    private const long TableBytesMax = 32_400_000;
 
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
 
