@@ -92,7 +92,12 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
         {
             if (_troubledAt is { } since) trouble = time.GetElapsedTime(since);
             if (_fault is not null && _state is LaneState.Throttled or LaneState.Retrying or LaneState.Misconfigured)
-                _past = new PastTrouble(_state, _fault, time.GetTimestamp(), IsPushOpen: true);
+            {
+                // A retry that has stored nothing has not repaired the failure.
+                var fault = bytes > 0 ? _fault : RemoveFirstFailure(_fault);
+                _past = new PastTrouble(_state, fault, time.GetTimestamp(), IsPushOpen: true);
+            }
+
             _isAnswered = true;
             _troubledAt = null;
             _wait = null;
@@ -145,9 +150,11 @@ internal sealed class LaneProgress(ILaneQueue lane, LaneEvents events, TimeProvi
     {
         if (fault is null || !LaneErrors.IsFirstFailure(fault)) return fault;
         var isOverdue = _troubledAt is not null && time.GetElapsedTime(_troubledAt.Value) >= FirstRetryWithin;
-        if (!isOverdue && !(_wait?.Delay >= FirstRetryWithin)) return fault;
-        return fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.FirstFailure)] };
+        return isOverdue || _wait?.Delay >= FirstRetryWithin ? RemoveFirstFailure(fault) : fault;
     }
+
+    private static Fault RemoveFirstFailure(Fault fault) =>
+        fault with { Facts = [.. fault.Facts.Where(fact => fact.Name != LaneErrors.FirstFailure)] };
 
     /// <summary>A failure lasts while its push is searched. Throttling lasts between 429s while the lane is late.
     /// </summary>
