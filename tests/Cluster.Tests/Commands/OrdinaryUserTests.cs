@@ -108,14 +108,14 @@ public sealed class OrdinaryUserTests : SinkTrial
             }
             """);
         await using var first = StartAsUser(configuration);
-        await Sink.WaitAsync(2, Signals.Patience);
+        await Sink.WaitAsync(() => Sink.Count >= 2, Signals.Patience, () => "2 entries");
         Assert.Contains(command, await UntilAsync(first, "status --check", 1, "journal.denied"));
 
         if (restarts) await first.StopAsync();
         File.SetUnixFileMode(system, Open);
         if (!restarts)
         {
-            await Sink.WaitAsync(5, Signals.Patience);
+            await Sink.WaitAsync(() => Sink.Count >= 5, Signals.Patience, () => "5 entries");
             await first.StopAsync();
         }
 
