@@ -60,7 +60,7 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact, Needs(Need.FormerRelease)]
-    public async Task Of_the_refused_rows_the_last_release_delivered_only_the_security_fixes()
+    public async Task The_last_release_delivered_none_of_the_refused_rows()
     {
         var refused = Array.FindAll(All, row => !row.Delivers);
         await _network.StartAsync(refused);
@@ -68,7 +68,7 @@ public sealed class ClientParityTests(ITestOutputHelper output) : IAsyncLifetime
         var released = _network.Run(_network.CreateWeirCommand(
             Environment.GetEnvironmentVariable("WEIR_OLD")!, "weir.yaml", ToPromtail(refused)));
 
-        await ExpectAsync(released, refused, row => row.IsSecurityFix);
+        await ExpectAsync(released, refused, _ => false);
     }
 
     [Fact]

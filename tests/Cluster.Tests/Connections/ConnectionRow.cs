@@ -18,9 +18,6 @@ internal sealed record ConnectionRow(string Name, bool Delivers)
     /// <summary>The server's only cipher, with TLS 1.2; "" for the usual ones.</summary>
     public string Cipher { get; init; } = "";
 
-    /// <summary>The last release accepts this certificate, and this one refuses it on purpose.</summary>
-    public bool IsSecurityFix { get; init; }
-
     public bool SkipsVerification { get; init; }
 
     /// <summary>Further settings of the client, as YAML.</summary>

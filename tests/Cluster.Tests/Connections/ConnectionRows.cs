@@ -83,8 +83,8 @@ internal static class ConnectionRows
         new("server_name", true) { Chain = "named+issuing", ServerName = "logs.test" },
         new("a wrong server_name", false) { ServerName = "logs.test" },
         Present(PinnedMd5, true, "md5", "md5"),
-        Present("MD5 on the leaf", false, "md5", "md5-root") with { IsSecurityFix = true },
-        Present("MD5 on the intermediate", false, "md5-ca-leaf+md5-ca", "md5-root") with { IsSecurityFix = true },
+        Present("MD5 on the leaf", false, "md5", "md5-root"),
+        Present("MD5 on the intermediate", false, "md5-ca-leaf+md5-ca", "md5-root"),
         NameOnlyInSubject("a common name", true, "short+issuing", "loki"),
         NameOnlyInSubject("a common name within the CA's constraints", true, "inside+limited", "mimir"),
         NameOnlyInSubject("a common name outside the CA's constraints", false, "outside+limited", "loki"),
@@ -236,7 +236,6 @@ internal static class ConnectionRows
             Chain = chain,
             ServerName = host,
             Difference = delivers ? "Go ignores the common name, but earlier releases accept it" : null,
-            IsSecurityFix = !delivers,
         };
 
     /// <summary>The request must come from the proxy's address, without what was meant for the proxy.</summary>
