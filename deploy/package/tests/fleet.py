@@ -3,6 +3,7 @@ import json
 import os
 import re
 import subprocess
+import urllib.request
 
 import disks
 from trial import census, check, end, lines, problems, run, wait
@@ -62,9 +63,9 @@ run("dpkg", "--purge", "weir-writer", "weir")  # with any backlog for the cluste
 run("dpkg", "-i", "/root/weir.deb")
 
 writer = start("writer", "create", weir="/root/elsewhere/weir", **disks.WRITER_VARIABLES)
-asking = ["weir", "cluster", "token", "--storage.path=/root/writer"]
-wait(lambda: subprocess.run(asking, capture_output=True).returncode == 0)
-run("weir", "cluster", "join", run(*asking).strip())
+# Its storage yields a token long before it accepts hosts.
+check("the other writer is ready", wait(lambda: urllib.request.urlopen(f"http://{OTHER}/-/ready")) is not None)
+run("weir", "cluster", "join", run("weir", "cluster", "token", "--storage.path=/root/writer").strip())
 check("the service is a host", program() == "/usr/lib/weir/weir")
 check("the packaged configuration sends to the writer", wait(lambda: lines(f"http://{OTHER}", "journal")) is not None)
 check("its endpoint is no problem on a host", wait(lambda: "loki.write" not in json.dumps(problems())) is not None)

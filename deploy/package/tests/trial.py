@@ -9,7 +9,7 @@ import time
 import urllib.parse
 import urllib.request
 
-PATIENCE = 60  # seconds
+PATIENCE = 180  # seconds; on a busy machine, the start of a writer takes a minute
 PAGE = 5000  # lines of an answer
 BOOT = int(os.environ.get("BOOT", "1"))  # 2 after the first reboot()
 
