@@ -3,7 +3,8 @@
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
 #   ./test.sh PART   one part of tests/parts.txt: fast, slow, simulations, lint, servers, writers or deploy
 #   ./test.sh long   everything with more seeds and faults
-#   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
+#   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method.
+#                    It builds only the projects and earlier releases that they need
 #   ./test.sh coverage [NAME…]   reports the coverage of each folder instead: see tests/coverage.sh
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
 #   WEIR_LONG=1             uses the seeds and faults of a long run
@@ -68,6 +69,15 @@ wants() {
   local step
   for step; do [[ ! -v project_of[$step] ]] || return 0; done
   return 1
+}
+
+# needs WORD: whether tests/select.awk has printed it for the NAME.
+needs() { grep -qxF "$1" <<< "$needed"; }
+
+build_selected() {
+  local project
+  for project in "${projects[@]}"; do build_checked "tests/$project.Tests" || return; done
+  if needs throughput; then build_checked bench/Throughput; fi
 }
 
 # begin JOB COMMAND…: runs it in the background, with its output in TestResults/JOB.log.
@@ -160,6 +170,17 @@ check_deploy() {
   step helm check_helm
 }
 
+programs=$which
+if [ -n "$name" ]; then
+  needed=$(find tests/*.Tests \( -name bin -o -name obj \) -prune -o -name '*.cs' -exec awk -v name="$name" -f tests/select.awk {} +)
+  projects=()
+  for project in Protocol Routing Node Cluster; do
+    if needs "$project"; then projects+=("$project"); fi
+  done
+  [ "${#projects[@]}" -gt 0 ] || { note failed "$name" "no test name contains this text"; finish; }
+  needs Node || needs Cluster || programs=fast
+fi
+
 # The build needs nothing that is installed, so both run at once. In the layer, this script starts again after them.
 if [ -n "${WEIR_BUILT_AT:-}" ]; then
   SECONDS=$WEIR_BUILT_AT
@@ -167,9 +188,12 @@ if [ -n "${WEIR_BUILT_AT:-}" ]; then
 else
   say "install and build"
   if [ -n "$name" ] || wants node slow-node servers writers packages; then
-    if [ -n "${WEIR_BUILDS:-}" ]; then begin build unpack_builds; else begin build build_solution; fi
+    if [ -n "${WEIR_BUILDS:-}" ]; then begin build unpack_builds
+    elif [ -n "$name" ]; then begin build build_selected
+    else begin build build_solution
+    fi
   fi
-  tests/install.sh "$which"
+  tests/install.sh "$programs"
   installed=$?
   [[ $installed = [03] ]] || { note failed tests/install.sh; finish; }
   await build || finish
@@ -183,9 +207,9 @@ locate_binaries
 
 if [ -n "$name" ]; then
   [ -n "${WEIR_BINARY:-}" ] || use_binaries
-  build_last_release
-  build_release_0_3
-  for project in Protocol Routing Node Cluster; do run "${project,}" "$project" "FullyQualifiedName~$name"; done
+  if needs last-release; then build_last_release; fi
+  if needs release-0.3; then build_release_0_3; fi
+  for project in "${projects[@]}"; do run "${project,}" "$project" "FullyQualifiedName~$name"; done
   [ -s "$results/outcomes" ] || note failed "$name" "no test name contains this text"
   finish
 fi

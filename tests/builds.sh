@@ -8,8 +8,11 @@ export WEIR_COMMIT=${WEIR_COMMIT:-$(git log -1 --format=%H -- "${inputs[@]}" 2> 
 
 export UseSharedCompilation=true # the compiler's server is warm after the first of several builds
 
-build_solution() {
-  dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"}
+build_solution() { build_checked Cluster.sln; }
+
+# build_checked PROJECT: builds with analyzers.
+build_checked() {
+  dotnet build "$1" -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"}
 }
 
 # Takes the place of the builds that .ci/build has made. Some tests read the restored packages.

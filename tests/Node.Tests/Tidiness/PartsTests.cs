@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Weir.Support;
 
@@ -50,6 +51,24 @@ public sealed partial class PartsTests
         var workflow = File.ReadAllText(Path.Combine(Repository.Root, ".github", "workflows", "test.yml"));
 
         Assert.Contains($"part: [{string.Join(", ", Steps.Select(step => step[0]).Distinct())}]", workflow);
+    }
+
+    [Theory]
+    [InlineData("tidiness.partstests.the_workflow", "Node")]
+    [InlineData("Protocol.Tests.", "Protocol")]
+    [InlineData("Writers.MixedProblemsTests", "Cluster release-0.3")]
+    [InlineData("Docker.Engines.Podman", "Cluster last-release")] // it inherits its tests
+    [InlineData("Node.Tests.Writers.MixedProblemsTests", "")]
+    public async Task A_name_selects_only_the_builds_that_its_tests_need(string name, string builds)
+    {
+        var command = $"awk -v name={name} -f tests/select.awk $(find tests/*.Tests -name '*.cs') | sort -u | xargs";
+
+        using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", command])
+        {
+            WorkingDirectory = Repository.Root, RedirectStandardOutput = true,
+        })!;
+
+        Assert.Equal(builds, (await shell.StandardOutput.ReadToEndAsync()).Trim());
     }
 
     private static string[] FindSteps(string project, string name, string kind) =>
