@@ -48,6 +48,8 @@ public sealed class InventoryTests(ITestOutputHelper output)
         Assert.Equal(("ana", "forget", $"hosts/{id}"), ($"{done["actor"]}", $"{done["action"]}", $"{done["target"]}"));
         (await writer.AskAsync("cluster", "history")).Expect(0, "ana", "forget");
         await ExpectLedgerAsync(writer, read: 306, discarded: 300);
+        await Eventually.SeeAsync("the discarded backlog in the status",
+            async () => (await writer.AskAsync("status")).Expect(0), text => text.Contains("1 forgotten host"));
         Assert.Equal("0: ", await ListAsync(writer, "limit=9&filter=h1"));
         Assert.Equal("1: h1", await ListAsync(writer, "limit=9&filter=h1&all=true"));
 

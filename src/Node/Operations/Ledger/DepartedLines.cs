@@ -48,7 +48,9 @@ internal sealed record DepartedLines(
     }
 
     /// <summary>Only <c>weir cluster forget</c> retires a host with a backlog, and it acknowledges the loss.</summary>
+    public static bool HasDiscardedBacklog(InventoryHost host) =>
+        host is { Status: HostStatus.Retired, BacklogBytes: > 0 };
+
     private static LedgerBalance DiscardForgotten(LedgerBalance row, InventoryHost host) =>
-        host is { Status: HostStatus.Retired, BacklogBytes: > 0 }
-            ? row with { Discarded = row.Discarded + row.Waiting, Waiting = default } : row;
+        HasDiscardedBacklog(host) ? row with { Discarded = row.Discarded + row.Waiting, Waiting = default } : row;
 }

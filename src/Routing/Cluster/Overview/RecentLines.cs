@@ -13,6 +13,9 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
     /// <summary>Some nodes did not answer, so their lines are missing.</summary>
     internal bool IsPartial { get; init; }
 
+    /// <summary>Hosts that were forgotten with a backlog. Like all departed hosts, they are not counted.</summary>
+    internal int ForgottenBacklogs { get; init; }
+
     // Samples are no lines, and too many to be news.
     private List<LedgerBalance> OfLines =>
         [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
@@ -25,6 +28,14 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
 
     /// <param name="hasUnverified">An endpoint may not have stored what it has accepted.</param>
     internal string Describe(bool isAllDelivered, bool hasUnverified)
+    {
+        var fates = DescribeFates(isAllDelivered, hasUnverified);
+        if (ForgottenBacklogs == 0) return fates;
+        return $"The backlog of {Amount.Of(ForgottenBacklogs, "forgotten host")} was discarded. On the running nodes, "
+            + char.ToLowerInvariant(fates[0]) + fates[1..];
+    }
+
+    private string DescribeFates(bool isAllDelivered, bool hasUnverified)
     {
         var signals = Signals.Where(one => one.Total.Read.Lines > 0).ToList();
         var lines = signals.Count > 0 ? signals.ConvertAll(one => one.Total) : OfLines;
