@@ -90,7 +90,7 @@ internal sealed class ClusterPart
         Protocol.Cluster.NodeState Describe()
         {
             var state = description.Describe();
-            SpoolReport.AddTo(state.Spool, spool, events, time.GetUtcNow());
+            SpoolReport.AddTo(state.Spool, spool, events, delivery.Shortfalls, time.GetUtcNow());
             ties.Amend?.Invoke(state);
             (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
             state.ListsServices = Service.Extensions.ContainsKey(Protocol.Cluster.Request.WhatOneofCase.ListServices);

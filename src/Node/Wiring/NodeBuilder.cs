@@ -77,7 +77,8 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         spool.ReleasePositions(); // the committer has them now, and those that it forgets must be freed
         var links = fleet.Attach(delivery);
-        delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
+        delivery.History = await AuditFiles.OpenHistoryAsync(Spool.Directory, spool, links, Log, time);
+        delivery.Shortfalls = AuditFiles.OpenShortfalls(Spool.Directory, Log);
         copy?.Follow(delivery, new OwnEndpoint(Address, links.Roles));
         await using var maintenance = Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, time);
 

@@ -131,6 +131,9 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Where lines were sent, for audits. Replace it before the first destination is applied.</summary>
     internal DeliveryHistory History { get; set; } = new();
 
+    /// <summary>The lines that this node's audits did not find.</summary>
+    internal RecentShortfalls Shortfalls { get; set; } = new();
+
     /// <param name="note">Called on any thread. It must not keep the letter's body.</param>
     internal void WatchDeadLetters(Action<DeadLetter> note) => _context.Committer.DeadLettered += note;
 

@@ -90,9 +90,6 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var auditing = AuditAsync(run, cancel);
         if (showsProgress) await Task.WhenAll(auditing, SendProgressAsync(context, run.Queries, auditing));
         var answer = await auditing;
-        var isComplete = run.Selector == "{}" && answer.IsComplete();
-        if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
-            await AuditConfirmation.SendAsync(cluster, answer, time.GetUtcNow(), cancel);
         if (showsProgress) await ProgressEvents.SendAsync(context, ProgressEvents.Report, answer);
         else await JsonSerializer.SerializeAsync(context.Response.Body, answer, JsonText.TypeOf<AuditAnswer>(), cancel);
     }
@@ -126,6 +123,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var doubts = new AuditDoubts(counts.Nodes);
         var periods = delivery.History.GetPeriods();
         var departed = await CountDepartedAsync(since, cancel);
+        var ledger = await ReadLedgerAsync(counts, since, cancel);
         var results = await Task.WhenAll(
             from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
@@ -137,10 +135,12 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var streams = counts.Hours.DistinctBy(key => key with { Hour = 0 }).Count();
         if (streams == 0 && problems.Count == 0)
             problems.Add($"no running node has sent lines that match {selector} since {since:u}; OTLP is not audited");
-        return AuditAnswer.Create(since, now, [.. results.Select(lane => lane.Result)], problems) with
+        var answer = AuditAnswer.Create(since, now, [.. results.Select(lane => lane.Result)], problems) with
         {
             Streams = streams, DepartedLines = departed, OlderNodes = counts.Nodes.Count(node => !node.CoversLateLines),
         };
+        await UpdateStatusAsync(run, answer, ledger, cancel);
+        return answer;
 
         async Task<LaneResult> AuditLaneAsync(List<HourKey> lane, EndpointSettings endpoint)
         {
@@ -159,6 +159,23 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             return new LaneResult(result, unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
                 .Select(problem => $"endpoint {endpoint.Host}{name}: {problem}"));
         }
+    }
+
+    /// <summary>Reads as far back as the audit compares, because a backlog can be older than the period.</summary>
+    private Task<WholeLedger> ReadLedgerAsync(FleetCounts counts, DateTimeOffset since, CancellationToken cancel)
+    {
+        var hours = counts.Hours.Where(key => key.Hour >= 0).Select(key => DateTimeOffset.UnixEpoch.AddHours(key.Hour));
+        return new ClusterLedger(cluster).ReadAsync(hours.Append(since).Min(), LedgerGrouping.Destination, cancel);
+    }
+
+    private async Task UpdateStatusAsync(Run run, AuditAnswer answer, WholeLedger ledger, CancellationToken cancel)
+    {
+        var now = time.GetUtcNow();
+        var isComplete = run.Selector == "{}" && answer.IsComplete();
+        var shortfalls = AuditShortfall.Find(answer.Findings, ledger.Rows, run.Since, now);
+        delivery.Shortfalls.Record(shortfalls, isComplete ? run.Since : null, now);
+        if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
+            await AuditConfirmation.SendAsync(cluster, answer, now, cancel);
     }
 
     private async Task<long> CountDepartedAsync(DateTimeOffset since, CancellationToken cancel)
@@ -204,7 +221,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         foreach (var endpoint in endpoints.Where(one => one.Lookup is null))
         {
             problems.Add($"endpoint {endpoint.Host} is not queried: reconcile is off, or its url is not Loki's "
-                + "push API; in Alloy syntax, add a reconcile block with the url of query_range");
+                + "push API; check that it ends in /loki/api/v1/push, or in Alloy syntax add a reconcile block with "
+                + "the url of query_range");
         }
 
         return endpoints.Where(one => one.Lookup is not null);

@@ -41,6 +41,10 @@ public sealed record ClusterOverview(
         new ClockProblems(), new LookupProblems(), new DeadLetterProblems(), new WatcherProblems(),
     ];
 
+    // Notes that cast doubt on lines which count as delivered.
+    private static readonly string?[] DoubtCodes =
+        [LossFaults.Unverified.Code, LossFaults.NotFound.Code, EndpointFaults.AcceptsAnything.Code];
+
     /// <param name="self">Id of the node that answers.</param>
     /// <param name="members">Of <see cref="Members.All"/>.</param>
     /// <param name="lines">Null where not all nodes have told.</param>
@@ -97,8 +101,7 @@ public sealed record ClusterOverview(
     private static string Praise(ClusterFacts facts, WaitingAmount waiting, List<Problem> notes)
     {
         var isAllSent = waiting.Bytes == 0 && facts.Shards.All(one => one.Ready + one.Unacknowledged == 0);
-        var hasUnverified = notes.Exists(
-            note => note.Code == LossFaults.Unverified.Code || note.Code == EndpointFaults.AcceptsAnything.Code);
+        var hasUnverified = notes.Exists(note => DoubtCodes.Contains(note.Code));
         return facts.Lines?.Describe(isAllSent, hasUnverified) ?? "No problem is known.";
     }
 

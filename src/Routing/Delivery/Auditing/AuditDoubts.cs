@@ -42,7 +42,7 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
         [
             .. unknown.Select(one => $"{one.Value} lines were not found, and it is unknown whether they are lost or "
                 + $"were delivered elsewhere: {one.Key}"
-                + (coverage.IsPerWriter ? "" : ". Use --since to audit only later hours")),
+                + (coverage.IsPerWriter ? "" : ". From the next full hour on, --since can leave them out")),
         ]);
     }
 

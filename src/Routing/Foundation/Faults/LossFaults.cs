@@ -57,6 +57,23 @@ internal static class LossFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind AtEndpoint = new("loss.at_endpoint", FaultLevel.Warning)
+    {
+        Meaning = "An audit did not find lines of the last 24 hours that the endpoint had accepted.",
+        Cause = "an audit did not find {count:line} that the endpoint had accepted",
+        Remedy = "`weir audit` lists the streams and hours; check Loki's storage, and any proxy in front of it; this "
+            + "warning ends when an audit on this node finds all lines, or an hour after the last one that did not",
+        Runbook = "An endpoint lacks lines",
+    };
+
+    public static readonly FaultKind NotFound = new("delivery.not_found", FaultLevel.Note)
+    {
+        Meaning = "An audit did not find lines, but no more than were in the backlog. The note lasts an hour.",
+        Cause = "an audit did not find {count:line}, which may still have been in the backlog",
+        Remedy = "run `weir audit` again when the backlog is delivered",
+        Runbook = "An endpoint lacks lines",
+    };
+
     public static readonly FaultKind TracesPaced = new("delivery.traces_paced", FaultLevel.Note)
     {
         Meaning = "The backlog of an outage is sent slowly, because Tempo silently discards a flood of traces.",

@@ -78,6 +78,52 @@ public sealed class LateAuditTests : FaultTrial
         Assert.Equal(1, await AuditAsync(_query));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Provokes("loss.at_endpoint")]
+    public async Task A_proven_loss_is_a_problem_for_an_hour_or_until_an_audit_finds_the_lines(bool isRestored)
+    {
+        await ReadAsync(hoursOld: 0);
+        await ExpectLedgerAsync("delivered");
+        var lost = _held[0];
+        _held.RemoveAt(0);
+
+        Assert.Equal(1, await AuditAsync(_query));
+        await StopAsync();
+        await StartAsync("");
+        await ExpectProblemsAsync("loss.at_endpoint");
+
+        if (isRestored)
+        {
+            _held.Insert(0, lost);
+            Assert.Equal(0, await AuditAsync(_query));
+        }
+        else
+        {
+            Time.Skip(SpoolLosses.ShownFor);
+        }
+
+        Assert.Equal(0, await CheckAsync());
+    }
+
+    [Fact]
+    [Provokes("delivery.not_found")]
+    public async Task A_backlog_that_an_audit_did_not_find_is_only_a_note()
+    {
+        _status = 429;
+        await ReadAsync(hoursOld: 0);
+        await ExpectLedgerAsync("waiting");
+        Assert.Equal(1, await AuditAsync(_query));
+
+        _status = 204;
+        await ExpectLedgerAsync("delivered");
+        await ExpectHealthyAsync();
+
+        await AskAsync("status");
+        Assert.Contains("delivery.not_found", $"{Output}");
+    }
+
     [Fact]
     public async Task Only_a_complete_audit_that_finds_unverified_lines_ends_their_warning()
     {

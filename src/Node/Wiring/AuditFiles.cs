@@ -5,17 +5,23 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>Keeps the <see cref="DeliveryHistory"/> in the spool's folder, beside the counts that it explains.
-/// </summary>
-/// <remarks>A disk failure never stops the node. Without the file, audits report earlier hours as unknown.</remarks>
-internal static class DeliveryHistoryFile
+/// <summary>Keeps the <see cref="DeliveryHistory"/> and the <see cref="RecentShortfalls"/> in the spool's folder,
+/// beside the counts that they explain.</summary>
+/// <remarks>A disk failure never stops the node. Without the history, audits report earlier hours as unknown.</remarks>
+internal static class AuditFiles
 {
-    private const string FileName = "delivery-history";
+    public static RecentShortfalls OpenShortfalls(string folder, IProcessLog log)
+    {
+        var path = Path.Combine(folder, "audit-shortfalls");
+        var shortfalls = RecentShortfalls.Parse(Read(path, log));
+        shortfalls.Changed = text => Write(path, text, log);
+        return shortfalls;
+    }
 
-    public static async Task<DeliveryHistory> OpenAsync(
+    public static async Task<DeliveryHistory> OpenHistoryAsync(
         string folder, ISpool spool, ClusterLinks links, IProcessLog log, TimeProvider time)
     {
-        var path = Path.Combine(folder, FileName);
+        var path = Path.Combine(folder, "delivery-history");
         var history = DeliveryHistory.Parse(Read(path, log));
         history.Changed = text => Write(path, text, log);
         var topology = links.Broker is not null ? DeliveryHistory.Broker
@@ -62,6 +68,7 @@ internal static class DeliveryHistoryFile
     }
 
     private static void Warn(IProcessLog log, string action, Exception failure) => log.Write(
-        LogSeverity.Warn, "audit", $"cannot {action} the delivery history: weir audit may report lines as unknown",
+        LogSeverity.Warn, "audit",
+        $"cannot {action} a record of weir audit: it may report lines as unknown, or forget its last result",
         new LogField("error", failure.Message));
 }
