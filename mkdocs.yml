@@ -64,8 +64,6 @@ nav:
       - web-ui.md
       - share-the-web-ui.md
       - alerts.md
-      - new-errors.md
-      - host-checks.md
       - Telegram, Teams and PagerDuty: alert-webhooks.md
   - Operate:
       - Send data:
@@ -115,11 +113,10 @@ nav:
       - reference/rollouts.md
       - Services, errors and alerts:
           - reference/services.md
-          - systemd-units.md
+          - reference/host-checks.md
           - reference/workloads.md
           - reference/errors.md
           - reference/alerts.md
-          - alert-behaviour.md
           - reference/alert-rules.md
       - Logs:
           - Files: reference/files.md
