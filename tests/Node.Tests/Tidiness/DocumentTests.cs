@@ -46,6 +46,23 @@ public sealed partial class DocumentTests
         Assert.Empty(missing);
     }
 
+    /// <summary>Released binaries, charts, rule files and scripts name these pages, and stay in use after the manual
+    /// has changed. Add to the list when a release names another page.</summary>
+    [Fact]
+    public void Links_that_releases_have_published_still_work()
+    {
+        var links = File.ReadAllLines(Path.Combine(Root, "tests", "Node.Tests", "Tidiness", "published-links.txt"));
+
+        Assert.NotEmpty(links);
+        Assert.All(links, link =>
+        {
+            var parts = link.Split('#');
+            var page = Path.Combine(Root, parts[0]);
+            Assert.True(File.Exists(page), $"{parts[0]} does not exist");
+            if (parts.Length > 1) Assert.Contains(File.ReadLines(page), line => DefinesAnchor(line, parts[1]));
+        });
+    }
+
     [Fact]
     public void The_architecture_names_every_folder_of_the_source()
     {
