@@ -4,13 +4,14 @@ namespace Weir.Node.Services;
 
 /// <summary>Identifies the lines and containers that a node reports together.</summary>
 /// <param name="PodGroup">Keeps workloads apart whose lines have the same name; "" for none.</param>
-internal readonly record struct PartKey(string Project, string Name, string PodGroup = "")
+internal readonly record struct PartKey(string Project, string Name, string PodGroup = "", string Workload = "")
 {
-    public static PartKey Read(ServicePart part) => new(part.Project, part.Name, part.PodGroups.FirstOrDefault(""));
+    public static PartKey Read(ServicePart part) =>
+        new(part.Project, part.Name, part.PodGroups.FirstOrDefault(""), part.Workload);
 
     public ServicePart CreatePart()
     {
-        var part = new ServicePart { Project = Project, Name = Name };
+        var part = new ServicePart { Project = Project, Name = Name, Workload = Workload };
         if (PodGroup.Length > 0) part.PodGroups.Add(PodGroup);
         return part;
     }

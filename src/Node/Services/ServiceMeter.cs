@@ -113,7 +113,8 @@ internal sealed class ServiceMeter(TimeProvider time)
             [
                 .. from known in Select(isWanted, now)
                    let origin = known.Key.Origin
-                   group known by new PartKey(getProject(origin), origin.Name, origin.PodGroup) into service
+                   group known by new PartKey(getProject(origin), origin.Name, origin.PodGroup, origin.Workload)
+                   into service
                    // A line that goes to several destinations was written once.
                    select service.GroupBy(known => known.Key.Destination, known => known.Value)
                        .Select(volumes => Describe(service.Key, [.. volumes], now))

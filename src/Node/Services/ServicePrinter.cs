@@ -49,9 +49,12 @@ internal sealed class ServicePrinter(Screen screen)
             return;
         }
 
-        foreach (var (i, service) in list.Services.Index())
+        // A name can be both a project and a service.
+        var others = list.Services.Where(service => service.Project == wanted && service.Name != wanted).ToList();
+        if (others.Count > 0) PrintList(list);
+        foreach (var (i, service) in list.Services.Except(others).Index())
         {
-            if (i > 0) screen.WriteLine();
+            if (i > 0 || others.Count > 0) screen.WriteLine();
             PrintDetails(service);
         }
     }

@@ -231,7 +231,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
         public ICollection<ServicePart> All => _parts.Values;
 
-        public PartKey GetKey(ServiceOrigin origin) => new(index.GetProject(origin), origin.Name, origin.PodGroup);
+        public PartKey GetKey(ServiceOrigin origin) =>
+            new(index.GetProject(origin), origin.Name, origin.PodGroup, origin.Workload);
 
         public ServicePart GetOrAdd(ServiceOrigin origin)
         {

@@ -52,6 +52,8 @@ internal static class ServiceRows
         return Sort(rows);
 
         bool IsSelected(Share share) => (isCheck && ServiceSelection.IsServiceOrProject(wanted, share.Part))
+            // A service that is named like a project must not hide the other services of that project.
+            || share.Part.Project == wanted
             || (hasOnlyLines && ServiceSelection.Match(wanted, share.Part) == NameMatch.Alias)
             || (best != NameMatch.None && ServiceSelection.Match(wanted, share.Part) == best);
     }

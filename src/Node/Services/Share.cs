@@ -11,6 +11,10 @@ internal sealed record Share(NodeServices Node, ServicePart Part, ServiceFinding
 
     public string Host => Node.Host;
 
+    /// <summary>The workload that the name of its lines' pods shows. A node of 0.9.0 sends only their group.</summary>
+    public string? Workload => Part.Workload.Length > 0
+        ? Part.Workload : PodNames.FindWorkloadOfGroup(Part.PodGroups.FirstOrDefault(""), Host);
+
     public bool IsOnlyStored => !Part.IsRead && Part.Containers.Count == 0 && Findings.Length == 0;
 
     public bool IsOfKubernetes => Part.ProjectLabel == PodLabels.Namespace;

@@ -17,8 +17,9 @@ internal sealed class WorkloadIndex
     // The value is the workload's name, or null if several workloads have the key.
     private readonly Dictionary<ServiceKey, string?> _byPodGroup = [];
     private readonly Dictionary<ServiceKey, string?> _byAlias = [];
+    private readonly Dictionary<ServiceKey, string?> _byLineName = [];
 
-    public WorkloadIndex(IEnumerable<Share> shares)
+    public WorkloadIndex(List<Share> shares)
     {
         foreach (var part in shares.Where(share => share.IsOfCluster).Select(share => share.Part))
         {
@@ -27,6 +28,12 @@ internal sealed class WorkloadIndex
                 _rows[new ServiceKey(part.Project, instance.Owner)] = part.Name;
             foreach (var group in part.PodGroups) Add(_byPodGroup, group, part);
             foreach (var alias in part.Containers.SelectMany(instance => instance.Aliases)) Add(_byAlias, alias, part);
+        }
+
+        foreach (var lines in shares.Where(share => !share.IsOfCluster && share.Part.PodGroups.Count > 0))
+        {
+            var workload = new ServicePart { Project = lines.Part.Project, Name = lines.Workload ?? lines.Part.Name };
+            Add(_byLineName, lines.Part.Name, workload);
         }
     }
 
@@ -54,7 +61,7 @@ internal sealed class WorkloadIndex
     {
         if (!share.IsOfKubernetes) return share;
         var key = new ServiceKey(share.Part.Project, share.Part.Name);
-        var name = share.IsOfCluster ? _rows.GetValueOrDefault(key) : FindWorkload(share.Part);
+        var name = share.IsOfCluster ? _rows.GetValueOrDefault(key) : FindWorkload(share);
         if (name is null || name == share.Part.Name) return share;
         // The reported name still selects the row, as that of a container does.
         return share with { Part = new ServicePart(share.Part) { Name = name, ContainerLabels = { share.Part.Name } } };
@@ -66,16 +73,23 @@ internal sealed class WorkloadIndex
         if (!owners.TryAdd(key, workload.Name) && owners[key] != workload.Name) owners[key] = null;
     }
 
-    private string? FindWorkload(ServicePart lines)
+    private string? FindWorkload(Share lines)
     {
-        var key = new ServiceKey(lines.Project, lines.Name);
-        var group = lines.PodGroups.FirstOrDefault();
-        if (group is null) return _workloads.Contains(key) ? key.Name : _byAlias.GetValueOrDefault(key);
+        var key = new ServiceKey(lines.Part.Project, lines.Part.Name);
+        var group = lines.Part.PodGroups.FirstOrDefault();
+        if (group is null)
+        {
+            if (_workloads.Contains(key)) return key.Name;
+            if (_byAlias.TryGetValue(key, out var aliased)) return aliased;
+            // If the pod is metadata and nothing watches, only the errors of a stream show its workload.
+            return _byLineName.GetValueOrDefault(key);
+        }
+
         var owner = _byPodGroup.GetValueOrDefault(key with { Name = group });
         if (owner is not null) return owner;
 
         // The pods are gone. Those of cart-migration must not join cart because they had the label app=cart.
-        var derived = key with { Name = PodNames.GetWorkloadOfGroup(group) };
-        return _workloads.Contains(derived) || _workloads.Contains(key) ? derived.Name : null;
+        var derived = key with { Name = lines.Workload ?? group };
+        return _workloads.Contains(derived) || _workloads.Contains(key) ? derived.Name : lines.Workload;
     }
 }

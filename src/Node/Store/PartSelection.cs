@@ -1,6 +1,7 @@
 using Weir.Node.Store.Indexing;
 using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
@@ -35,6 +36,9 @@ internal sealed class PartSelection : IDisposable
 
     /// <summary>Of all times.</summary>
     public List<StreamRow> Streams { get; }
+
+    /// <summary>Set if the filter tells the lines of some streams apart by the pod in their metadata.</summary>
+    public LogFilter? PodFilter { get; set; }
 
     /// <summary>Widens a period by the time that an entry can span.</summary>
     public static (long From, long To) AddReach(long from, long to) => (
@@ -72,8 +76,11 @@ internal sealed class PartSelection : IDisposable
     public ReadOnlySpan<byte> Read(StorePart part, long from, long to, RequiredTexts required)
     {
         if (!Reader.MayHave(part, required)) return [];
+        var sources = FindSourcesOfPods(part);
+        if (sources?.Count == 0) return [];
         var reach = AddReach(from, to);
-        var request = Reader.ReadLines(part, Needs, reach.From, reach.To);
+        var request = Reader.ReadLines(
+            part, stream => sources?.Contains(stream.SourceKey) ?? Needs(stream), reach.From, reach.To);
         return required.MayBeIn(request) ? request : [];
     }
 
@@ -84,4 +91,18 @@ internal sealed class PartSelection : IDisposable
     }
 
     public void Dispose() => Reader.Dispose();
+
+    /// <returns>The sources that have a wanted pod in the part; null if all selected ones have to be read.</returns>
+    private HashSet<ulong>? FindSourcesOfPods(StorePart part)
+    {
+        if (PodFilter is null || Reader.ReadGroups(part) is not var (block, groups)) return null;
+        var sources = new HashSet<ulong>();
+        foreach (var group in groups)
+        {
+            var stream = block.Streams[group.Stream];
+            if (Has(stream) && PodFilter.SelectsPod(stream.Labels, group.Pod)) sources.Add(stream.SourceKey);
+        }
+
+        return sources;
+    }
 }

@@ -68,7 +68,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         query = WithoutExpired(query);
         using var selection = Select(query);
         var required = GetRequired(query, selection);
-        var isByLevel = selection.Streams.All(stream => query.Filter.IsDecidedByLevel(stream.Labels));
+        var isByLevel = selection.Streams.All(stream => query.Filter.IsDecidedByLevelAndPod(stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
         foreach (var part in ListCandidates(query, selection, null, cancel))
         {
@@ -123,7 +123,8 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         if (selection.Reader.ReadGroups(part) is not var (block, groups)) return null;
         var isSelected = Array.ConvertAll(block.Streams, selection.Has);
         groups.RemoveAll(group => !isSelected[group.Stream] || !query.Filter.Wants(group.Level)
-            || !query.Overlaps(group.Oldest, group.Newest));
+            || !query.Overlaps(group.Oldest, group.Newest)
+            || selection.PodFilter?.SelectsPod(block.Streams[group.Stream].Labels, group.Pod) == false);
         return (block, groups);
     }
 
@@ -139,7 +140,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 
         foreach (var group in groups)
         {
-            counts.Add(block.Streams[group.Stream].Labels, group.Level, group.Newest, group.Lines);
+            counts.Add(block.Streams[group.Stream].Labels, group.Level, group.Newest, group.Lines, group.Pod);
             counts.TraceLines[counts.BucketOf(group.Newest)] += group.TraceLines;
         }
 
@@ -205,6 +206,12 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
     private LineQuery WithoutExpired(LineQuery query) =>
         query with { From = Math.Max(query.From, store.GetKeptFrom()) };
 
-    private PartSelection Select(LineQuery query) =>
-        new(store, query.Tenant, query.From, query.To, stream => query.Filter.Selects(stream.Labels));
+    private PartSelection Select(LineQuery query)
+    {
+        var filter = query.Filter;
+        var selection = new PartSelection(
+            store, query.Tenant, query.From, query.To, stream => filter.Selects(stream.Labels));
+        if (selection.Streams.Exists(stream => filter.DependsOnPod(stream.Labels))) selection.PodFilter = filter;
+        return selection;
+    }
 }

@@ -28,6 +28,7 @@ public sealed class WorkloadLinesTests : SearchTrial
     [InlineData("weir", "", false)]
     [InlineData("weir", "", true)]
     [InlineData("promtail", "own", false)]
+    [InlineData("promtail", "store", false)]
     [InlineData("promtail", "store", true)]
     [InlineData("monitoring", "", false)]
     [InlineData("monitoring", "", true)]
@@ -48,6 +49,7 @@ public sealed class WorkloadLinesTests : SearchTrial
         Assert.Equal(["shop/cart", "staging/cart", "shop/cart-api"], failing);
         Assert.Single(all, known => known.Name == "kubernetes-events");
         Assert.Equal(["ERROR denied", "proxied", "started"], lines.Select(line => line.Line));
+        Assert.Equal(row.Name, error.Service);
         Assert.Equal(("shop", 1, isWatched), (error.Scope, error.Count, error.Deploy is not null));
         Assert.Equal(isWatched ? (1, 1, 2) : (0, 0, 0), (row.Deploys!.Count, row.Events!.Count, row.Containers!.Count));
     }

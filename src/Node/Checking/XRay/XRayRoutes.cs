@@ -141,7 +141,7 @@ internal sealed class XRayRoutes(
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         late.CancelAfter(WaitMax);
-        return await process.Incoming.NextAsync(LogFilter.Parse(selector ?? ""), late.Token);
+        return await process.Incoming.NextAsync(LogFilter.ParseTail(selector ?? ""), late.Token);
     }
 
     /// <exception cref="ComponentException">They have a mistake.</exception>

@@ -24,7 +24,9 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
             ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId
                 || HasId(kind.Service, one.Value) || HasId(kind.FormerService, one.Value)
                 || HasId(kind.FormerWorkload, one.Value),
-            Service => one.Value == kind.Service || one.Value == kind.FormerService || one.Value == kind.FormerWorkload,
+            Service => one.Value == kind.Service || one.Value == kind.FormerService || one.Value == kind.FormerWorkload
+                || one.Value == kind.DisplayName || one.Value == $"{kind.Scope?.Name}/{kind.DisplayName}",
+            "scope" => one.Value == kind.Scope?.Name,
             "tenant" => one.Value == (kind.Tenant.Length > 0 ? kind.Tenant : StoreRoutes.DefaultTenant),
             _ => namesKind,
         });

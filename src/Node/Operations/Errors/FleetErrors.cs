@@ -8,6 +8,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Fingerprints;
 using Weir.Routing.Foundation.Text;
 
@@ -24,6 +25,7 @@ internal sealed class FleetErrors(
 
     private readonly Dictionary<ErrorKey, Merged> _kinds = [];
     private readonly LabelSets _labelSets = new();
+    private readonly LineIdentities _identities = new();
     private long _unlisted;
     private long _latestStart; // of the store that has the shortest history
     private bool _hasUnreadHistory;
@@ -85,6 +87,7 @@ internal sealed class FleetErrors(
         var history = answer.History?.IsValid() == true ? answer.History : null;
         foreach (var kind in part.Kinds)
         {
+            kind.DisplayName ??= NameOlder(kind);
             if (!_kinds.TryGetValue(kind.Key, out var merged))
             {
                 if (_kinds.Count >= KindsMax)
@@ -104,6 +107,10 @@ internal sealed class FleetErrors(
             Merge(merged.Kind, kind, node);
         }
     }
+
+    /// <summary>A node of 0.9.0 sends the pod of the first entry, and no workload.</summary>
+    private static string NameOlder(ErrorKind kind) =>
+        PodNames.FindWorkload(kind.FirstOrigin?.Pod ?? "", kind.FirstOrigin?.Host ?? "") ?? kind.Service;
 
     /// <summary>Makes one row of the kinds that differ only in data. Each node has seen only some of them.</summary>
     private void MergeData()
@@ -191,6 +198,7 @@ internal sealed class FleetErrors(
             sum.Id = kind.Id;
             sum.Tenant = kind.Tenant;
             sum.Service = kind.Service;
+            sum.DisplayName = kind.DisplayName;
             sum.FormerService = kind.FormerService;
             sum.FormerWorkload = kind.FormerWorkload;
             sum.Title = kind.Title;
@@ -200,7 +208,7 @@ internal sealed class FleetErrors(
             if (kind.Entry?.TryRead(new LineOrigin("", 0), 0, _labelSets) is { } found)
             {
                 var line = attribution.Attribute(found, node);
-                sum.Entry = LineAnswer.Of(line, names.Of(line.Origin.Node));
+                sum.Entry = _identities.AddTo(LineAnswer.Of(line, names.Of(line.Origin.Node)));
             }
         }
 
@@ -251,7 +259,7 @@ internal sealed class FleetErrors(
     {
         var mark = change switch { ErrorChange.New => "new", ErrorChange.Growing => "growing", _ => "" };
         var answer = new ErrorAnswer(
-            kind.Id, kind.Service, kind.Tenant, kind.Title, LineLevels.NameOf(kind.Level), kind.Count,
+            kind.Id, kind.DisplayName!, kind.Tenant, kind.Title, LineLevels.NameOf(kind.Level), kind.Count,
             kind.PreviousCount, kind.Trend, ToMilliseconds(kind.First), ToMilliseconds(kind.Last), mark,
             Silence: kind.Silence)
         {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Batches;
@@ -113,7 +114,8 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             cluster.Members, context.Features.Get<TenantScope>()?.Tenants,
             isLimited: context.Features.Get<TenantScope>() is not null);
         var names = roster.Names;
-        var older = feed.ReadsEntries ? new OlderNodeEntries(LogFilter.Parse(feed.Query)) : null;
+        var older = feed.ReadsEntries ? new OlderNodeEntries(LogFilter.ParseTail(feed.Query)) : null;
+        var identities = new LineIdentities();
         buffer.Write(": lines follow\n\n"u8);
         WriteAbsences(buffer, roster);
         while (true)
@@ -124,7 +126,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             var piece = await feed.TakeAsync(CommentEvery, time, cancel);
             if (piece is null) buffer.Write(": no lines\n\n"u8);
             else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
-                Write(buffer, piece, names.Of(piece.Node), older);
+                Write(buffer, piece, names.Of(piece.Node), older, identities);
         }
     }
 
@@ -143,9 +145,11 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
     }
 
-    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, OlderNodeEntries? older)
+    private void Write(
+        ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, OlderNodeEntries? older,
+        LineIdentities identities)
     {
-        foreach (var line in piece.Lines) Add("line", json => Write(json, piece.Node, line, older));
+        foreach (var line in piece.Lines) Add("line", json => Write(json, piece.Node, line, older, identities));
         if (piece.Lost > 0) older?.Reset();
         if (piece.Lost > 0) Add("lost", json => json.WriteNumber("lines", piece.Lost));
         if (piece.Refused.Length > 0) Add("refused", json => json.WriteString("reason", piece.Refused));
@@ -159,7 +163,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
     }
 
     /// <param name="older">Null unless the reader wants entries.</param>
-    private void Write(Utf8JsonWriter json, string node, TailLine line, OlderNodeEntries? older)
+    private void Write(Utf8JsonWriter json, string node, TailLine line, OlderNodeEntries? older, LineIdentities names)
     {
         json.WriteString("destination", line.Destination);
         json.WriteString("tenant", line.Tenant);
@@ -172,6 +176,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         json.WriteEndObject();
         var stream = _labelSets.Of([.. labels]);
         json.WriteString("service", ServiceName.Of(stream));
+        Write(json, names.Get(stream, line.Pod));
         json.WriteString("source", StreamOrigin.GetSource(stream));
         json.WriteString("level", line.Level.Length > 0
             ? line.Level : LineLevels.NameOf(LineLevels.OfStream(stream) ?? LineLevels.OfText(line.Line.Span)));
@@ -181,6 +186,15 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         if (older is null) return;
         json.WriteString("entry", EntrySource.FormatId(line.Entry != 0 ? line.Entry : older.Add(node, line, stream)));
         if (line.IsContext) json.WriteBoolean("is_context", true);
+    }
+
+    private static void Write(Utf8JsonWriter json, LineIdentity identity)
+    {
+        json.WriteString("display_name", identity.DisplayName);
+        if (identity.Scope is not null) json.WriteString("scope", identity.Scope);
+        if (identity.Pod is not null) json.WriteString("pod", identity.Pod);
+        if (identity.File is not null) json.WriteString("file", identity.File);
+        if (identity.Host is not null) json.WriteString("host", identity.Host);
     }
 
     private static void WriteEvent(ArrayBufferWriter<byte> buffer, string name, Action<Utf8JsonWriter> write)

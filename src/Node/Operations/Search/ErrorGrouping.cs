@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
@@ -37,7 +38,11 @@ internal sealed class ErrorKind
 
     public string Tenant { get; set; } = "";
 
+    /// <summary>The name from which its id is computed.</summary>
     public string Service { get; set; } = "";
+
+    /// <summary>Its workload, or else <see cref="Service"/>. Null from a node before 0.10.0.</summary>
+    public string? DisplayName { get; set; }
 
     /// <summary>Null if its lines name none, and from a node before 0.9.0.</summary>
     public ServiceScope? Scope { get; set; }
@@ -102,7 +107,7 @@ internal sealed class ErrorKind
     /// <summary>On the node that asks: the id of a silence that covers it.</summary>
     internal string? Silence { get; set; }
 
-    internal ErrorKey Key => new(Tenant, Scope?.Name, Id, IsRelated);
+    internal ErrorKey Key => new(Tenant, Scope?.Name, DisplayName, Id, IsRelated);
 
     /// <summary>Checks a kind from another node.</summary>
     public bool IsValid() => this is
@@ -136,7 +141,7 @@ internal sealed class ErrorKind
 }
 
 /// <summary>Identifies a row of errors. Services of the same name share their ids.</summary>
-internal readonly record struct ErrorKey(string Tenant, string? Scope, string Id, bool IsRelated);
+internal readonly record struct ErrorKey(string Tenant, string? Scope, string? DisplayName, string Id, bool IsRelated);
 
 /// <summary>The labels of an entry that say which deploys concern it. A missing one is "".</summary>
 /// <param name="Pod">Null outside Kubernetes, and from a node before 0.9.0.</param>
@@ -169,6 +174,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
 
     private readonly Dictionary<RowKey, ErrorKind> _kinds = [];
     private readonly Dictionary<LabelSet, ServiceScope?> _scopes = [];
+    private readonly Dictionary<(LabelSet Stream, ulong Pod), string> _displayNames = [];
     private readonly Dictionary<(string Tenant, string Service), int> _kindsOfService = [];
     private readonly Dictionary<ErrorKind, ErrorEntry> _latest = [];
     private readonly DataWords _data = new();
@@ -305,7 +311,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         var tenant = error.Origin.Tenant;
         var id = query.Filter.ErrorKind ?? ErrorKindId.Of(error.Service, error.Identity.Kind);
         var isRelated = HasDetails && !error.Identity.Wording.HasId(error.Service, id);
-        var key = new RowKey(tenant, FindScope(error)?.Name, id, isRelated);
+        var key = new RowKey(tenant, FindScope(error)?.Name, GetDisplayName(error), id, isRelated);
         if (_kinds.TryGetValue(key, out var known)) return known;
         if (HasDetails) return TryCreate(error, key, wording: null);
 
@@ -325,6 +331,15 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         return _scopes[error.Stream] = ServiceScope.Find(error.Service, error.Stream);
     }
 
+    private string GetDisplayName(ErrorEntry error)
+    {
+        var key = (error.Stream, TableHash.Of(PodLabels.GetPod(error.Metadata), 0));
+        if (_displayNames.TryGetValue(key, out var known)) return known;
+        if (_displayNames.Count >= CountedMax) _displayNames.Clear();
+        var workload = ServiceIdentity.FindWorkload(error.Stream, PodLabels.GetPod(error.Stream, error.Metadata));
+        return _displayNames[key] = workload ?? error.Service;
+    }
+
     private ErrorKind? TryCreate(ErrorEntry error, RowKey key, Wording? wording)
     {
         if (_kinds.Count >= CountedMax) return null;
@@ -341,9 +356,9 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
             Base = error.Identity.Base, BaseId = ErrorKindId.Format(ErrorKindId.Of(service, error.Identity.Base)),
             FormerId = ErrorKindId.Format(ErrorKindId.Of(service, formerKind)),
             FormerService = ServiceName.FindFormer(error.Stream, error.Metadata),
-            Title = error.GetTitle(),
+            DisplayName = key.DisplayName, Title = error.GetTitle(),
         };
     }
 
-    private readonly record struct RowKey(string Tenant, string? Scope, ulong Id, bool IsRelated);
+    private readonly record struct RowKey(string Tenant, string? Scope, string DisplayName, ulong Id, bool IsRelated);
 }

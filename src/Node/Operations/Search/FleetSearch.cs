@@ -39,10 +39,16 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
 
     public async Task<LinesAnswer> FindAsync(SearchLines order, CancellationToken cancel)
     {
-        if (order.ReadsEntries) return await new EntrySearch(this, order, time).FindAsync(cancel);
+        var identities = new LineIdentities();
+        if (order.ReadsEntries)
+        {
+            var entries = await new EntrySearch(this, order, time).FindAsync(cancel);
+            return entries with { Lines = [.. entries.Lines.Select(identities.AddTo)] };
+        }
+
         var (lines, reach) = await FindLinesAsync(order, new LabelSets(), cancel);
-        return new LinesAnswer(
-            [.. lines.Lines.Select(line => LineAnswer.Of(line, _names.Of(line.Origin.Node)))], lines.IsFull, reach);
+        var answers = lines.Lines.Select(line => identities.AddTo(LineAnswer.Of(line, _names.Of(line.Origin.Node))));
+        return new LinesAnswer([.. answers], lines.IsFull, reach);
     }
 
     public async Task<(NearestLines Lines, SearchReach Reach)> FindLinesAsync(
@@ -79,12 +85,14 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     public async Task<CountsAnswer> CountAsync(SearchLines order, CancellationToken cancel)
     {
         var counts = new LineCounts(order.BucketsFrom, order.Step, order.Buckets);
+        var services = new List<ServiceCount>();
         var ofNodes = new Dictionary<string, long>(StringComparer.Ordinal);
         var reach = await AskAllAsync(order, (node, part) =>
         {
             var (levels, labels) = (part.Levels ?? [], part.Labels ?? []);
             if (levels.Any(level => level?.Length != order.Buckets)
                 || part.Hosts?.Any(host => host?.Name is null) == true
+                || part.Services?.Any(count => count?.Service is null || count.Scope is null) == true
                 || labels.Any(label => label is not { Name: not null, Value: not null })) return false;
             var lines = 0L;
             for (var level = 0; level < Math.Min(levels.Count, LineLevels.Count); level++)
@@ -97,6 +105,7 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
                 for (var i = 0; i < order.Buckets; i++) counts.TraceLines[i] += part.TraceLines[i];
             foreach (var one in labels)
                 counts.Add(new Label(one.Name, one.Value), new LineTally(one.Lines, one.Errors));
+            services.AddRange(part.Services ?? ServiceCount.ReadOlder(labels));
             foreach (var host in part.Hosts ?? []) Add(_attribution.FindOrigin(host.Name, node).Id, host.Lines);
             Add(node.Id, lines - Sum(part.Hosts?.Select(host => host.Lines) ?? []));
             return true;
@@ -108,7 +117,8 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
                 .ToDictionary(LineLevels.NameOf, level => counts.Of(level).ToArray()),
             LabelCount.ListOf(counts),
             [.. ofNodes.Where(node => node.Value > 0).OrderByDescending(node => node.Value).Take(SearchLimits.LabelsMax)
-                .Select(node => new NodeCount(node.Key, _names.Of(node.Key), node.Value))], reach, counts.TraceLines);
+                .Select(node => new NodeCount(node.Key, _names.Of(node.Key), node.Value))], reach, counts.TraceLines,
+            ServiceCount.Merge(services));
 
         void Add(string node, long lines) => ofNodes[node] = ofNodes.GetValueOrDefault(node) + lines;
     }
@@ -151,6 +161,8 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
                         (stores, ownStores) = (stores + 1, ownStores + (isSelected ? 1 : 0));
                     else if (part.HasNoSources && isSelected && nodes.Count > 1) withoutSources++;
                     if (part.Problem is { Length: > 0 }) missing.Add($"node {_names.Of(node.Id)} {part.Problem}");
+                    if (filter.HasScopedService && !part.HasScopes && (part.HasStore || isSample))
+                        missing.Add($"node {_names.Of(node.Id)} is too old for service=SCOPE/NAME: upgrade it");
                     if (!isSample) history.Add(_names.Of(node.Id), part);
                 }
                 else (isSelected ? missing : silentWriters).Add(error);

@@ -6,10 +6,8 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
-using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
-using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
@@ -22,7 +20,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     private const string Indent = "    ";
 
     private readonly ServiceNames _names = new();
-    private readonly LabelSets _labelSets = new();
+    private readonly LineIdentities _identities = new();
     private LineAnswer? _last;
 
     /// <summary>The later lines of an entry are printed below its first, indented and without time and origin.
@@ -120,9 +118,9 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
 
     private (string Name, string? Scope) Identify(LineAnswer line)
     {
-        var stream = _labelSets.Of(line.Labels);
-        var name = ServiceName.FindUnit(stream)?.Value ?? ServiceName.FindWorkload(stream) ?? line.Service;
-        return (name, ServiceScope.Find(name, stream)?.Name);
+        // A node before 0.10.0 sends no identity.
+        var identified = line.DisplayName is null ? _identities.AddTo(line) : line;
+        return (identified.DisplayName!, identified.Scope);
     }
 
     private string NameOrigin(LineAnswer line)

@@ -109,7 +109,8 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         return new SearchPart(
             true, store is not null, problem,
             Levels: [.. Enum.GetValues<LineLevel>().Select(level => counts.Of(level).ToArray())],
-            Labels: LabelCount.ListOf(counts), TraceLines: counts.TraceLines, History: history,
+            Labels: LabelCount.ListOf(counts), Services: ServiceCount.ListOf(counts),
+            TraceLines: counts.TraceLines, History: history,
             Hosts: [.. counts.GetHosts().OrderByDescending(host => host.Value).Take(HostsMax)
                 .Select(host => new NodeCount("", host.Key, host.Value))]);
     }

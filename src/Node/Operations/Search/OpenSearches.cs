@@ -46,7 +46,10 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         if (!open.Result.IsCompleted) return new NodeAnswer("", JsonText.ToBytes(new SearchPart(IsDone: false)));
         lock (_gate) _open.Remove(order.Search);
         open.Unasked.Cancel();
-        var part = (await open.Result) with { HasOperators = true, HasEntries = true, HasErrorKinds = true };
+        var part = (await open.Result) with
+        {
+            HasOperators = true, HasEntries = true, HasErrorKinds = true, HasScopes = true,
+        };
         return new NodeAnswer("", JsonText.ToBytes(part));
     }
 

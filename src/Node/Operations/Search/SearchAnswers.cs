@@ -26,6 +26,26 @@ internal sealed record LineAnswer(
 {
     private static readonly string[] States = ["delivered", "waiting", "refused"];
 
+    /// <summary>The service as Weir shows it. <see cref="LineIdentities"/> sets this and the next four.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DisplayName { get; init; }
+
+    /// <summary>Its Compose project or namespace.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Scope { get; init; }
+
+    /// <summary>From its labels or its metadata.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Pod { get; init; }
+
+    /// <summary>Only if the service is no more than a job, such as <c>varlogs</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? File { get; init; }
+
+    /// <summary>The host label of that file.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Host { get; init; }
+
     public static LineAnswer Of(FoundLine line, string nodeName = "") => new(
         line.Timestamp.ToString(CultureInfo.InvariantCulture), line.Text, MapOf(line.Stream.Labels), line.Origin.Node,
         nodeName, line.Origin.Tenant, States[(int)line.Origin.State], LineLevels.NameOf(line.Level),
@@ -77,6 +97,26 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
     ];
 }
 
+/// <param name="Scope">"" for none.</param>
+internal sealed record ServiceCount(string Service, string Scope, long Lines)
+{
+    /// <returns>The services with most lines, each once.</returns>
+    public static List<ServiceCount> Merge(IEnumerable<ServiceCount> counts) =>
+    [
+        .. counts.AggregateBy(count => (count.Service, count.Scope), 0L, (sum, count) => unchecked(sum + count.Lines))
+            .Select(sum => new ServiceCount(sum.Key.Service, sum.Key.Scope, sum.Value))
+            .OrderByDescending(count => count.Lines).ThenBy(count => count.Service, StringComparer.Ordinal)
+            .Take(SearchLimits.LabelsMax),
+    ];
+
+    public static List<ServiceCount> ListOf(LineCounts counts) =>
+        Merge(counts.Services.Select(count => new ServiceCount(count.Service.Name, count.Service.Scope, count.Lines)));
+
+    /// <summary>A node before 0.10.0 counts only by label.</summary>
+    public static IEnumerable<ServiceCount> ReadOlder(IEnumerable<LabelCount> labels) => labels
+        .Where(label => label.Name == ServiceName.Name).Select(label => new ServiceCount(label.Value, "", label.Lines));
+}
+
 /// <summary>What one node has found.</summary>
 /// <param name="IsDone">False: it is still at work, ask again.</param>
 /// <param name="Problem">Why it has not searched all; "" when it has.</param>
@@ -91,13 +131,15 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 /// <param name="ExpiresAfterSeconds">The age limit of its copy, if the period begins before that; otherwise 0.</param>
 /// <param name="BeginsLater">All its stored lines are newer than the period.</param>
 /// <param name="Gaps">The parts of the period that were not stored. Null from a node before 0.10.0.</param>
+/// <param name="HasScopes">False from a node before 0.10.0. See <see cref="LogFilter.HasScopedService"/>.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
     IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null,
     bool HasEntries = false, ErrorPart? Errors = null, bool HasErrorKinds = false, StoreFeed? Feed = null,
     long[]? TraceLines = null, StoreHistory? History = null, bool HasNoSources = false,
-    uint ExpiresAfterSeconds = 0, bool BeginsLater = false, IReadOnlyList<StoreGap>? Gaps = null);
+    uint ExpiresAfterSeconds = 0, bool BeginsLater = false, IReadOnlyList<StoreGap>? Gaps = null,
+    bool HasScopes = false, IReadOnlyList<ServiceCount>? Services = null);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>
@@ -143,4 +185,4 @@ internal sealed record NodeCount(string Id, string Name, long Lines);
 internal sealed record CountsAnswer(
     long FromMs, long StepMs, int Buckets, long Lines, IReadOnlyDictionary<string, long[]> Levels,
     IReadOnlyList<LabelCount> Labels, IReadOnlyList<NodeCount> Nodes, SearchReach Searched,
-    long[]? TraceLines = null);
+    long[]? TraceLines = null, IReadOnlyList<ServiceCount>? Services = null);

@@ -2,18 +2,22 @@ using System.Runtime.InteropServices;
 using Weir.Node.Store.Blocks;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Indexing;
 
-/// <summary>The lines of one stream, level and minute in a block.</summary>
+/// <summary>The lines of one stream, pod, level and minute in a block.</summary>
 /// <param name="Stream">Its index in the block.</param>
 /// <param name="Oldest">No line is older, and none is newer than <paramref name="Newest"/>.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
+/// <param name="Pod">From the metadata; empty if that has none.</param>
 internal readonly record struct LineGroup(
-    int Stream, LineLevel Level, long Oldest, long Newest, int Lines, int Bytes, int TraceLines, bool HasMetadata);
+    int Stream, LineLevel Level, long Oldest, long Newest, int Lines, int Bytes, int TraceLines, bool HasMetadata,
+    byte[] Pod);
 
 /// <summary>Writes the words and the counts of a block, and reads the counts. Not thread-safe.</summary>
 /// <seealso href="docs/formats/store-blocks.md"/>
@@ -28,9 +32,12 @@ internal sealed class LineSummary(LabelSets labelSets)
     public static void ReadGroups(ReadOnlySpan<byte> counts, long oldest, long newest, List<LineGroup> groups)
     {
         var slot = 0L;
+        byte[] pod = [];
         for (var reader = new SectionReader(counts); !reader.IsAtEnd;)
         {
             var stream = (int)reader.ReadNumber();
+            var podOfGroup = reader.ReadBytes();
+            if (!podOfGroup.SequenceEqual(pod)) pod = podOfGroup.ToArray();
             var level = (LineLevel)reader.ReadIndex(LineLevels.Count);
             slot += reader.ReadSigned();
             var start = (slot >> 1) * Minute;
@@ -38,7 +45,7 @@ internal sealed class LineSummary(LabelSets labelSets)
             var to = start + Math.Min(newest - start, (slot & 1) * (Minute - 1));
             groups.Add(new LineGroup(
                 stream, level, from, to, Lines: (int)reader.ReadNumber(), Bytes: (int)reader.ReadNumber(),
-                TraceLines: (int)reader.ReadNumber(), HasMetadata: reader.ReadNumber() != 0));
+                TraceLines: (int)reader.ReadNumber(), HasMetadata: reader.ReadNumber() != 0, pod));
         }
     }
 
@@ -60,8 +67,10 @@ internal sealed class LineSummary(LabelSets labelSets)
             }
 
             var level = _entries.GetLevel(request, index, streamLevel, reader);
-            var key = new GroupKey(stream, level, GetSlot(reader.Timestamp));
-            ref var tally = ref CollectionsMarshal.GetValueRefOrAddDefault(groups, key, out _);
+            var pod = PodLabels.GetPod(reader.EntryContent);
+            var key = new GroupKey(stream, pod.IsEmpty ? 0 : TableHash.Of(pod, 0), level, GetSlot(reader.Timestamp));
+            ref var tally = ref CollectionsMarshal.GetValueRefOrAddDefault(groups, key, out var exists);
+            if (!exists) tally.Pod = pod.ToArray();
             tally.Lines++;
             tally.Bytes += reader.Line.Length;
             if (_entries.CheckTraceLine(request, index, level, reader.Line)) tally.TraceLines++;
@@ -74,9 +83,10 @@ internal sealed class LineSummary(LabelSets labelSets)
         }
 
         var slot = 0L;
-        foreach (var (key, tally) in groups.OrderBy(group => group.Key.Stream))
+        foreach (var (key, tally) in groups.OrderBy(group => group.Key.Stream).ThenBy(group => group.Key.Pod))
         {
             counts.WriteNumber(key.Stream);
+            counts.WriteBytes(tally.Pod);
             counts.WriteNumber((int)key.Level);
             counts.WriteSigned(key.Slot - slot);
             counts.WriteNumber(tally.Lines);
@@ -101,7 +111,7 @@ internal sealed class LineSummary(LabelSets labelSets)
         if (unescaped.IsChanged) words.Add(unescaped.Bytes);
     }
 
-    private readonly record struct GroupKey(int Stream, LineLevel Level, long Slot);
+    private readonly record struct GroupKey(int Stream, ulong Pod, LineLevel Level, long Slot);
 
-    private record struct Tally(int Lines, int Bytes, int TraceLines, bool HasMetadata);
+    private record struct Tally(int Lines, int Bytes, int TraceLines, bool HasMetadata, byte[] Pod);
 }

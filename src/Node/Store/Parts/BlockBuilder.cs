@@ -16,7 +16,7 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
 
     /// <summary>Raise it when the layout of a summary changes, or a rule for words, levels, entries or titles.
     /// </summary>
-    private const int RulesVersion = 1;
+    private const int RulesVersion = 2;
 
     // Shares of the compressed lines. Where nearly every line is an error of its own kind, a summary of the errors
     // saves nothing, and queries read the lines instead.

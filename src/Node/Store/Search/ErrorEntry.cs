@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Fingerprints;
 
 namespace Weir.Node.Store.Search;
@@ -101,7 +102,7 @@ internal sealed class ErrorEntry
         Append(line);
     }
 
-    public void AddTo(LineCounts counts) => counts.Add(Stream, Level, Timestamp);
+    public void AddTo(LineCounts counts) => counts.Add(Stream, Level, Timestamp, pod: PodLabels.GetPod(Metadata));
 
     /// <summary>Its first line, as a search finds it.</summary>
     public FoundLine ToFoundLine() => ToFoundLine(Text[.._firstLineLength]);

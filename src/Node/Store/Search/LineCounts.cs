@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
@@ -23,6 +25,7 @@ internal sealed class LineCounts(long from, long step, int buckets)
     private readonly long[] _counts = new long[LineLevels.Count * buckets];
     private readonly Dictionary<Label, LineTally> _labels = [];
     private readonly Dictionary<string, long> _hosts = new(StringComparer.Ordinal);
+    private readonly Dictionary<(LabelSet Stream, ulong Pod), (ServiceIdentity Service, long Lines)> _services = [];
     private LabelSet? _stream;
     private LineTally _ofStream;
 
@@ -46,6 +49,9 @@ internal sealed class LineCounts(long from, long step, int buckets)
         return _hosts;
     }
 
+    /// <summary>The counted lines by service, with a value for each of its streams and pods.</summary>
+    public IEnumerable<(ServiceIdentity Service, long Lines)> Services => _services.Values;
+
     /// <summary>Lines whose times have one bucket can be added at once.</summary>
     public int BucketOf(long timestamp) => (int)Math.Clamp((timestamp - from) / step, 0, buckets - 1);
 
@@ -53,8 +59,10 @@ internal sealed class LineCounts(long from, long step, int buckets)
     public Span<long> Of(LineLevel level) => _counts.AsSpan((int)level * buckets, buckets);
 
     /// <param name="stream">With its <see cref="ServiceName"/>.</param>
-    public void Add(LabelSet stream, LineLevel level, long timestamp, long lines = 1)
+    /// <param name="pod">From the metadata.</param>
+    public void Add(LabelSet stream, LineLevel level, long timestamp, long lines = 1, ReadOnlySpan<byte> pod = default)
     {
+        AddToService(stream, pod, lines);
         if (!ReferenceEquals(stream, _stream)) EndStream();
         _stream = stream;
         _ofStream += new LineTally(lines, level >= LineLevel.Error ? lines : 0);
@@ -65,6 +73,17 @@ internal sealed class LineCounts(long from, long step, int buckets)
     {
         if (_labels.Count < ValuesMax || _labels.ContainsKey(label))
             CollectionsMarshal.GetValueRefOrAddDefault(_labels, label, out _) += tally;
+    }
+
+    private void AddToService(LabelSet stream, ReadOnlySpan<byte> pod, long lines)
+    {
+        var key = (stream, pod.IsEmpty ? 0 : TableHash.Of(pod, 0));
+        if (_services.Count >= ValuesMax && !_services.ContainsKey(key)) return;
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(_services, key, out var exists);
+        count.Lines += lines;
+        if (exists) return;
+        var podName = stream.TryGet(PodLabels.Pod, out var labelled) ? labelled : Encoding.UTF8.GetString(pod);
+        count.Service = ServiceIdentity.Read(stream, podName);
     }
 
     private void EndStream()

@@ -97,7 +97,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
             if (!(query.Filter.Wants(level) || (_usesEntryLevels && MayHaveWantedLevel(request, index, reader.Line)))
                 || IsCounted?.Invoke(stream, time, reader.Line) == false) continue;
             Visit?.Invoke(stream, time, level, reader.EntryContent, reader.Line);
-            counts?.Add(stream, level, time);
+            counts?.Add(stream, level, time, pod: PodLabels.GetPod(reader.EntryContent));
             if (counts is not null && _entries.CheckTraceLine(request, index, level, reader.Line))
                 counts.TraceLines[counts.BucketOf(time)]++;
             lines?.Add(CreateLine(time, stream, _matcher.TextOf(reader.Line), level, origin, index, reader.Metadata));

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Google.Protobuf;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
@@ -62,7 +63,9 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         if (!_sources.TryGetValue(key, out var source))
         {
             if (!stream.IsSelected) return;
-            source = _sources.GetOrAdd(key, new TappedSource(destination, tenant, key.Source));
+            var pod = PodLabels.GetPod(batch.Metadata(run[0]));
+            var podName = pod.Length <= PodNames.NameLengthMax ? Encoding.UTF8.GetString(pod) : "";
+            source = _sources.GetOrAdd(key, new TappedSource(destination, tenant, key.Source) { Pod = podName });
         }
 
         matcher ??= CreateMatcher();
@@ -156,7 +159,7 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     /// <summary>Under the gate.</summary>
     private void Add(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
     {
-        var cost = CostOf(line, text);
+        var cost = CostOf(line, text) + source.Pod.Length;
         if (source.State == TappedEntry.Lost || _pendingBytes + cost > TailLimits.PendingEntryBytesMax)
         {
             _lost++;
@@ -179,6 +182,7 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
             Level = LineLevels.NameOf(line.Level),
             Entry = source.EntryId,
             IsContext = !line.IsMatch,
+            Pod = source.Pod,
         });
     }
 

@@ -128,7 +128,7 @@ public sealed class LineTaps(TimeProvider time)
             return $"the query has more than {TailLimits.QueryLengthMax} characters";
         try
         {
-            var parsed = LogFilter.Parse(order.Query);
+            var parsed = LogFilter.ParseTail(order.Query);
             var tap = new LineTap(asker, order.Id, parsed, order.LinesPerSecond, order.ReadsEntries)
             {
                 ExpiresAt = expiresAt, Tenants = order.Tenants.Count > 0 ? [.. order.Tenants] : null,

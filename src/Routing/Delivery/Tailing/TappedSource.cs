@@ -32,6 +32,9 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
     private ArrayBufferWriter<byte> _texts = new();
     private EntryReader _reader;
 
+    /// <summary>From the metadata of its lines; "" if that has none.</summary>
+    public string Pod { get; init; } = "";
+
     public Lock Gate { get; } = new();
 
     public string Destination => destination;

@@ -20,14 +20,18 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
 
     public string Name => name;
 
+    /// <summary>Decides <c>service=</c> in searches and tails. Null for other terms, and in alert rules.</summary>
+    public ServiceTerm? ShownService { get; init; }
+
     /// <summary>Text that the metadata or the line of every match contains, unless a label decides.</summary>
     public string? Required =>
         !isNegated && condition.Exact is { Length: > 0 } value && (asWord is null || Ascii.IsValid(value))
-            ? value : null;
+            ? ShownService?.Required ?? value : null;
 
     /// <returns>Whether all lines of the stream match; null when that depends on the line.</returns>
     public bool? Decide(LabelSet stream)
     {
+        if (ShownService is not null) return isNegated ? !ShownService.Accepts(stream) : ShownService.Accepts(stream);
         var hasLabel = stream.TryGet(_label, out var own);
         var isService = _label is Service or ServiceName.Name;
         var isAccepted = (hasLabel && condition.AcceptsText(own))
@@ -42,8 +46,15 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
     }
 
     /// <summary>For a line of a stream that does not decide it.</summary>
-    public bool IsMatch(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
-        (Accepts(metadata, line) || asWord?.IsIn(line) == true) != isNegated;
+    public bool IsMatch(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    {
+        if (ShownService is not null) return SelectsPod(stream, PodLabels.GetPod(metadata));
+        return (Accepts(metadata, line) || asWord?.IsIn(line) == true) != isNegated;
+    }
+
+    /// <returns>False if no line with this pod in its metadata matches.</returns>
+    public bool SelectsPod(LabelSet stream, ReadOnlySpan<byte> pod) =>
+        ShownService is null || (ShownService.Accepts(stream) ?? ShownService.AcceptsPod(stream, pod)) != isNegated;
 
     private bool Accepts(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {

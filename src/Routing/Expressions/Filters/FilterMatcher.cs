@@ -59,7 +59,7 @@ internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wan
         foreach (var leading in _leading)
             if (!leading.IsMatch(line)) return false;
         foreach (var field in _undecided)
-            if (!field.IsMatch(metadata, line)) return false;
+            if (!field.IsMatch(stream, metadata, line)) return false;
         if (!IgnoresLevel && filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line)))
             return false;
         _pipeline?.Timestamp = Timestamp;

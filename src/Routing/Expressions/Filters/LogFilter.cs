@@ -42,6 +42,9 @@ internal sealed record LogFilter
 
     public bool SelectsErrorKinds => ErrorKind is not null || ExcludedKinds.Count > 0;
 
+    /// <summary>It has <c>service=SCOPE/NAME</c>, which nodes before 0.10.0 take for one name.</summary>
+    public bool HasScopedService => Fields.Any(term => term.ShownService?.HasScope == true);
+
     /// <summary>Selects streams by <see cref="StreamOrigin.GetHost"/>; null selects all.</summary>
     public Func<string, bool>? AcceptsHost { get; init; }
 
@@ -51,9 +54,14 @@ internal sealed record LogFilter
     /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
     public static LogFilter Parse(string text) => new LogFilterParser(text).Parse();
 
-    /// <summary>Also accepts <c>error_kind=ID</c>.</summary>
+    /// <summary>Unlike in an alert rule, <c>service=</c> accepts every name that Weir prints.</summary>
+    /// <exception cref="LogQlException">The filter is invalid.</exception>
+    public static LogFilter ParseTail(string text) => new LogFilterParser(text) { AcceptsShownNames = true }.Parse();
+
+    /// <summary>Like <see cref="ParseTail"/>, and also accepts <c>error_kind=ID</c>.</summary>
     /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
-    public static LogFilter ParseSearch(string text) => new LogFilterParser(text) { AcceptsErrorKind = true }.Parse();
+    public static LogFilter ParseSearch(string text) =>
+        new LogFilterParser(text) { AcceptsErrorKind = true, AcceptsShownNames = true }.Parse();
 
     /// <summary>Rewrites a filter so that its words also match inside longer words. Plain words become phrases, which
     /// nodes of every version understand.</summary>
@@ -83,6 +91,22 @@ internal sealed record LogFilter
         return true;
     }
 
+    /// <inheritdoc cref="FieldTerm.SelectsPod"/>
+    public bool SelectsPod(LabelSet stream, ReadOnlySpan<byte> pod)
+    {
+        for (var i = 0; i < Fields.Count; i++)
+            if (!Fields[i].SelectsPod(stream, pod)) return false;
+        return true;
+    }
+
+    /// <summary>Whether <see cref="SelectsPod"/> can rule out lines of a selected stream.</summary>
+    public bool DependsOnPod(LabelSet stream) =>
+        Fields.Any(field => field.ShownService is not null && field.Decide(stream) is null);
+
+    /// <summary>Whether the level and <see cref="SelectsPod"/> say which lines of a selected stream match.</summary>
+    public bool IsDecidedByLevelAndPod(LabelSet stream) =>
+        !ReadsText && Fields.All(field => field.ShownService is not null || field.Decide(stream) is not null);
+
     /// <summary>Whether the level alone says which lines of a selected stream match: counts by level answer
     /// then.</summary>
     public bool IsDecidedByLevel(LabelSet stream) =>
@@ -91,5 +115,5 @@ internal sealed record LogFilter
     /// <summary>Whether the labels match, for who has no lines to look at.</summary>
     public bool MatchesLabels(LabelSet stream) =>
         Selects(stream) && Wants(LineLevels.OfStream(stream) ?? LineLevel.Unknown)
-        && Fields.All(field => field.Decide(stream) ?? field.IsMatch([], []));
+        && Fields.All(field => field.Decide(stream) ?? field.IsMatch(stream, [], []));
 }

@@ -32,6 +32,9 @@ internal sealed class LogFilterParser(string text)
     /// <summary>Otherwise the term <c>error_kind=ID</c> is a mistake.</summary>
     public bool AcceptsErrorKind { get; init; }
 
+    /// <summary><c>service=</c> is a <see cref="ServiceTerm"/>.</summary>
+    public bool AcceptsShownNames { get; init; }
+
     /// <summary>After <see cref="Parse"/>: the terms that test a level field against a word that is not a level. They
     /// are valid, because logs can have levels of their own.</summary>
     public List<(string Name, string Sign, string Value)> UnknownLevels { get; } = [];
@@ -163,7 +166,8 @@ internal sealed class LogFilterParser(string text)
         {
             var asWord = mayBeWord && sign[0] != '!' && !value.Contains('*')
                 ? TextPattern.CreateWord(text[start.._at]) : null;
-            _fields.Add(new FieldTerm(name, condition, isNegated, asWord));
+            var service = AcceptsShownNames && name == "service" ? new ServiceTerm(condition, value) : null;
+            _fields.Add(new FieldTerm(name, condition, isNegated, asWord) { ShownService = service });
         }
         else
         {

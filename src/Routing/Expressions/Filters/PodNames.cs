@@ -9,6 +9,8 @@ namespace Weir.Routing.Expressions.Filters;
 /// such as <c>db-0</c>. Lines are counted by group, so that rollouts and CronJobs add no counters.</remarks>
 internal static partial class PodNames
 {
+    public const int NameLengthMax = 253;
+
     private const string AnySuffix = "-*";
 
     /// <summary>Kubernetes leaves vowels out of generated text, which tells it from a word such as <c>redis</c>.
@@ -41,12 +43,27 @@ internal static partial class PodNames
 
     private const int RandomLength = 5;
     private const int HashLengthMax = 10;
-    private const int NameLengthMax = 253;
 
     /// <returns>The pod's own name if no controller seems to have named it.</returns>
     public static string GetWorkload(string pod) => FindTask(pod) ?? GetFormerWorkload(pod);
 
-    /// <summary>The same by the rules of 0.9.0, which knew no tasks.</summary>
+    /// <param name="host">The pod's node; "" if that is unknown.</param>
+    /// <returns>Null unless the pod's name shows a workload. Any other name may be new for each run.</returns>
+    public static string? FindWorkload(string pod, string host)
+    {
+        var workload = FindStaticPod(pod, host) ?? GetWorkload(pod);
+        return workload.Length < pod.Length ? workload : null;
+    }
+
+    /// <summary>The kubelet appends the name of its node to that of a static pod.</summary>
+    public static string? FindStaticPod(string pod, string host)
+    {
+        var ofNode = $"-{host}";
+        var isStatic = pod.Length > ofNode.Length && pod.EndsWith(ofNode, StringComparison.Ordinal);
+        return isStatic ? pod[..^ofNode.Length] : null;
+    }
+
+    /// <summary>The workload by the rules of 0.9.0, which knew no tasks.</summary>
     public static string GetFormerWorkload(string pod) => pod[..MeasureWorkload(pod)];
 
     /// <returns>The name without its id, if a scheduler seems to have named the pod; otherwise null.</returns>
@@ -72,6 +89,10 @@ internal static partial class PodNames
 
     public static string GetWorkloadOfGroup(string group) =>
         IsGenerated(group) || IsOfTask(group) ? group[..group.LastIndexOf('-')] : GetWorkload(group);
+
+    /// <inheritdoc cref="FindWorkload"/>
+    public static string? FindWorkloadOfGroup(string group, string host) =>
+        IsGenerated(group) || IsOfTask(group) ? GetWorkloadOfGroup(group) : FindWorkload(group, host);
 
     /// <returns>A search filter for the lines of the workload's pods, whether <c>pod</c> is a label or metadata.
     /// </returns>

@@ -63,9 +63,7 @@ internal static partial class ServiceName
     public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
         if (!IsNamedAfterPodContainer(stream)) return null;
-        var pod = PodLabels.GetPod(stream, metadata);
-        var workload = FindStaticPod(stream, pod) ?? PodNames.GetWorkload(pod);
-        return workload.Length < pod.Length ? workload : null;
+        return PodNames.FindWorkload(PodLabels.GetPod(stream, metadata), StreamOrigin.GetHost(stream));
     }
 
     /// <summary>0.9.0 named the service after the whole pod if Kubernetes had not generated its name. Filters, ids of
@@ -75,7 +73,7 @@ internal static partial class ServiceName
     {
         if (!IsNamedAfterPodContainer(stream)) return null;
         var pod = PodLabels.GetPod(stream, metadata);
-        var former = FindStaticPod(stream, pod) ?? PodNames.GetFormerWorkload(pod);
+        var former = PodNames.FindStaticPod(pod, StreamOrigin.GetHost(stream)) ?? PodNames.GetFormerWorkload(pod);
         return former.Length == 0 || former == FindWorkload(stream, metadata) ? null : former;
     }
 
@@ -92,14 +90,6 @@ internal static partial class ServiceName
 
     public static LabelSet AddTo(LabelSet stream, LabelSets labelSets) =>
         stream.TryGet(Name, out _) ? stream : labelSets.With(stream, Name, Of(stream));
-
-    /// <summary>The kubelet appends the name of its node to that of a static pod.</summary>
-    private static string? FindStaticPod(LabelSet stream, string pod)
-    {
-        var ofNode = $"-{StreamOrigin.GetHost(stream)}";
-        var isStatic = pod.Length > ofNode.Length && pod.EndsWith(ofNode, StringComparison.Ordinal);
-        return isStatic ? pod[..^ofNode.Length] : null;
-    }
 
     private static bool IsNamedAfterPodContainer(LabelSet stream)
     {

@@ -12,6 +12,9 @@ internal readonly record struct ServiceOrigin(string Name, string Project, strin
     /// <summary>From <see cref="PodNames.GetGroup"/>.</summary>
     public string PodGroup { get; init; } = "";
 
+    /// <summary>From <see cref="ServiceIdentity.FindWorkload"/>.</summary>
+    public string Workload { get; init; } = "";
+
     public bool IsOfKubernetes => ProjectLabel == PodLabels.Namespace;
 
     /// <param name="name">From <see cref="ServiceName.OfErrors"/>.</param>
@@ -21,8 +24,11 @@ internal readonly record struct ServiceOrigin(string Name, string Project, strin
         var container = stream.TryGet("container", out var value) ? value : "";
         if (PodLabels.FindNamespace(stream) is { } space)
         {
-            var group = PodNames.GetGroup(PodLabels.GetPod(stream, metadata));
-            return new(name, space, PodLabels.Namespace, container) { PodGroup = group };
+            var pod = PodLabels.GetPod(stream, metadata);
+            return new(name, space, PodLabels.Namespace, container)
+            {
+                PodGroup = PodNames.GetGroup(pod), Workload = ServiceIdentity.FindWorkload(stream, pod) ?? "",
+            };
         }
 
         for (var i = 0; i < ProjectLabels.Count; i++)

@@ -3,7 +3,6 @@ import { showControls } from './ansi.js';
 import { Refusal, follow } from './api.js';
 import { createJoiner } from './entries.js';
 import { moment } from './format.js';
-import { workloadOf } from './pods.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
 export { Message } from './message.js';
@@ -18,22 +17,19 @@ const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', warn: 'late'
 
 export const moodOfLevel = level => levels[level] ?? 'plain';
 
-/** The systemd unit of a line whose service is only the job of a whole journal, as in /api/v1/services. */
-export const unitOf = ({ service, labels }) => (service === (labels.job ?? 'unknown_service') ? labels.unit : null);
-
-/** The service, as the node tells it; where there is none, the file or any label says more. */
-export const nameOf = ({ service, labels, fields = {} }) => showControls(unitOf({ service, labels })
-  ?? workloadOf({ service, labels, fields })
-  ?? (service !== 'unknown_service' ? service
-    : labels.filename?.split('/').at(-1) ?? Object.values(labels).find(value => value !== service) ?? ''));
+/** The service, as the node names it; where there is none, the file or any label says more. */
+export function nameOf({ service, display_name: name = service, file = '', labels }) {
+  if (name !== 'unknown_service') return showControls(name);
+  return showControls(file.split('/').at(-1) || (Object.values(labels).find(value => value !== name) ?? ''));
+}
 
 /**
  * Where the service is only a job, such as varlogs.
  * @param {import('./screens/logs-model.js').Line} line
  * @returns {string[]} the name of the file and the host; empty for any other line
  */
-export const fileAndHostOf = ({ service, labels, node_name: node }) => (labels.filename && service === labels.job
-  ? [labels.filename.split('/').at(-1), labels.host ?? labels.hostname ?? node].filter(Boolean) : []);
+export const fileAndHostOf = ({ service, file, host, node_name: node }) =>
+  (file && service !== 'unknown_service' ? [file.split('/').at(-1), host ?? node].filter(Boolean) : []);
 
 /** @param {import('./screens/logs-model.js').Line} line */
 export const originOf = line => showControls(fileAndHostOf(line).join(' ')) || nameOf(line);

@@ -1,25 +1,14 @@
 // Tells services of the same name apart by their scope, a Compose project or a namespace.
 import { showControls } from './ansi.js';
 import { useAnswer } from './api.js';
-import { namespaceOf, projectOf, workloadOf } from './pods.js';
 import { useMemo } from './preact.js';
 
-/** @typedef {{ service: string, scope?: string, labels?: Record<string, string> }} Scoped a line or a kind of error */
+/** @typedef {{ service: string, scope?: string, display_name?: string }} Scoped a line or a kind of error */
 
 const listEvery = 600; // seconds
-const composeContainer = /^\/?(\w[\w.-]*?)-(?:\d+|run-[0-9a-f]+)$/;
 
-/**
- * The same rule as in ServiceScope.cs.
- * @param {Scoped} item
- * @returns {string} empty for none
- */
-export function scopeOf({ service, scope, labels = {} }) {
-  const named = scope ?? namespaceOf(labels) ?? projectOf(labels);
-  if (named) return named;
-  const stem = composeContainer.exec(labels.container ?? '')?.[1] ?? '';
-  return stem.endsWith(`-${service}`) ? stem.slice(0, -service.length - 1) : '';
-}
+/** @type {(item: Scoped) => string} empty for none */
+export const scopeOf = item => item.scope ?? '';
 
 /**
  * @param {Scoped[]} items
@@ -29,7 +18,7 @@ export function scopeOf({ service, scope, labels = {} }) {
 export function createPrefixes(items, services) {
   /** @type {Map<string, Set<string>>} */
   const scopes = new Map();
-  const nameOf = (/** @type {Scoped} */ item) => workloadOf(item) ?? item.service;
+  const nameOf = (/** @type {Scoped} */ item) => item.display_name ?? item.service;
   for (const item of [...items, ...services.map(({ name, project }) => ({ service: name, scope: project }))]) {
     const scope = scopeOf(item);
     if (scope) scopes.set(nameOf(item), (scopes.get(nameOf(item)) ?? new Set()).add(scope));

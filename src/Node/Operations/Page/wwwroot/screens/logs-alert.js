@@ -31,6 +31,10 @@ export function AlertRule({ wanted }) {
       <div class="why">Add the rule to this node's configuration, or in a fleet to that of every writer, and reload.
         ${' '}It counts new lines on all nodes, for each service. To be notified, add a <code>receiver</code> block
         ${' '}or set <code>WEIR_NOTIFY_URL</code>.</div>
+      ${/(^|[\s-])service[=!]/.test(wanted.filter) && html`
+        <div class="why">In a rule, <code>service=</code> does not accept <code>SCOPE/NAME</code>, and a pod with an
+          ${' '}application label has that name instead of its workload's. Use labels such as <code>namespace=</code>
+          ${' '}and <code>app=</code> there, and check the rule with <code>weir alerts try</code>.</div>`}
       <${BuiltInHint} />
       <div class="actions">
         <button type="button" onClick=${() => copyText(rule)}>Copy the rule</button>

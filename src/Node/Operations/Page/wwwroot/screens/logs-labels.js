@@ -3,6 +3,7 @@ import { showControls } from '../ansi.js';
 import { hasLabel, isLogQl, toggleLabel } from '../filter.js';
 import { count, many } from '../format.js';
 import { html, useMemo, useState } from '../preact.js';
+import { usePrefixes } from '../scopes.js';
 import { sampleMax, topValues } from './logs-fields.js';
 import { levels } from './logs-histogram.js';
 
@@ -13,12 +14,6 @@ const groupsOpen = 3;
 
 // They have groups of their own.
 const told = new Set(['service_name', 'service', 'level', 'detected_level']);
-
-/**
- * The name under which a filter asks for a label. A service has a short one, but not in LogQL.
- * @param {string} filter
- */
-export const serviceIn = filter => (filter.trimStart().startsWith('{') ? 'service_name' : 'service');
 
 /** @param {{ title: string, choices: Choice[], isOpen: boolean }} props */
 function Group({ title, choices, isOpen }) {
@@ -43,6 +38,7 @@ function Group({ title, choices, isOpen }) {
  */
 export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
   const fields = useMemo(() => topValues(loaded, !isLogQl(filter)), [loaded]);
+  const prefixOf = usePrefixes(counts.services);
   /**
    * @param {string} name
    * @param {string} text
@@ -53,8 +49,16 @@ export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
     text, lines, isOn: hasLabel(filter, name, text), press: () => go({ filter: toggleLabel(filter, name, text) }),
   });
   /** @param {string} name */
-  const valuesOf = (name, as = name) =>
-    counts.labels.filter(label => label.name === name).map(({ value, lines }) => choiceOf(as, value, lines));
+  const valuesOf = name =>
+    counts.labels.filter(label => label.name === name).map(({ value, lines }) => choiceOf(name, value, lines));
+  // Lines without a scope have the same text as the only scope of their service.
+  const byService = new Map();
+  for (const row of counts.services) {
+    const text = prefixOf(row) + row.service;
+    byService.set(text, (byService.get(text) ?? 0) + row.lines);
+  }
+  const ofServices = isLogQl(filter) ? valuesOf('service_name')
+    : [...byService].map(([text, lines]) => choiceOf('service', text, lines));
   const ofLevels = levels.filter(level => counts.levels[level]).map(level =>
     ({ ...choiceOf('level', level, counts.levels[level].reduce((all, one) => all + one)), level }));
   const ofNodes = counts.searched.nodes < 2 && !node ? [] : counts.nodes.map(({ id, name, lines }) =>
@@ -66,7 +70,7 @@ export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
   return html`
     <section class="facets" aria-label="Labels">
       <${Group} title="Level" choices=${ofLevels} isOpen />
-      <${Group} title="Service" choices=${valuesOf('service_name', serviceIn(filter))} isOpen />
+      <${Group} title="Service" choices=${ofServices} isOpen />
       <${Group} title="Node" choices=${ofNodes} isOpen />
       ${others.map(({ name, choices }, index) => html`
         <${Group} key=${name} title=${name} choices=${choices} isOpen=${index < groupsOpen && choices.length > 1} />`)}

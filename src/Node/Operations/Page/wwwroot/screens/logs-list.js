@@ -3,7 +3,6 @@ import { showControls } from '../ansi.js';
 import { nanoseconds } from '../format.js';
 import { fileAndHostOf, moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
-import { podOf } from '../pods.js';
 import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { scopeOf, usePrefixes } from '../scopes.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
@@ -32,7 +31,7 @@ function timeOf(line) {
 const fullNameOf = line => `${scopeOf(line)}/${nameOf(line)}`;
 
 /** @type {(line: Line) => string} the replicas of a workload differ in the end of their pod's name */
-const sourceOf = line => [podOf(line)?.split('-').at(-1), line.source].filter(Boolean).join(' ');
+const sourceOf = line => [line.pod?.split('-').at(-1), line.source].filter(Boolean).join(' ');
 
 /**
  * @param {Line[]} lines
@@ -68,12 +67,12 @@ export function Cells({ line, showsNode, showsSource, prefix = '', columns = [],
   const [file, host] = fileAndHostOf(line);
   const name = file ? showControls(file) : nameOf(line);
   const node = host ?? (showsNode && (line.node_name ?? line.labels.host));
-  const source = podOf(line) ? sourceOf(line) : shortenSource(line.source ?? '', name);
+  const source = line.pod ? sourceOf(line) : shortenSource(line.source ?? '', name);
   const details = [showsSource && source, node].filter(one => one && one !== name);
   return html`
     <time>${timeOf(line)}</time>
     <span class="origin"
-      title=${[prefix + nameOf(line), podOf(line), line.source, line.node_name].filter(Boolean).join(' · ')}>
+      title=${[prefix + nameOf(line), line.pod, line.source, line.node_name].filter(Boolean).join(' · ')}>
       <b>${!file && prefix}${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
     <${ColumnCells} line=${line} names=${columns} />

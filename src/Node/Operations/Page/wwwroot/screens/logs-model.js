@@ -8,12 +8,14 @@ import { useEffect, useRef, useState } from '../preact.js';
  * @typedef {{ timestamp: string, line: string, labels: Record<string, string>, fields?: Record<string, string>,
  *   node: string, node_name?: string, tenant: string, state?: string, level: string, service: string,
  *   cut_bytes?: number, source?: string, entry?: string, is_context?: boolean, exception?: string,
+ *   display_name?: string, scope?: string, pod?: string, file?: string, host?: string,
  *   rest?: Line[], marker?: { mood: string, isDeploy?: boolean } }} Line with `marker`, it is an event and not stored
  * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[], history?: string[],
  *   nodes_without_sources?: number }} Reach
  * @typedef {{ lines: Line[], has_more: boolean, searched: Reach, last_match?: string }} Lines
  * @typedef {{ from_ms: number, step_ms: number, buckets: number, lines: number, levels: Record<string, number[]>,
  *   labels: { name: string, value: string, lines: number, errors: number }[], trace_lines?: number[],
+ *   services: { service: string, scope: string, lines: number }[],
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
  * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
  * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean,

@@ -1,0 +1,42 @@
+using System.Text.RegularExpressions;
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>The name under which Weir shows a service. <see cref="ServiceTerm"/> finds its lines by that name. Labels,
+/// alert rules and the ids of errors use <see cref="ServiceName"/> instead, because they must not change.</summary>
+/// <param name="Scope">A Compose project or a namespace; "" if the labels show none.</param>
+internal readonly partial record struct ServiceIdentity(string Scope, string Name)
+{
+    public string Path => Scope.Length > 0 ? $"{Scope}/{Name}" : Name;
+
+    /// <param name="pod">From <see cref="PodLabels.GetPod(LabelSet, ReadOnlySpan{byte})"/>.</param>
+    public static ServiceIdentity Read(LabelSet stream, string pod) => new(
+        GetScope(stream),
+        ServiceName.FindUnit(stream)?.Value ?? FindWorkload(stream, pod) ?? ServiceName.OfErrors(stream));
+
+    /// <summary>The workload names the service whatever the application label is, as in the findings about it.
+    /// </summary>
+    /// <returns>Null unless the lines are those of a pod whose name shows a workload.</returns>
+    public static string? FindWorkload(LabelSet stream, string pod) =>
+        PodLabels.FindNamespace(stream) is null ? null : PodNames.FindWorkload(pod, StreamOrigin.GetHost(stream));
+
+    public static string GetScope(LabelSet stream)
+    {
+        if (PodLabels.FindNamespace(stream) is { } space) return space;
+        foreach (var label in ServiceOrigin.ProjectLabels)
+            if (stream.TryGet(label, out var project)) return project;
+
+        var stem = GetComposeStem(stream);
+        var suffix = $"-{ServiceName.Of(stream)}";
+        return stem.EndsWith(suffix, StringComparison.Ordinal) ? stem[..^suffix.Length].TrimStart('/') : "";
+    }
+
+    /// <returns>The container label up to the end of PROJECT-SERVICE; "" if Compose has not named it.</returns>
+    public static string GetComposeStem(LabelSet stream) =>
+        stream.TryGet("container", out var container) ? ComposeContainer().Match(container).Groups[1].Value : "";
+
+    /// <summary>Compose names a container PROJECT-SERVICE-NUMBER, or PROJECT-SERVICE-run-ID.</summary>
+    [GeneratedRegex(@"^(/?\w[\w.-]*?)-(?:[0-9]+|run-[0-9a-f]+)$")]
+    private static partial Regex ComposeContainer();
+}
