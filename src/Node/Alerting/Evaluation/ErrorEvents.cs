@@ -36,8 +36,12 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     public static void HideTitle(AlertRecord copy)
     {
         if (copy.Labels.ContainsKey(RuleLabels.ErrorKind))
-            copy.Annotations["summary"] = Describe(copy.Labels.GetValueOrDefault(RuleLabels.Service, ""), "");
+            copy.Annotations["summary"] = Describe(GetPath(copy), "");
     }
+
+    /// <summary>Whether the alert is an event whose service Weir shows under that name.</summary>
+    public static bool IsShownAs(AlertRecord alert, string name) =>
+        alert.ShownName.Length > 0 && (name == alert.ShownName || name == GetPath(alert));
 
     /// <param name="id">The key of the rule's memory.</param>
     public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily)
@@ -47,9 +51,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         var formerNames = new[] { kind.Key.Service, details?.FormerWorkload ?? "" }.Except([service, ""]).ToList();
         if (formerNames.Prepend(service).Any(name => IsSilenced(rule, kind, name))) return;
 
-        var key = $"{id}\n{kind.Tenant}\n{service}";
-        if (!_state.Budgets.TryGetValue(key, out var budget))
-            _state.Budgets[key] = budget = new KindBudget { Memory = id, Tenant = kind.Tenant, Service = service };
+        var alert = Create(rule, kind, service);
+        var budget = GetBudget(id, kind, service);
         Expire(budget);
         // The 502s of a restart must leave room for the exception that follows it.
         var hasTrace = details?.Identity.HasTrace == true;
@@ -58,6 +61,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         var familySentAt = hasTrace ? budget.TraceFamilySentAt : budget.FamilySentAt;
         if ((isNewFamily ? familySentAt : sentAt).Count >= AlertLimits.EventsPerHourMax)
         {
+            budget.ShownName = budget.Withheld == 0 || budget.ShownName == alert.ShownName ? alert.ShownName : service;
             if (budget.Withheld++ == 0) budget.FirstWithheldAt = Now;
             budget.LastWithheldAt = Now;
             if (budget.FormerServices.Count < FormerServicesMax)
@@ -67,9 +71,8 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
         sentAt.Add(Now);
         if (isNewFamily) familySentAt.Add(Now);
-        var alert = Create(rule, kind, service);
         var text = kind.Example.Split('\n', 2);
-        alert.Annotations["summary"] = Describe(service, SecretMask.Apply(text[0]));
+        alert.Annotations["summary"] = Describe(GetPath(alert), SecretMask.Apply(text[0]));
         alert.Annotations["details"] = $"weir errors {alert.Labels[RuleLabels.ErrorKind]}";
         alert.Example = text.ElementAtOrDefault(1) ?? "";
         alert.Node = kind.Node;
@@ -131,6 +134,11 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         events.Add(kept);
     }
 
+    /// <summary>An event of a release before 0.10.0 has only its label.</summary>
+    private static string GetPath(AlertRecord alert) => alert.ShownName.Length > 0
+        ? new ServiceIdentity(alert.Scope, alert.ShownName).Path
+        : alert.Labels.GetValueOrDefault(RuleLabels.Service, "");
+
     private static string Describe(string service, string title) =>
         $"New error in {service}{(title.Length > 0 ? $": {title}" : "")}";
 
@@ -140,14 +148,24 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     private static bool IsPlain(string value) =>
         value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '/');
 
+    /// <summary>Each scope has its own, so that a flood in staging withholds nothing of production.</summary>
+    private KindBudget GetBudget(string id, ReportedKind kind, string service)
+    {
+        var scope = kind.Key.Scope;
+        var key = $"{id}\n{kind.Tenant}\n{service}{(scope.Length > 0 ? $"\n{scope}" : "")}";
+        if (_state.Budgets.TryGetValue(key, out var budget)) return budget;
+        return _state.Budgets[key] = new() { Memory = id, Tenant = kind.Tenant, Service = service, Scope = scope };
+    }
+
     private void Summarize(AlertRule rule, KindBudget budget)
     {
-        var alert = Create(rule, budget.Tenant, budget.Service, "overflow", "true");
+        var shown = new ServiceIdentity(budget.Scope, budget.ShownName.Length > 0 ? budget.ShownName : budget.Service);
+        var alert = Create(rule, budget.Tenant, budget.Service, shown, "overflow", "true");
         alert.Annotations["summary"] = $"{Amount.Of(budget.Withheld, "more new kind", "more new kinds")} of errors in "
-            + $"{budget.Service}, beyond the {AlertLimits.EventsPerHourMax} an hour that are sent one by one";
+            + $"{shown.Path}, beyond the {AlertLimits.EventsPerHourMax} an hour that are sent one by one";
         var tenant = budget.Tenant == StoreRoutes.DefaultTenant || !IsPlain(budget.Tenant) ? ""
             : $" --tenant {budget.Tenant}";
-        alert.Annotations["details"] = $"weir errors{(IsPlain(budget.Service) ? $" {alert.Filter}" : "")}{tenant}";
+        alert.Annotations["details"] = $"weir errors{(IsPlain(shown.Path) ? $" {alert.Filter}" : "")}{tenant}";
         alert.ActiveAt = budget.FirstWithheldAt - _state.ClockOffsetMs;
         alert.Value = budget.Withheld;
         alert.FormerServices.Add(budget.FormerServices);
@@ -190,20 +208,25 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
     private AlertRecord Create(AlertRule rule, ReportedKind kind, string service)
     {
         var fingerprint = kind.Key.Details?.Identity.Kind ?? kind.Key.Fingerprint ?? 0;
-        return Create(rule, kind.Tenant, service, RuleLabels.ErrorKind, FormatId(service, fingerprint));
+        var workload = kind.Key.Details?.Workload;
+        var shown = new ServiceIdentity(kind.Key.Scope, string.IsNullOrEmpty(workload) ? service : workload);
+        return Create(rule, kind.Tenant, service, shown, RuleLabels.ErrorKind, FormatId(service, fingerprint));
     }
 
     /// <param name="label">With its value, it tells the event from the others of its service.</param>
-    private AlertRecord Create(AlertRule rule, string tenant, string service, string label, string value)
+    private AlertRecord Create(
+        AlertRule rule, string tenant, string service, ServiceIdentity shown, string label, string value)
     {
         var alert = new AlertRecord
         {
-            Key = AlertRule.Hash(rule.Id, tenant, service, value, $"{round.Now}"), Rule = rule.Id, Name = rule.Name,
+            Key = AlertRule.Hash(rule.Id, tenant, shown.Path, value, $"{round.Now}"), Rule = rule.Id, Name = rule.Name,
             Tenant = tenant, IsEvent = true, FiredAt = round.Now, WindowMs = LookBackMs,
-            Filter = $"service={(IsPlain(service) ? service : LogFilter.Quote(service))}",
+            Filter = $"service={(IsPlain(shown.Path) ? shown.Path : LogFilter.Quote(shown.Path))}",
+            Scope = shown.Scope, ShownName = shown.Name,
         };
         AlertTracker.SetLabels(alert, new Condition("", labelled =>
         {
+            labelled.Labels[RuleLabels.Scope] = shown.Scope;
             foreach (var (name, template) in rule.Labels) labelled.Labels[name] = template.Text;
             labelled.Labels[RuleLabels.Service] = service;
             labelled.Labels[label] = value;

@@ -66,10 +66,11 @@ internal sealed class HostAlerts(
         var byName = nodes.Values.ToLookup(node => node.Name);
         foreach (var alert in events)
         {
-            // An event has no project, so a name that two projects use says too little.
+            // Without a scope, a name that two projects use says too little.
             var service = alert.Labels.GetValueOrDefault(RuleLabels.Service, "").TrimStart('/');
             var own = byName[alert.Node].SelectMany(node => node.Report.Deploys)
-                .Where(deploy => deploy.Container == service || (deploy.Service == service && !deploy.HasNamesake));
+                .Where(deploy => deploy.Container == service || (deploy.Service == service
+                    && (!deploy.HasNamesake || (alert.Scope.Length > 0 && deploy.Project == alert.Scope))));
             var before = Deploys.FindBeforeError(own, alert.ActiveAt, container: "");
             if (before is null) continue;
             alert.Annotations[DeployAnnotation] = Deploys.DescribeOnset(before, alert.ActiveAt);

@@ -6,7 +6,8 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <summary>A service, as one rule knows it. Fingerprints of different versions cannot be compared, so each version
 /// learns by itself.</summary>
 /// <param name="Memory">The key of the rule's <see cref="KindRule"/>.</param>
-internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version)
+/// <param name="Scope">"" in the record of all scopes, which is the only one that 0.9.0 has.</param>
+internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version, string Scope = "")
 {
     /// <summary>It holds the kinds that differ from their base. They are kept apart, because a writer of 0.5.0 can take
     /// over, and knows only the bases.</summary>
@@ -14,8 +15,25 @@ internal readonly record struct ServiceKey(string Memory, string Tenant, string 
 
     public ServiceKey ToDetails() => this with { Version = -Version };
 
+    public ServiceKey ToAllScopes() => this with { Scope = "" };
+
+    /// <summary>A scope has one record for bases and details.</summary>
+    public ServiceKey ToOwnScope() => this with { Version = Math.Abs(Version) };
+
     public static ServiceKey Of(ServiceKinds record) =>
-        new(record.Memory, record.Tenant, record.Service, record.Version);
+        new(record.Memory, record.Tenant, record.Service, record.Version, record.Scope);
+}
+
+/// <param name="FirstAt">When any scope first had it. The scopes that appear later inherit it, so 0 makes it known in
+/// all of them.</param>
+internal readonly record struct KnownKind(long SeenAt, long FirstAt)
+{
+    /// <summary>A kind that returns after it was forgotten has a new first time.</summary>
+    public KnownKind Merge(KnownKind other)
+    {
+        if (Math.Abs(SeenAt - other.SeenAt) > AlertLimits.KindMemoryMs) return SeenAt > other.SeenAt ? this : other;
+        return new KnownKind(Math.Max(SeenAt, other.SeenAt), Math.Min(FirstAt, other.FirstAt));
+    }
 }
 
 /// <summary>What a rule has seen of one service.</summary>
@@ -26,8 +44,11 @@ internal sealed class KnownService
 
     public long SeenAt { get; set; }
 
-    /// <summary>When each fingerprint was last seen.</summary>
-    public Dictionary<ulong, long> Kinds { get; } = [];
+    /// <summary>By fingerprint.</summary>
+    public Dictionary<ulong, KnownKind> Kinds { get; } = [];
+
+    public bool Knows(ulong fingerprint, long now) =>
+        Kinds.TryGetValue(fingerprint, out var kind) && now - kind.SeenAt <= AlertLimits.KindMemoryMs;
 }
 
 /// <summary>The kinds of errors that <c>new</c> rules have seen. Copies are merged by union, so their order does not
@@ -53,7 +74,7 @@ internal sealed class KindMemory
 
     public static ServiceKinds CreateRecord(ServiceKey key, KnownService service) => new()
     {
-        Memory = key.Memory, Tenant = key.Tenant, Service = key.Service, Version = key.Version,
+        Memory = key.Memory, Tenant = key.Tenant, Service = key.Service, Version = key.Version, Scope = key.Scope,
         Since = service.Since, SeenAt = service.SeenAt,
     };
 
@@ -70,16 +91,17 @@ internal sealed class KindMemory
         return service;
     }
 
-    public void AddKind(KnownService service, ulong fingerprint, long seenAt)
+    public void AddKind(KnownService service, ulong fingerprint, KnownKind kind)
     {
         if (!service.Kinds.TryGetValue(fingerprint, out var before))
         {
             if (service.Kinds.Count >= AlertLimits.KindsEachMax) EvictKinds(service);
             while (_kinds >= AlertLimits.KindsMax) EvictKinds(FindLargest());
             _kinds++;
+            before = kind;
         }
 
-        service.Kinds[fingerprint] = Math.Max(before, seenAt);
+        service.Kinds[fingerprint] = before.Merge(kind);
     }
 
     public void Merge(IEnumerable<ServiceKinds> records)
@@ -87,8 +109,11 @@ internal sealed class KindMemory
         foreach (var record in records)
         {
             var service = AddService(ServiceKey.Of(record), record.Since, record.SeenAt);
-            foreach (var (fingerprint, time) in record.Fingerprints.Zip(record.Times))
-                AddKind(service, fingerprint, time);
+            for (var i = 0; i < Math.Min(record.Fingerprints.Count, record.Times.Count); i++)
+            {
+                var kind = new KnownKind(record.Times[i], record.FirstTimes.ElementAtOrDefault(i));
+                AddKind(service, record.Fingerprints[i], kind);
+            }
         }
     }
 
@@ -98,8 +123,8 @@ internal sealed class KindMemory
     {
         foreach (var service in _services.Values)
         {
-            foreach (var (fingerprint, seenAt) in service.Kinds)
-                if (now - seenAt > AlertLimits.KindMemoryMs && service.Kinds.Remove(fingerprint)) _kinds--;
+            foreach (var fingerprint in service.Kinds.Keys)
+                if (!service.Knows(fingerprint, now) && service.Kinds.Remove(fingerprint)) _kinds--;
         }
     }
 
@@ -116,7 +141,8 @@ internal sealed class KindMemory
         {
             var record = CreateRecord(key, service);
             record.Fingerprints.Add(service.Kinds.Keys);
-            record.Times.Add(service.Kinds.Values);
+            record.Times.Add(service.Kinds.Values.Select(kind => kind.SeenAt));
+            record.FirstTimes.Add(service.Kinds.Values.Select(kind => kind.FirstAt));
             stored.Services.Add(record);
         }
 
@@ -128,7 +154,8 @@ internal sealed class KindMemory
 
     private void EvictKinds(KnownService service)
     {
-        var oldest = service.Kinds.OrderBy(kind => kind.Value).Take(AlertLimits.KindsEachMax / EvictedPart).ToList();
+        var oldest = service.Kinds.OrderBy(kind => kind.Value.SeenAt)
+            .Take(AlertLimits.KindsEachMax / EvictedPart).ToList();
         foreach (var (fingerprint, _) in oldest) service.Kinds.Remove(fingerprint);
         service.Kinds.TrimExcess();
         _kinds -= oldest.Count;

@@ -157,7 +157,7 @@ internal sealed class NewErrors(AlertMemory memory)
         var details = new KindDetails(identity)
         {
             FormerKind = kind.Key.Details.FormerKind, RenamedService = kind.Key.Details.RenamedService,
-            FormerWorkload = kind.Key.Details.FormerWorkload,
+            FormerWorkload = kind.Key.Details.FormerWorkload, Workload = kind.Key.Details.Workload,
         };
         return kind with { Key = kind.Key with { Details = details } };
     }
@@ -167,52 +167,52 @@ internal sealed class NewErrors(AlertMemory memory)
     {
         if (kind.Key.Details is not { Identity.Family: var family }) return true;
         if (_families.Count >= FamiliesMax) _families.Clear();
-        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
-        var service = memory.Kinds.Services.GetValueOrDefault(key);
-        if (service is not null && IsKnown(service, family, kind.ReadAt + State.ClockOffsetMs)) return false;
+        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version, kind.Key.Scope);
+        if (IsKnown(key, family, kind.ReadAt + State.ClockOffsetMs)) return false;
         var scope = StableHash.Combine(DataWords.GetScope(key.Tenant, key.Service), (ulong)key.Version);
-        return _families.Add(ErrorKindId.Of(id, StableHash.Combine(scope, family)));
+        return _families.Add(ErrorKindId.Of($"{id}\n{key.Scope}", StableHash.Combine(scope, family)));
     }
 
     /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>
     private bool Learn(string id, ReportedKind kind)
     {
-        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
+        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version, kind.Key.Scope);
         var readAt = kind.ReadAt + State.ClockOffsetMs;
-        var service = NoteService(key, readAt, readAt);
+        if (key.Scope.Length > 0) NoteService(key, readAt, readAt);
+        var service = NoteService(key.ToAllScopes(), readAt, readAt);
         if (kind.Key.Fingerprint is not { } former) return false;
         var rule = State.Rules[id];
         var hasLearned = readAt >= Math.Max(rule.Since, service.Since) + AlertLimits.LearningMs;
         if (kind.Key.Details is not { Identity: var identity })
-            return Remember(key, service, former, readAt) && hasLearned;
+            return Remember(key, former, readAt) && hasLearned;
 
         var isUpgrading = kind.ReadAt - kind.UpgradedAt < UpgradeMs
             || (rule.DetailsSince != rule.Since && readAt - rule.DetailsSince < UpgradeMs);
-        var wasKnown = former == 0 || IsKnown(service, former, readAt) || IsKnown(service, identity.Base, readAt)
-            || IsKnown(service, kind.Key.Details.FormerKind, readAt);
+        var wasKnown = former == 0 || IsKnown(key, former, readAt) || IsKnown(key, identity.Base, readAt)
+            || IsKnown(key, kind.Key.Details.FormerKind, readAt);
         var isNew = identity.Kind == identity.Base
-            ? Remember(key, service, identity.Base, readAt)
+            ? Remember(key, identity.Base, readAt)
             : RememberDetails(key.ToDetails(), service.Since, identity.Wording, readAt);
         // For the hosts and writers of 0.5.0.
-        if (former != 0) Remember(key, NoteService(key, readAt, readAt), former, readAt);
+        if (former != 0) Remember(key, former, readAt);
         return isNew && hasLearned && !(isUpgrading && wasKnown);
     }
 
     /// <returns>Whether neither the kind is known, nor others that differ from it only in data.</returns>
     private bool RememberDetails(ServiceKey key, long since, Wording wording, long readAt)
     {
-        var service = NoteService(key, since, readAt);
-        if (wording.PathKind != 0 && IsKnown(service, wording.PathKind, readAt))
-            return Remember(key, service, wording.PathKind, readAt);
+        NoteService(key.ToAllScopes(), since, readAt);
+        if (wording.PathKind != 0 && IsKnown(key, wording.PathKind, readAt))
+            return Remember(key, wording.PathKind, readAt);
         foreach (var mask in wording.Masks)
         {
-            if ((wording.Mask & ~mask) == 0 && IsKnown(service, wording.Hash(mask), readAt))
-                return Remember(key, service, wording.Hash(mask), readAt);
+            if ((wording.Mask & ~mask) == 0 && IsKnown(key, wording.Hash(mask), readAt))
+                return Remember(key, wording.Hash(mask), readAt);
         }
 
         // A masked wording has the words of its oldest kind, which may have been announced.
-        var hasKnownKind = (wording.Mask != 0 || wording.IsPathData) && IsKnown(service, wording.Hash(0), readAt);
-        return Remember(key, service, wording.Fingerprint, readAt) && !hasKnownKind;
+        var hasKnownKind = (wording.Mask != 0 || wording.IsPathData) && IsKnown(key, wording.Hash(0), readAt);
+        return Remember(key, wording.Fingerprint, readAt) && !hasKnownKind;
     }
 
     private KnownService NoteService(ServiceKey key, long since, long readAt)
@@ -226,21 +226,46 @@ internal sealed class NewErrors(AlertMemory memory)
         return service;
     }
 
-    private static bool IsKnown(KnownService service, ulong fingerprint, long readAt) =>
-        service.Kinds.TryGetValue(fingerprint, out var seenAt) && readAt - seenAt <= AlertLimits.KindMemoryMs;
+    /// <summary>A scope knows the kinds that it has had itself, and those that it has inherited.</summary>
+    private bool IsKnown(ServiceKey key, ulong fingerprint, long readAt) => IsInherited(key, fingerprint, readAt)
+        || (key.Scope.Length > 0 && Find(key.ToOwnScope())?.Knows(fingerprint, readAt) == true);
 
-    /// <returns>Whether the fingerprint is new.</returns>
-    private bool Remember(ServiceKey key, KnownService service, ulong fingerprint, long readAt)
+    /// <summary>Whether the service had the kind before the scope appeared. Lines without a scope inherit all kinds.
+    /// </summary>
+    private bool IsInherited(ServiceKey key, ulong fingerprint, long readAt)
     {
-        var isKnown = IsKnown(service, fingerprint, readAt);
-        if (isKnown && readAt - service.Kinds[fingerprint] < KindRefreshMs) return false;
+        var service = Find(key.ToAllScopes());
+        if (service is null || !service.Knows(fingerprint, readAt)) return false;
+        return key.Scope.Length == 0 || service.Kinds[fingerprint].FirstAt < (Find(key.ToOwnScope())?.Since ?? readAt);
+    }
+
+    private KnownService? Find(ServiceKey key) => memory.Kinds.Services.GetValueOrDefault(key);
+
+    /// <returns>Whether the fingerprint is new in its scope.</returns>
+    private bool Remember(ServiceKey key, ulong fingerprint, long readAt)
+    {
+        var isNew = !IsKnown(key, fingerprint, readAt);
+        var hasScope = key.Scope.Length > 0;
+        if (hasScope && !IsInherited(key, fingerprint, readAt))
+            Store(key.ToOwnScope(), fingerprint, new KnownKind(readAt, FirstAt: 0));
+        // A host of 0.9.0 reports no scope, and its errors must not be new once it is upgraded.
+        Store(key.ToAllScopes(), fingerprint, new KnownKind(readAt, FirstAt: hasScope ? readAt : 0));
+        return isNew;
+    }
+
+    private void Store(ServiceKey key, ulong fingerprint, KnownKind kind)
+    {
+        var service = Find(key) ?? NoteService(key, kind.SeenAt, kind.SeenAt);
+        var before = service.Kinds.GetValueOrDefault(fingerprint);
+        var isKnown = service.Knows(fingerprint, kind.SeenAt) && before.FirstAt <= kind.FirstAt;
+        if (isKnown && kind.SeenAt - before.SeenAt < KindRefreshMs) return;
         // The node reports it only once, so it has to be saved before the report is confirmed.
         memory.NoteChange(isKnown ? Urgency.Soon : Urgency.Now);
-        memory.Kinds.AddKind(service, fingerprint, readAt);
+        memory.Kinds.AddKind(service, fingerprint, kind);
         var recent = GetRecent(key, service);
         recent.Fingerprints.Add(fingerprint);
-        recent.Times.Add(readAt);
-        return !isKnown;
+        recent.Times.Add(kind.SeenAt);
+        recent.FirstTimes.Add(service.Kinds[fingerprint].FirstAt);
     }
 
     private ServiceKinds GetRecent(ServiceKey key, KnownService service)

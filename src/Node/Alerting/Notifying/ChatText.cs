@@ -84,6 +84,7 @@ internal static class ChatText
     /// <summary>A rule can extract a label from a line, so only a plain name is accepted.</summary>
     private static string? FindService(AlertRecord alert)
     {
+        if (IsName(alert.ShownName)) return IsName(alert.Scope) ? $"{alert.Scope}/{alert.ShownName}" : alert.ShownName;
         var service = ServiceLabels.Select(label => alert.Labels.GetValueOrDefault(label, "").TrimStart('/'))
             .FirstOrDefault(IsName);
         var scope = HostCheckKind.IsOfWorkload(alert) ? WorkloadFinding.NamespaceLabel : "project";

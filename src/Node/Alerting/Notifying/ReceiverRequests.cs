@@ -72,7 +72,8 @@ internal static partial class ReceiverRequests
     {
         // An event is a group of its own, or a receiver would take it for an update of the previous one.
         var group = message.Alerts[0].Labels.Where(label => label.Key is "alertname" or "tenant"
-            || (message.IsEvent && label.Key is RuleLabels.Service or RuleLabels.ErrorKind)).ToList();
+            || (message.IsEvent && label.Key is RuleLabels.Service or RuleLabels.Scope or RuleLabels.ErrorKind))
+            .ToList();
         return new JsonObject
         {
             ["version"] = "4",

@@ -9,6 +9,10 @@ internal static class RuleLabels
     /// <summary>The labels of a new error. Its id is that of <c>weir errors</c>.</summary>
     public const string Service = "service", ErrorKind = ErrorKindId.Field;
 
+    /// <summary>The project or namespace of a new error. Without it, an Alertmanager would merge the events of two
+    /// scopes. It is not called <c>namespace</c>, because existing routes and silences would begin to match.</summary>
+    public const string Scope = "scope";
+
     /// <returns>The value that the label has on every alert of the rule: "" if it is missing, and null if it depends on
     /// the lines.</returns>
     public static string? Predict(AlertRule rule, string name)
@@ -17,6 +21,7 @@ internal static class RuleLabels
         if (name is "overflow" or "exported_tenant") return null;
         if (rule.IsNew && name is Service or ErrorKind) return null;
         if (rule.Labels.TryGetValue(name, out var template)) return template.IsLiteral ? template.Text : null;
+        if (rule.IsNew && name == Scope) return null;
         if (rule.Expression.Short is { } form) return form.By.Contains(name) ? null : "";
 
         // Lines can have any label, but a rule that expects a severity from them names it.

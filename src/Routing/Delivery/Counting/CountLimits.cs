@@ -48,6 +48,9 @@ internal static class CountLimits
     /// <summary>How long an entry waits for its next line while its source is blocked.</summary>
     public const long BlockedEntryMsMax = 2 * TimeSpan.MillisecondsPerMinute;
 
+    /// <summary>A scope is escaped in its group, which takes up to nine times its length.</summary>
+    public const int ScopeLengthMax = 100;
+
     public const int LabelLengthMax = 200, GroupLengthMax = 2000, ExampleBytesMax = 500;
 
     /// <summary>Loki's <c>creation_grace_period</c>: it rejects entries that are further in the future.</summary>

@@ -200,10 +200,11 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             {
                 FormerKind = formerKind, RenamedService = renamed,
                 FormerWorkload = FaultText.Cut(pod, CountLimits.LabelLengthMax),
+                Workload = plan.GetOtherWorkload(entry.Metadata),
             };
             Found.Add(sighting with
             {
-                Key = sighting.Key with { Details = details },
+                Key = sighting.Key with { Details = details, Scope = hasDetails ? open.Service.Scope : "" },
                 Example = counter.Spec.KeepsExample ? KindExample.Create(entry.Text, entry.Metadata) : "",
                 IsFlood = isFlood,
             });
@@ -216,8 +217,13 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
         open.Noted = (counters, now.Period);
         foreach (var counter in plan.Covering)
         {
-            if (Covers(counter, open.Origin.Tenant) && open.Service.TryAdd(counter, null, now.Period, out _))
-                Found.Add(Describe(open, counter, null, now.WallMs));
+            if (!Covers(counter, open.Origin.Tenant)) continue;
+            if (!open.Service.TryAdd(counter, null, now.Period, out _)) continue;
+            var sighting = Describe(open, counter, null, now.WallMs);
+            Found.Add(sighting);
+            // An evaluator before 0.10.0 ignores this one, and needs the one without a scope.
+            if (open.Service.Scope.Length > 0)
+                Found.Add(sighting with { Key = sighting.Key with { Scope = open.Service.Scope } });
         }
     }
 
@@ -255,15 +261,24 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
     {
         public ulong Key { get; } = EntrySource.GetKey(Stream);
 
-        /// <summary>The name under which evaluators of all releases remember its errors.</summary>
-        public string Service { get; } =
-            FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax);
+        /// <summary>Its scope, and the name under which evaluators of all releases remember its errors.</summary>
+        public ServiceIdentity Service { get; } = new(
+            FaultText.Cut(ServiceIdentity.GetScope(Stream), CountLimits.ScopeLengthMax),
+            FaultText.Cut(ServiceName.FindFormer(Stream) ?? ServiceName.OfErrors(Stream), CountLimits.LabelLengthMax));
 
         public LineLevel? Level { get; } = LineLevels.OfStream(Stream);
 
         public OpenEntry? Last { get; set; }
 
         public bool Wants(LineLevel level) => (Levels & (1 << (int)level)) != 0;
+
+        /// <inheritdoc cref="KindDetails.Workload"/>
+        public string GetOtherWorkload(ReadOnlySpan<byte> metadata)
+        {
+            if (ServiceName.FindWorkload(Stream, metadata) is not null) return "";
+            var workload = ServiceIdentity.FindWorkload(Stream, PodLabels.GetPod(Stream, metadata));
+            return FaultText.Cut(workload ?? "", CountLimits.LabelLengthMax);
+        }
 
         /// <returns>"" if the service still has its name.</returns>
         public string GetRenamedService(ReadOnlySpan<byte> metadata)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Routing.Expressions.Fingerprints;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Counting;
 
@@ -12,8 +13,14 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
     /// <summary>Null if the node or the evaluator runs 0.5.0.</summary>
     public KindDetails? Details { get; init; }
 
-    public string Format() =>
-        string.Create(CultureInfo.InvariantCulture, $"{Version} {Fingerprint:x16}{Details?.Format()} {Service}");
+    /// <summary>A Compose project or a namespace. "" if the lines have none, and from a node before 0.10.0.</summary>
+    public string Scope { get; init; } = "";
+
+    public string Format()
+    {
+        var details = $"{Details?.Format()},{Uri.EscapeDataString(Scope)}".TrimEnd(',');
+        return string.Create(CultureInfo.InvariantCulture, $"{Version} {Fingerprint:x16}{details} {Service}");
+    }
 
     /// <returns>Null for any other group, such as that of a node of 0.4.0, which only counts the lines.</returns>
     public static KindKey? Parse(string group)
@@ -23,8 +30,16 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
         if (!int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var version)) return null;
         if (parts[1].Length == 0) return new KindKey(version, null, parts[2]);
         var fields = parts[1].Split(',');
-        return Wording.TryParseHash(fields[0], out var hash)
-            ? new KindKey(version, hash, parts[2]) { Details = KindDetails.Parse(fields) } : null;
+        if (fields[0].Length == 0) return new KindKey(version, null, parts[2]) { Scope = ReadName(fields, 1) };
+        if (!Wording.TryParseHash(fields[0], out var hash)) return null;
+        return new(version, hash, parts[2]) { Details = KindDetails.Parse(fields), Scope = ReadName(fields, 10) };
+    }
+
+    /// <returns>"" if the field is missing.</returns>
+    public static string ReadName(string[] fields, int index)
+    {
+        var name = Uri.UnescapeDataString(fields.ElementAtOrDefault(index) ?? "");
+        return FaultText.Cut(name, CountLimits.LabelLengthMax);
     }
 }
 
@@ -45,6 +60,9 @@ internal sealed class KindDetails(ErrorIdentity identity)
     /// <summary>The name that only 0.9.0 gave to the service of a pod; otherwise "".</summary>
     public string FormerWorkload { get; init; } = "";
 
+    /// <summary>The workload, if the lines are labelled with another name; otherwise "".</summary>
+    public string Workload { get; init; } = "";
+
     /// <param name="fields">With the fingerprint. Those of a later release are ignored.</param>
     public static KindDetails? Parse(string[] fields) =>
         fields.Length >= 5 && Wording.TryParseHash(fields[1], out var hash)
@@ -53,15 +71,17 @@ internal sealed class KindDetails(ErrorIdentity identity)
             ? new KindDetails(new() { Base = hash, Family = family, Wording = wording, HasTrace = fields[4] == Trace })
             {
                 FormerKind = Wording.TryParseHash(fields.ElementAtOrDefault(5), out var former) ? former : 0,
-                RenamedService = Uri.UnescapeDataString(fields.ElementAtOrDefault(7) ?? ""),
-                FormerWorkload = Uri.UnescapeDataString(fields.ElementAtOrDefault(8) ?? ""),
+                RenamedService = KindKey.ReadName(fields, 7),
+                FormerWorkload = KindKey.ReadName(fields, 8),
+                Workload = KindKey.ReadName(fields, 9),
             }
             : null;
 
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $",{identity.Base:x16},{identity.Family:x16},{identity.Wording.Format()},{(identity.HasTrace ? Trace : "")}"
         + $",{FormerKind:x16},{identity.Wording.FormatMarks()}")
-        + $",{Uri.EscapeDataString(RenamedService)},{Uri.EscapeDataString(FormerWorkload)}".TrimEnd(',');
+        + $",{Uri.EscapeDataString(RenamedService)},{Uri.EscapeDataString(FormerWorkload)}"
+        + $",{Uri.EscapeDataString(Workload)}";
 }
 
 /// <summary>A kind of error, or a service, that a node has to report.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Fingerprints;
 
 namespace Weir.Routing.Delivery.Counting;
@@ -8,8 +9,8 @@ namespace Weir.Routing.Delivery.Counting;
 internal sealed class OpenEntries
 {
     private readonly ConcurrentDictionary<EntryOrigin, OpenEntry> _sources = [];
-    private readonly ConcurrentDictionary<(string Destination, string Tenant, string Name), ReportedKinds> _services =
-        [];
+    private readonly ConcurrentDictionary<(string Destination, string Tenant, ServiceIdentity Service), ReportedKinds>
+        _services = [];
 
     private long _bytes, _minute;
     private int _count, _isAwaited;
@@ -23,7 +24,7 @@ internal sealed class OpenEntries
     public IEnumerable<OpenEntry> All => _sources.Select(one => one.Value);
 
     /// <returns>The source, with its gate entered.</returns>
-    public OpenEntry Enter(OpenEntry? last, EntryOrigin origin, string service)
+    public OpenEntry Enter(OpenEntry? last, EntryOrigin origin, ServiceIdentity service)
     {
         for (var open = last?.Origin == origin ? last : null; ; open = null)
         {
@@ -58,9 +59,9 @@ internal sealed class OpenEntries
 
     public void Charge(int bytes) => Interlocked.Add(ref _bytes, bytes);
 
-    private OpenEntry Add(EntryOrigin origin, string service)
+    private OpenEntry Add(EntryOrigin origin, ServiceIdentity service)
     {
-        var reported = _services.GetOrAdd((origin.Destination, origin.Tenant, service), key => new(key.Name));
+        var reported = _services.GetOrAdd((origin.Destination, origin.Tenant, service), key => new(key.Service));
         var created = new OpenEntry(this, origin, reported);
         var open = _sources.GetOrAdd(origin, created);
         if (open == created) Interlocked.Increment(ref _count);
@@ -70,14 +71,16 @@ internal sealed class OpenEntries
 
 /// <summary>The kinds of one service that this node has reported in the current period. A frequent error then costs
 /// neither allocations nor reports. Any thread.</summary>
-internal sealed class ReportedKinds(string service)
+internal sealed class ReportedKinds(ServiceIdentity service)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<LineCounter, HashSet<ulong?>> _byCounter = [];
     private DataWords? _data;
     private long _period;
 
-    public string Name => service;
+    public string Name => service.Name;
+
+    public string Scope => service.Scope;
 
     /// <summary>Masks the words that have proved to be data, so that user names do not use up the period's reports.
     /// </summary>
