@@ -1,3 +1,4 @@
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
@@ -39,7 +40,7 @@ public sealed class ScopedErrorTests
         }
 
         Assert.Equal(["staging/pg", "production/pg"], _fleet.Sent.Select(sent => ChatText.CreateTitle(sent)[16..]));
-        Assert.Equal(["staging", "production"], Sent.Select(alert => alert.Labels["scope"]));
+        Assert.Equal(["", "production"], Sent.Select(alert => alert.Labels.GetValueOrDefault("scope", "")));
         Assert.All(Sent, alert => Assert.Equal("postgresql", alert.Labels["service"]));
     }
 
@@ -80,6 +81,27 @@ public sealed class ScopedErrorTests
         Log("production", Error);
 
         Assert.Equal(messages, Sent.Count());
+    }
+
+    [Theory]
+    [InlineData(AlertLimits.ServicesMax + 1, 1)]
+    [InlineData(300, 1000)]
+    public void Preview_namespaces_displace_neither_a_service_nor_a_lasting_scope(int previews, int kindsEach)
+    {
+        var memory = new KindMemory();
+        var all = new ServiceKey("rule", "", "cart", 1);
+        ServiceKey[] kept = [all, all with { Scope = "production" }];
+        foreach (var key in kept) memory.AddKind(memory.AddService(key, 0, AlertLimits.LearningMs), 7, new(1, 1));
+
+        for (var i = 0; i < previews; i++)
+        {
+            var now = AlertLimits.LearningMs + i;
+            var preview = memory.AddService(all with { Scope = $"pr-{i}" }, now, now);
+            for (var kind = 0; kind < kindsEach; kind++) memory.AddKind(preview, (ulong)kind, new(now, 0));
+        }
+
+        Assert.All(kept, key => Assert.True(memory.Find(key)?.Knows(7, 1)));
+        Assert.Null(memory.Find(all with { Scope = "pr-0" }));
     }
 
     private void Log(string space, params string[] lines)

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 
@@ -43,7 +42,7 @@ internal sealed class AlertMemory
 
     public static bool Mutes(SilenceRecord silence, AlertRecord alert, long now) => silence.EndsAt > now
         && silence.Matchers.All(matcher => GetMatched(matcher.Key, alert.Labels, alert.Annotations) == matcher.Value
-            || (matcher.Key == RuleLabels.Service && ErrorEvents.IsShownAs(alert, matcher.Value)));
+            || ErrorEvents.IsShownWith(alert, matcher.Key, matcher.Value));
 
     /// <returns>The value of an alert with which a silence's matcher of this name is compared.</returns>
     public static string GetMatched(

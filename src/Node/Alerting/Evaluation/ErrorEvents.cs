@@ -39,12 +39,17 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
             copy.Annotations["summary"] = Describe(GetPath(copy), "");
     }
 
-    /// <summary>Whether the alert is an event whose service Weir shows under that name.</summary>
-    public static bool IsShownAs(AlertRecord alert, string name) =>
-        alert.ShownName.Length > 0 && (name == alert.ShownName || name == GetPath(alert));
+    /// <summary>A silence can also name an event's service and scope as Weir shows them.</summary>
+    public static bool IsShownWith(AlertRecord alert, string label, string value) => label switch
+    {
+        RuleLabels.Service => alert.ShownName.Length > 0 && (value == alert.ShownName || value == GetPath(alert)),
+        RuleLabels.Scope => alert.Scope.Length > 0 && value == alert.Scope,
+        _ => false,
+    };
 
     /// <param name="id">The key of the rule's memory.</param>
-    public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily)
+    /// <param name="isRepeat">Another scope has had the kind first.</param>
+    public void Announce(string id, AlertRule rule, ReportedKind kind, bool isNewFamily, bool isRepeat)
     {
         var details = kind.Key.Details;
         var service = details?.RenamedService.Length > 0 ? details.RenamedService : kind.Key.Service;
@@ -71,6 +76,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
 
         sentAt.Add(Now);
         if (isNewFamily) familySentAt.Add(Now);
+        if (isRepeat) AddScopeLabel(alert);
         var text = kind.Example.Split('\n', 2);
         alert.Annotations["summary"] = Describe(GetPath(alert), SecretMask.Apply(text[0]));
         alert.Annotations["details"] = $"weir errors {alert.Labels[RuleLabels.ErrorKind]}";
@@ -139,6 +145,12 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         ? new ServiceIdentity(alert.Scope, alert.ShownName).Path
         : alert.Labels.GetValueOrDefault(RuleLabels.Service, "");
 
+    /// <summary>An Alertmanager merges alerts with the same labels. The first event keeps the released ones.</summary>
+    private static void AddScopeLabel(AlertRecord alert)
+    {
+        if (alert.Scope.Length > 0) alert.Labels.TryAdd(RuleLabels.Scope, alert.Scope);
+    }
+
     private static string Describe(string service, string title) =>
         $"New error in {service}{(title.Length > 0 ? $": {title}" : "")}";
 
@@ -168,6 +180,9 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         alert.Annotations["details"] = $"weir errors{(IsPlain(shown.Path) ? $" {alert.Filter}" : "")}{tenant}";
         alert.ActiveAt = budget.FirstWithheldAt - _state.ClockOffsetMs;
         alert.Value = budget.Withheld;
+        var isRepeat = _state.Budgets.Values.Any(other => other.SummaryAt > 0 && other.Memory == budget.Memory
+            && other.Tenant == budget.Tenant && other.Service == budget.Service);
+        if (isRepeat) AddScopeLabel(alert);
         alert.FormerServices.Add(budget.FormerServices);
         if (!memory.IsSilenced(alert, round.Now)) Queue(alert);
     }
@@ -226,7 +241,6 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         };
         AlertTracker.SetLabels(alert, new Condition("", labelled =>
         {
-            labelled.Labels[RuleLabels.Scope] = shown.Scope;
             foreach (var (name, template) in rule.Labels) labelled.Labels[name] = template.Text;
             labelled.Labels[RuleLabels.Service] = service;
             labelled.Labels[label] = value;

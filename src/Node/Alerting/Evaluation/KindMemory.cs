@@ -39,6 +39,8 @@ internal readonly record struct KnownKind(long SeenAt, long FirstAt)
 /// <summary>What a rule has seen of one service.</summary>
 internal sealed class KnownService
 {
+    public bool IsOfScope { get; init; }
+
     /// <summary>When its first line was read.</summary>
     public long Since { get; set; } = long.MaxValue;
 
@@ -63,7 +65,9 @@ internal sealed class KindMemory
     private const int EvictedPart = 20;
 
     private readonly Dictionary<ServiceKey, KnownService> _services = [];
+    private readonly Dictionary<ServiceKey, KnownService> _scopes = [];
     private int _kinds;
+    private int _scopeKinds;
 
     public IReadOnlyDictionary<ServiceKey, KnownService> Services => _services;
 
@@ -78,12 +82,17 @@ internal sealed class KindMemory
         Since = service.Since, SeenAt = service.SeenAt,
     };
 
+    public KnownService? Find(ServiceKey key) => GetTable(key).GetValueOrDefault(key);
+
     public KnownService AddService(ServiceKey key, long since, long seenAt)
     {
-        if (!_services.TryGetValue(key, out var service))
+        var isOfScope = key.Scope.Length > 0;
+        while (isOfScope && _scopeKinds >= AlertLimits.ScopeKindsMax) EvictServices(_scopes);
+        var table = GetTable(key);
+        if (!table.TryGetValue(key, out var service))
         {
-            if (_services.Count >= AlertLimits.ServicesMax) EvictServices();
-            _services[key] = service = new KnownService();
+            if (table.Count >= (isOfScope ? AlertLimits.ScopesMax : AlertLimits.ServicesMax)) EvictServices(table);
+            table[key] = service = new KnownService { IsOfScope = isOfScope };
         }
 
         service.Since = Math.Min(service.Since, since);
@@ -96,8 +105,8 @@ internal sealed class KindMemory
         if (!service.Kinds.TryGetValue(fingerprint, out var before))
         {
             if (service.Kinds.Count >= AlertLimits.KindsEachMax) EvictKinds(service);
-            while (_kinds >= AlertLimits.KindsMax) EvictKinds(FindLargest());
-            _kinds++;
+            while (!service.IsOfScope && _kinds >= AlertLimits.KindsMax) EvictKinds(FindLargest());
+            CountKinds(service, 1);
             before = kind;
         }
 
@@ -121,23 +130,24 @@ internal sealed class KindMemory
     /// </summary>
     public void Expire(long now)
     {
-        foreach (var service in _services.Values)
+        foreach (var service in _services.Values.Concat(_scopes.Values))
         {
             foreach (var fingerprint in service.Kinds.Keys)
-                if (!service.Knows(fingerprint, now) && service.Kinds.Remove(fingerprint)) _kinds--;
+                if (!service.Knows(fingerprint, now) && service.Kinds.Remove(fingerprint)) CountKinds(service, -1);
         }
     }
 
     /// <summary>Removes the services of all other rules.</summary>
     public void Keep(ICollection<string> memories)
     {
-        foreach (var key in _services.Keys.Where(key => !memories.Contains(key.Memory)).ToList()) Remove(key);
+        var keys = _services.Keys.Concat(_scopes.Keys);
+        foreach (var key in keys.Where(key => !memories.Contains(key.Memory)).ToList()) Remove(key);
     }
 
     public StoredKinds Write()
     {
         var stored = new StoredKinds { Format = Format, Generation = Generation };
-        foreach (var (key, service) in _services)
+        foreach (var (key, service) in _services.Concat(_scopes))
         {
             var record = CreateRecord(key, service);
             record.Fingerprints.Add(service.Kinds.Keys);
@@ -149,6 +159,14 @@ internal sealed class KindMemory
         return stored;
     }
 
+    private Dictionary<ServiceKey, KnownService> GetTable(ServiceKey key) => key.Scope.Length > 0 ? _scopes : _services;
+
+    private void CountKinds(KnownService service, int added)
+    {
+        if (service.IsOfScope) _scopeKinds += added;
+        else _kinds += added;
+    }
+
     private KnownService FindLargest() => _services.GroupBy(one => one.Key.Tenant, one => one.Value)
         .MaxBy(tenant => tenant.Sum(service => service.Kinds.Count))!.MaxBy(service => service.Kinds.Count)!;
 
@@ -158,14 +176,14 @@ internal sealed class KindMemory
             .Take(AlertLimits.KindsEachMax / EvictedPart).ToList();
         foreach (var (fingerprint, _) in oldest) service.Kinds.Remove(fingerprint);
         service.Kinds.TrimExcess();
-        _kinds -= oldest.Count;
+        CountKinds(service, -oldest.Count);
     }
 
     /// <summary>Names that come and go, such as those of one-off containers, make room before a service that has
     /// written for longer than its first hour.</summary>
-    private void EvictServices()
+    private void EvictServices(Dictionary<ServiceKey, KnownService> table)
     {
-        var largest = _services.GroupBy(one => one.Key.Tenant).MaxBy(tenant => tenant.Count())!.ToList();
+        var largest = table.GroupBy(one => one.Key.Tenant).MaxBy(tenant => tenant.Count())!.ToList();
         var evicted = largest.OrderBy(one => one.Value.SeenAt - one.Value.Since >= AlertLimits.LearningMs)
             .ThenBy(one => one.Value.SeenAt).Take(largest.Count / EvictedPart + 1);
         foreach (var (key, _) in evicted) Remove(key);
@@ -173,6 +191,6 @@ internal sealed class KindMemory
 
     private void Remove(ServiceKey key)
     {
-        if (_services.Remove(key, out var service)) _kinds -= service.Kinds.Count;
+        if (GetTable(key).Remove(key, out var service)) CountKinds(service, -service.Kinds.Count);
     }
 }

@@ -79,7 +79,8 @@ internal sealed class NewErrors(AlertMemory memory)
                 foreach (var (id, rule) in byCounter[kind.Counter])
                 {
                     var isNewFamily = NoteFamily(id, kind);
-                    if (Learn(id, kind)) events.Announce(id, rule, kind, isNewFamily);
+                    var isRepeat = IsKnownInAnyScope(id, kind);
+                    if (Learn(id, kind)) events.Announce(id, rule, kind, isNewFamily, isRepeat);
                 }
             }
 
@@ -173,6 +174,15 @@ internal sealed class NewErrors(AlertMemory memory)
         return _families.Add(ErrorKindId.Of($"{id}\n{key.Scope}", StableHash.Combine(scope, family)));
     }
 
+    private bool IsKnownInAnyScope(string id, ReportedKind kind)
+    {
+        if (kind.Key.Details is null) return false;
+        var identity = kind.Key.Details.Identity;
+        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
+        if (identity.Kind != identity.Base) key = key.ToDetails();
+        return IsKnown(key, identity.Kind, kind.ReadAt + State.ClockOffsetMs);
+    }
+
     /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>
     private bool Learn(string id, ReportedKind kind)
     {
@@ -217,7 +227,7 @@ internal sealed class NewErrors(AlertMemory memory)
 
     private KnownService NoteService(ServiceKey key, long since, long readAt)
     {
-        var service = memory.Kinds.Services.GetValueOrDefault(key);
+        var service = Find(key);
         var refreshMs = service?.SeenAt - service?.Since < AlertLimits.LearningMs ? KindRefreshMs : ServiceRefreshMs;
         if (service is not null && since >= service.Since && readAt - service.SeenAt < refreshMs) return service;
         memory.NoteChange(service is null ? Urgency.Now : Urgency.Soon);
@@ -239,7 +249,7 @@ internal sealed class NewErrors(AlertMemory memory)
         return key.Scope.Length == 0 || service.Kinds[fingerprint].FirstAt < (Find(key.ToOwnScope())?.Since ?? readAt);
     }
 
-    private KnownService? Find(ServiceKey key) => memory.Kinds.Services.GetValueOrDefault(key);
+    private KnownService? Find(ServiceKey key) => memory.Kinds.Find(key);
 
     /// <returns>Whether the fingerprint is new in its scope.</returns>
     private bool Remember(ServiceKey key, ulong fingerprint, long readAt)
@@ -261,6 +271,8 @@ internal sealed class NewErrors(AlertMemory memory)
         if (isKnown && kind.SeenAt - before.SeenAt < KindRefreshMs) return;
         // The node reports it only once, so it has to be saved before the report is confirmed.
         memory.NoteChange(isKnown ? Urgency.Soon : Urgency.Now);
+        // Adding applies the limit of the scopes, which can replace this record.
+        service = memory.Kinds.AddService(key, kind.SeenAt, service.SeenAt);
         memory.Kinds.AddKind(service, fingerprint, kind);
         var recent = GetRecent(key, service);
         recent.Fingerprints.Add(fingerprint);

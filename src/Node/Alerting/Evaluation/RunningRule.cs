@@ -32,8 +32,7 @@ internal sealed record RunningRule(AlertRule Rule, bool IsKept, IReadOnlyList<Ru
         var state = memory.Snapshot.Kinds;
         var id = state?.Rules.FirstOrDefault(one => one.Value.Rule == rule.Id).Key;
         var now = round.Now + (state?.ClockOffsetMs ?? 0);
-        var services = memory.Kinds.Services
-            .Where(one => one.Key.Memory == id && !one.Key.IsOfDetails && one.Key.Scope.Length == 0).ToList();
+        var services = memory.Kinds.Services.Where(one => one.Key.Memory == id && !one.Key.IsOfDetails).ToList();
         var values = services.GroupBy(one => one.Key.Tenant, (tenant, same) => new RuleValue(
             tenant, same.Sum(one => one.Value.Kinds.Keys.Count(fingerprint => one.Value.Knows(fingerprint, now))),
             same.Count()));

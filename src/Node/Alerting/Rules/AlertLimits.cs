@@ -44,6 +44,10 @@ internal static class AlertLimits
     /// <summary>Of all <c>new</c> rules and tenants.</summary>
     public const int ServicesMax = 20_000;
 
+    /// <summary>The records of a service in one scope, and their kinds. They have their own limits, so that preview
+    /// namespaces displace nothing else. A scope that was forgotten inherits all known kinds again.</summary>
+    public const int ScopesMax = 10_000, ScopeKindsMax = 50_000;
+
     /// <summary>The removed <c>new</c> rules whose memory is kept for their return.</summary>
     public const int RemovedRulesMax = 10;
 

@@ -79,7 +79,8 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     private static bool Matches(AlertRecord alert, string label, GoRegex pattern) =>
         pattern.IsMatch(alert.Labels.GetValueOrDefault(label, ""))
         || (label == RuleLabels.Service && alert.FormerServices.Any(name => pattern.IsMatch(name)))
-        || (label == RuleLabels.Service && alert.ShownName.Length > 0 && pattern.IsMatch(alert.ShownName));
+        || (label == RuleLabels.Service && alert.ShownName.Length > 0 && pattern.IsMatch(alert.ShownName))
+        || (label == RuleLabels.Scope && alert.Scope.Length > 0 && pattern.IsMatch(alert.Scope));
 
     private static AlertReceiver? CreateWithBody(AlertReceiverOptions options, Uri url, List<Fault> faults)
     {

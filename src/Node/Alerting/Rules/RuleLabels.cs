@@ -9,8 +9,8 @@ internal static class RuleLabels
     /// <summary>The labels of a new error. Its id is that of <c>weir errors</c>.</summary>
     public const string Service = "service", ErrorKind = ErrorKindId.Field;
 
-    /// <summary>The project or namespace of a new error. Without it, an Alertmanager would merge the events of two
-    /// scopes. It is not called <c>namespace</c>, because existing routes and silences would begin to match.</summary>
+    /// <summary>The project or namespace of a new error that another one has had first. It is not called
+    /// <c>namespace</c>, because existing routes and silences would begin to match.</summary>
     public const string Scope = "scope";
 
     /// <returns>The value that the label has on every alert of the rule: "" if it is missing, and null if it depends on

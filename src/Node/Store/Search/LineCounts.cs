@@ -14,6 +14,13 @@ internal readonly record struct LineTally(long Lines, long Errors)
         new(one.Lines + other.Lines, one.Errors + other.Errors);
 }
 
+internal sealed class CountedService(ServiceIdentity service)
+{
+    public ServiceIdentity Service => service;
+
+    public long Lines { get; set; }
+}
+
 /// <summary>Counts lines by level and bucket of time, and by label. Not thread-safe.</summary>
 /// <param name="from">Where the first bucket begins, ns since the epoch.</param>
 /// <param name="step">The length of a bucket, ns.</param>
@@ -25,7 +32,9 @@ internal sealed class LineCounts(long from, long step, int buckets)
     private readonly long[] _counts = new long[LineLevels.Count * buckets];
     private readonly Dictionary<Label, LineTally> _labels = [];
     private readonly Dictionary<string, long> _hosts = new(StringComparer.Ordinal);
-    private readonly Dictionary<(LabelSet Stream, ulong Pod), (ServiceIdentity Service, long Lines)> _services = [];
+    private readonly Dictionary<(LabelSet Stream, ulong Pod), CountedService> _services = [];
+    private CountedService? _service;
+    private ulong _pod;
     private LabelSet? _stream;
     private LineTally _ofStream;
 
@@ -50,7 +59,7 @@ internal sealed class LineCounts(long from, long step, int buckets)
     }
 
     /// <summary>The counted lines by service, with a value for each of its streams and pods.</summary>
-    public IEnumerable<(ServiceIdentity Service, long Lines)> Services => _services.Values;
+    public IEnumerable<CountedService> Services => _services.Values;
 
     /// <summary>Lines whose times have one bucket can be added at once.</summary>
     public int BucketOf(long timestamp) => (int)Math.Clamp((timestamp - from) / step, 0, buckets - 1);
@@ -62,7 +71,10 @@ internal sealed class LineCounts(long from, long step, int buckets)
     /// <param name="pod">From the metadata.</param>
     public void Add(LabelSet stream, LineLevel level, long timestamp, long lines = 1, ReadOnlySpan<byte> pod = default)
     {
-        AddToService(stream, pod, lines);
+        var podHash = pod.IsEmpty ? 0 : TableHash.Of(pod, 0);
+        if (!ReferenceEquals(stream, _stream) || podHash != _pod) _service = GetOrAddService(stream, pod, podHash);
+        _pod = podHash;
+        _service?.Lines += lines;
         if (!ReferenceEquals(stream, _stream)) EndStream();
         _stream = stream;
         _ofStream += new LineTally(lines, level >= LineLevel.Error ? lines : 0);
@@ -75,15 +87,11 @@ internal sealed class LineCounts(long from, long step, int buckets)
             CollectionsMarshal.GetValueRefOrAddDefault(_labels, label, out _) += tally;
     }
 
-    private void AddToService(LabelSet stream, ReadOnlySpan<byte> pod, long lines)
+    private CountedService? GetOrAddService(LabelSet stream, ReadOnlySpan<byte> pod, ulong podHash)
     {
-        var key = (stream, pod.IsEmpty ? 0 : TableHash.Of(pod, 0));
-        if (_services.Count >= ValuesMax && !_services.ContainsKey(key)) return;
-        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(_services, key, out var exists);
-        count.Lines += lines;
-        if (exists) return;
+        if (_services.TryGetValue((stream, podHash), out var known) || _services.Count >= ValuesMax) return known;
         var podName = stream.TryGet(PodLabels.Pod, out var labelled) ? labelled : Encoding.UTF8.GetString(pod);
-        count.Service = ServiceIdentity.Read(stream, podName);
+        return _services[(stream, podHash)] = new CountedService(ServiceIdentity.Read(stream, podName));
     }
 
     private void EndStream()
