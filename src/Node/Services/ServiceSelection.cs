@@ -13,7 +13,8 @@ internal static class ServiceSelection
         if (part.Name == wanted) return NameMatch.Service;
         if ($"{part.Project}/{part.Name}" == wanted) return NameMatch.ProjectAndService;
         if (part.Project == wanted) return NameMatch.Project;
-        var hasLabel = part.ContainerLabels.Any(label => label.TrimStart('/') == wanted);
+        var hasLabel = part.ContainerLabels.Any(
+            label => label.TrimStart('/') == wanted || $"{part.Project}/{label}" == wanted);
         return part.Containers.Select(container => Match(wanted, container))
             .Append(hasLabel ? NameMatch.Container : NameMatch.None).Min();
     }

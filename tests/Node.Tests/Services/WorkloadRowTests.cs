@@ -12,7 +12,7 @@ public sealed class WorkloadRowTests
     [InlineData("store", "cart-6d4cf56db6-x7k2p", "cart")]
     [InlineData("store", "cart-77f9b8c5d4-bbbbb", "cart")] // gone
     [InlineData("cart", "cart-migration-x7k2p", "cart-migration")] // gone, with its Job
-    [InlineData("store", "other-0", "store")]
+    [InlineData("store", "other-0", "other")]
     [InlineData("events-kafka", "events-kafka-0", "events")] // of an operator
     [InlineData("worker", "worker-2", "worker-2")] // a bare pod
     [InlineData("kafka", "", "events")]

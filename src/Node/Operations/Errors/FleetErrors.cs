@@ -208,7 +208,7 @@ internal sealed class FleetErrors(
             if (kind.Entry?.TryRead(new LineOrigin("", 0), 0, _labelSets) is { } found)
             {
                 var line = attribution.Attribute(found, node);
-                sum.Entry = _identities.AddTo(LineAnswer.Of(line, names.Of(line.Origin.Node)));
+                sum.Entry = LineAnswer.Of(line, names.Of(line.Origin.Node)).Identify(_identities);
             }
         }
 

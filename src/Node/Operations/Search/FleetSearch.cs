@@ -43,11 +43,11 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
         if (order.ReadsEntries)
         {
             var entries = await new EntrySearch(this, order, time).FindAsync(cancel);
-            return entries with { Lines = [.. entries.Lines.Select(identities.AddTo)] };
+            return entries with { Lines = [.. entries.Lines.Select(line => line.Identify(identities))] };
         }
 
         var (lines, reach) = await FindLinesAsync(order, new LabelSets(), cancel);
-        var answers = lines.Lines.Select(line => identities.AddTo(LineAnswer.Of(line, _names.Of(line.Origin.Node))));
+        var answers = lines.Lines.Select(line => LineAnswer.Of(line, _names.Of(line.Origin.Node)).Identify(identities));
         return new LinesAnswer([.. answers], lines.IsFull, reach);
     }
 

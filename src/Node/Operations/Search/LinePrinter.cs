@@ -8,6 +8,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
@@ -119,7 +120,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
     private (string Name, string? Scope) Identify(LineAnswer line)
     {
         // A node before 0.10.0 sends no identity.
-        var identified = line.DisplayName is null ? _identities.AddTo(line) : line;
+        var identified = line.DisplayName is null ? line.Identify(_identities) : line;
         return (identified.DisplayName!, identified.Scope);
     }
 

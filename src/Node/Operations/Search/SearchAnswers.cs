@@ -26,7 +26,7 @@ internal sealed record LineAnswer(
 {
     private static readonly string[] States = ["delivered", "waiting", "refused"];
 
-    /// <summary>The service as Weir shows it. <see cref="LineIdentities"/> sets this and the next four.</summary>
+    /// <summary>The service as Weir shows it. <see cref="Identify"/> sets this and the next four.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DisplayName { get; init; }
 
@@ -50,6 +50,16 @@ internal sealed record LineAnswer(
         line.Timestamp.ToString(CultureInfo.InvariantCulture), line.Text, MapOf(line.Stream.Labels), line.Origin.Node,
         nodeName, line.Origin.Tenant, States[(int)line.Origin.State], LineLevels.NameOf(line.Level),
         ServiceName.Of(line.Stream), MapOf([.. line.Fields]), line.CutBytes, StreamOrigin.GetSource(line.Stream));
+
+    public LineAnswer Identify(LineIdentities identities)
+    {
+        var identity = identities.Get(Labels, Fields?.GetValueOrDefault(PodLabels.Pod) ?? "");
+        return this with
+        {
+            DisplayName = identity.DisplayName, Scope = identity.Scope, Pod = identity.Pod, File = identity.File,
+            Host = identity.Host,
+        };
+    }
 
     public bool SharesEntryWith(LineAnswer? other) =>
         Entry is not null && Entry == other?.Entry && Node == other.Node && Tenant == other.Tenant;

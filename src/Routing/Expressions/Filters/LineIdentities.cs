@@ -1,9 +1,8 @@
 using Weir.Protocol.Batches;
-using Weir.Routing.Expressions.Filters;
 
-namespace Weir.Node.Operations.Search;
+namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>The fields of the API that say where a line is from. See <see cref="LineAnswer"/>.</summary>
+/// <summary>The fields of the API that say where a line is from.</summary>
 internal sealed record LineIdentity(string DisplayName, string? Scope, string? Pod, string? File, string? Host);
 
 /// <summary>Identifies the lines of one answer, once for each stream and pod. It runs on the node that merges them, so
@@ -16,15 +15,8 @@ internal sealed class LineIdentities
     private readonly LabelSets _labelSets = new();
     private readonly Dictionary<(LabelSet Stream, string Pod), LineIdentity> _known = [];
 
-    public LineAnswer AddTo(LineAnswer line)
-    {
-        var identity = Get(_labelSets.Of(line.Labels), line.Fields?.GetValueOrDefault(PodLabels.Pod) ?? "");
-        return line with
-        {
-            DisplayName = identity.DisplayName, Scope = identity.Scope, Pod = identity.Pod, File = identity.File,
-            Host = identity.Host,
-        };
-    }
+    public LineIdentity Get(IReadOnlyDictionary<string, string> labels, string metadataPod) =>
+        Get(_labelSets.Of(labels), metadataPod);
 
     /// <param name="metadataPod">"" if the line's metadata has no pod.</param>
     public LineIdentity Get(LabelSet stream, string metadataPod)
