@@ -10,7 +10,12 @@ COPY . .
 FROM source AS build
 # For `weir --version`: --build-arg WEIR_COMMIT=$(git rev-parse HEAD)
 ARG WEIR_COMMIT
-RUN deploy/package/publish.sh /weir && install -d -m 700 /state/weir
+# "quick" skips ahead-of-time compilation: the image builds on a server with 2 GiB, but Weir uses more memory and CPU.
+# It is not a stage of its own, because the legacy builder runs every stage that precedes its target.
+ARG IMAGE_KIND=native
+# "off" starts the native build even if the memory seems too small.
+ARG MEMORY_CHECK
+RUN deploy/package/publish.sh /weir "--$IMAGE_KIND" && install -d -m 700 /state/weir
 
 FROM ${RUNTIME} AS weir
 COPY --from=build /weir /usr/lib/weir
@@ -22,7 +27,8 @@ ENV PATH=$PATH:/usr/lib/weir
 USER 1654:1654
 EXPOSE 12345
 VOLUME /var/lib/weir
-HEALTHCHECK --interval=10s --timeout=4s --start-period=5s CMD ["/usr/lib/weir/weir", "health"]
+# The check waits 3 s for the node. The rest of the timeout is for its own start, which is slower in the quick image.
+HEALTHCHECK --interval=10s --timeout=8s --start-period=30s CMD ["/usr/lib/weir/weir", "health"]
 ENTRYPOINT ["/usr/lib/weir/weir"]
 CMD ["run", "/etc/weir/config.alloy", "--storage.path=/var/lib/weir", "--server.http.listen-addr=0.0.0.0:12345"]
 

@@ -84,7 +84,7 @@ echo "a line" > "$work/log/app.log"
 sed -i "s|- /var/run/docker.sock:|- $socket:|; s|- /var/log:|- $work/log:|" "$file"
 sed -i 's|^ARG SDK=.*|ARG SDK=local/sdk|; s|^ARG RUNTIME=.*|ARG RUNTIME=local/runtime|' "$copy/Dockerfile"
 # Beside other tests, a start can take minutes.
-sed -i 's|--timeout=4s --start-period=5s|--timeout=1m --start-period=5m|' "$copy/Dockerfile"
+sed -i 's|--timeout=8s --start-period=30s|--timeout=1m --start-period=5m|' "$copy/Dockerfile"
 # shellcheck disable=SC2016 # for the script
 printf '#!/bin/sh\ncp -a "/made$1" "$1"\n' > "$copy/deploy/package/publish.sh"
 

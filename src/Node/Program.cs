@@ -5,6 +5,6 @@ using Weir.Node.Platform.Http.Certificates;
 using Weir.Node.Terminal;
 
 IssuerDownloads.Restrict();
+var arguments = ForeignCommandLine.Translate(ForeignCommandLine.ProgramName, args);
 return await CommandLine.InvokeAsync(
-    WeirCommand.Create(), ForeignCommandLine.Translate(ForeignCommandLine.ProgramName, args),
-    new InvocationConfiguration { ProcessTerminationTimeout = null });
+    WeirCommand.CreateFor(arguments), arguments, new InvocationConfiguration { ProcessTerminationTimeout = null });

@@ -6,6 +6,7 @@ using Weir.Node.Cluster.Commands;
 using Weir.Node.Hosting;
 using Weir.Node.Migration;
 using Weir.Node.Migration.Takeover;
+using Weir.Node.Operations.Monitoring;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Terminal;
@@ -17,6 +18,11 @@ namespace Weir.Node;
 /// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it does.</remarks>
 internal static class WeirCommand
 {
+    /// <summary>A container runs its health check every ten seconds. In the quick image, the JIT compiler would compile
+    /// the definitions of all other commands each time.</summary>
+    public static RootCommand CreateFor(IReadOnlyList<string> arguments) =>
+        arguments is ["health"] ? [HealthCommand.Create()] : Create();
+
     public static RootCommand Create() => Create(ServiceFinder.HasSystemd);
 
     /// <param name="hasSystemd">With systemd, <c>validate</c> needs no path.</param>

@@ -3,7 +3,7 @@
 name: weir
 services:
   weir:
-    build: ../../..
+    build: {context: ../../.., args: ["IMAGE_KIND=${IMAGE_KIND:-native}", MEMORY_CHECK]}
     image: weir
     hostname: ${HOST_NAME:?run ./init.sh first}
     env_file: .env # the token, and settings such as WEIR_NOTIFY_URL
