@@ -46,6 +46,7 @@ has_rows() { read_rows | grep -o 'row-[0-9]*' | cut -d - -f 2 | sort -n | diff -
 has_own_log_once() {
   weir logs component=weir job=docker msg=listening && [ "$(weir logs msg=listening | wc -l)" = 1 ]
 }
+has_own_starts() { [ "$(weir logs component=weir msg=listening | wc -l)" = "$1" ]; }
 has_no_follower() { ! docker top "$COMPOSE_PROJECT_NAME-weir-1" | grep 'weir logs'; }
 has_samples() { get 'prometheus:9090/api/v1/query?query=up' | grep '"value"'; }
 
@@ -105,6 +106,8 @@ weir alerts > "$work/alerts"
 ! grep ^firing "$work/alerts" | grep -vE 'DiskSpaceLow|DiskInodesLow|OutOfMemoryKill' || fail "Weir has alerts"
 if [ "$example" = standalone ]; then
   await weir services "$COMPOSE_PROJECT_NAME" --check
+  await has_own_starts 2
+  ! weir status | grep "$COMPOSE_PROJECT_NAME-weir-1 disappeared" || fail "a note about Weir's replaced container"
   ! weir config export || fail "the built-in configuration still runs"
   exit 0
 fi

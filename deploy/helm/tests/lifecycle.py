@@ -87,6 +87,8 @@ def reinstall():
 def upgrade_images():
     upgrade('image.tag=next')
     expect_healthy()
+    status = run(f'{WRITER} weir status')
+    assert not re.search(r'(pods/weir_|pod weir/)weir-', status), status
 
 
 def scale_writers():

@@ -43,7 +43,7 @@ internal static class BuiltInConfiguration
         // The container's log is the better copy, because it also has the output of a crash. An engine at another
         // address may not be the one that runs this container.
         var readsOwnContainer = ownContainer.Length > 0 && docker == $"unix://{DockerSocket}";
-        text.Replace("OWN_RULE", readsOwnContainer ? OwnContainerRule : "").Replace("OWN_ID", ownContainer);
+        text.Replace("OWN_RULE", readsOwnContainer ? OwnContainerRule : "");
         if (store is null || environment(WeirVariables.LokiUrl) is { Length: > 0 }) systemLog = null;
         var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
         text.Append(Files.Replace("EXCLUDED", excluded, StringComparison.Ordinal));
@@ -138,10 +138,10 @@ internal static class BuiltInConfiguration
         """
 
 
-        	// Weir's own container. Its id changes when the container is replaced.
+        	// Weir's own container.
         	rule {
-        		source_labels = ["__meta_docker_container_id"]
-        		regex         = "OWN_ID"
+        		source_labels = ["__meta_weir_own_container"]
+        		regex         = "true"
         		target_label  = "component"
         		replacement   = "weir"
         	}

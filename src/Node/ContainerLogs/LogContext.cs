@@ -100,6 +100,10 @@ internal abstract record LogContext(
     /// <exception cref="IOException">It cannot be known now.</exception>
     internal abstract Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel);
 
+    /// <summary>Whether a removed container of this name ran Weir, and nothing else.</summary>
+    /// <exception cref="IOException">It cannot be known now.</exception>
+    internal virtual Task<bool> WasWeirAsync(string name, CancellationToken cancel) => Task.FromResult(false);
+
     internal abstract void Count(in LineCounts counts);
 
     /// <summary>The reader begins or ends waiting for its pipeline.</summary>

@@ -75,7 +75,7 @@ internal sealed class OpenLogs
 
     /// <summary>The container is gone. Reports what may have gone with it. Only the durable position counts, so a line
     /// that was read and never left a stage is a loss.</summary>
-    /// <param name="isReadToEnd">The server had ended the last connection normally.</param>
+    /// <param name="isReadToEnd">No further lines are expected, as after a connection that ended normally.</param>
     public async Task CloseGoneAsync(string id, bool isReadToEnd, CancellationToken cancel)
     {
         if (!Contains(id)) return;

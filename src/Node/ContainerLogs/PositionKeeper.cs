@@ -89,8 +89,10 @@ internal sealed class PositionKeeper(LogContext context, int missingMin = Positi
         {
             if (_followed.Contains(id)) continue;
             var isGone = await context.IsGoneAsync(id, name, cancel);
+            // Weir can never read what it logs while it stops. Lines that it saw unread are still a loss.
+            var wasWeir = isGone && await context.WasWeirAsync(name, cancel);
             if (_followed.Contains(id)) continue;
-            if (isGone) await context.Logs.CloseGoneAsync(id, isReadToEnd: false, cancel);
+            if (isGone) await context.Logs.CloseGoneAsync(id, isReadToEnd: wasWeir, cancel);
             else if (_hasChecked) context.Logs.Close(id); // at the first check, discovery may only be slow
         }
 

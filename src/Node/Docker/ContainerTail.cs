@@ -30,6 +30,9 @@ internal sealed record TailContext(
 
     internal override OpenLogs Logs { get; } = new(Host, Positions, Losses.ContainerLogRemoved);
 
+    /// <summary>False if Weir runs beside an application, whose lines are in the same container's log.</summary>
+    internal bool IsMainProcess { get; init; } = OwnContainer.IsMainProcess();
+
     /// <summary>When this run of the component began, by the present clock.</summary>
     internal DateTimeOffset StartedAt => Host.Time.GetUtcNow() - Host.Time.GetElapsedTime(_startedAt);
 
@@ -77,6 +80,14 @@ internal sealed record TailContext(
 
     internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel) =>
         await Engine.InspectAsync(id, cancel) is null;
+
+    /// <summary>Compose gives a container the name of the one that it replaces.</summary>
+    internal override async Task<bool> WasWeirAsync(string name, CancellationToken cancel)
+    {
+        if (OwnId.Length == 0 || !IsMainProcess) return false;
+        var own = await Engine.InspectAsync(OwnId, cancel);
+        return own?.Name == $"/{name}";
+    }
 
     internal override void Count(in LineCounts counts) => Metrics.Add(counts);
 }

@@ -40,6 +40,9 @@ public sealed class ContainerTargets
         }
     }
 
+    /// <summary>The container that Weir runs in; "" for none.</summary>
+    internal string OwnId { get; init; } = "";
+
     /// <returns>Empty for a container without a name: it is about to vanish.</returns>
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Of(ContainerListResponse container)
     {
@@ -51,6 +54,8 @@ public sealed class ContainerTargets
             [Meta + "container_network_mode"] = container.GetNetworkMode(),
         };
         AddSanitised(common, Meta + "container_label_", container.Labels);
+        // Not under Docker's prefix, which a labelmap rule may copy to the stream.
+        if (container.ID == OwnId) common["__meta_weir_own_container"] = "true";
 
         var targets = new List<IReadOnlyDictionary<string, string>>();
         foreach (var (name, network) in NetworksOf(container))

@@ -61,6 +61,9 @@ internal sealed class DiscoveryRun
     /// <summary>Nobody named this engine, and it has never answered.</summary>
     public bool IsOptional { get; set; }
 
+    /// <inheritdoc cref="ContainerTargets.OwnId"/>
+    public string OwnId { get; init; } = "";
+
     public Task RunAsync(CancellationToken cancel)
     {
         var feed = EngineEventFeed.CreateForChanges(_engine, _changes.Writer, EventsReport, _host.Time);
@@ -159,7 +162,7 @@ internal sealed class DiscoveryRun
         var known = filters.Count > 0 && listed.Any(ContainerTargets.SharesNetwork)
             ? await _engine.ListContainersAsync(all: true, Unfiltered, cancel)
             : listed;
-        var targets = new ContainerTargets(_options.Addressing, known, networks);
+        var targets = new ContainerTargets(_options.Addressing, known, networks) { OwnId = OwnId };
         _containers.Refresh(asked, listed, targets.Of, _host.Time.GetUtcNow());
     }
 

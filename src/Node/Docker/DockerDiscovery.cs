@@ -37,7 +37,11 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
             if (options.Optional && Optional is not null) await Optional.WaitAsync(options.Host, either);
             using var engine = open(options);
             // The targets of the one before stay until the first listing.
-            var running = new DiscoveryRun(Host, options, engine, _running) { IsOptional = IsDefault() };
+            var running = new DiscoveryRun(Host, options, engine, _running)
+            {
+                IsOptional = IsDefault(),
+                OwnId = OwnContainer.Read(),
+            };
             _running = running;
             await running.RunAsync(either);
         }, cancel);

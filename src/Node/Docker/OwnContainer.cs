@@ -48,6 +48,21 @@ public static class OwnContainer
         }
     }
 
+    /// <summary>Whether Weir is the first process, or the child of the one that <c>--init</c> adds.</summary>
+    internal static bool IsMainProcess()
+    {
+        if (Environment.ProcessId == 1) return true;
+        try
+        {
+            return File.ReadAllText("/proc/1/comm") == "docker-init\n"
+                && File.ReadLines("/proc/self/status").Contains("PPid:\t1");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Docker mounts <c>/etc/hostname</c> from the container's own folder, whatever cgroups are in
     /// use.</summary>
     /// <param name="mountInfo">The text of <c>/proc/self/mountinfo</c>; on the host it names other containers' folders

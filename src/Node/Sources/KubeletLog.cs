@@ -20,10 +20,26 @@ internal static class KubeletLog
     public static bool IsOfOwnPod(string path) =>
         FindPodUid(path) is { } uid && path.Contains($"_{OwnPodName}_{uid}/", StringComparison.Ordinal);
 
-    /// <summary>Whether the log is that of an agent, a writer or a watcher. The chart and the Kustomize files give all
-    /// their containers this name.</summary>
-    public static bool IsOfWeir(string path) =>
-        FindPodUid(path) is not null && Path.GetFileName(Path.GetDirectoryName(path)) == "weir";
+    /// <summary>Whether the log is that of a container of Weir's chart or Kustomize files.</summary>
+    public static bool IsOfWeir(string path) => FindPodUid(path) is not null
+        && path.Split('/') is [.., var folder, var container, _]
+        && IsWeirContainer(folder.Split('_')[1], container, OwnPodName);
+
+    /// <summary>Agents, writers and watchers run in a container named "weir". The helper containers have common names,
+    /// so they count only in pods of the same release as this agent.</summary>
+    public static bool IsWeirContainer(string pod, string container, string ownPod)
+    {
+        if (container == "weir") return true;
+        var releaseLength = ownPod.LastIndexOf("-agent-", StringComparison.Ordinal);
+        if (releaseLength < 0) return false;
+        var release = ownPod[..releaseLength];
+        return container switch
+        {
+            "wait-for-dns" => pod.StartsWith($"{release}-writer-", StringComparison.Ordinal),
+            "agent" or "events" or "writer" => pod.StartsWith($"{release}-validate-", StringComparison.Ordinal),
+            _ => false,
+        };
+    }
 
     /// <returns>Null for any other kind of file.</returns>
     public static string? FindPodUid(string path) =>

@@ -32,7 +32,8 @@ public sealed class BuiltInConfigurationTests
         var text = BuiltInConfiguration.Compose(
             name => name == "DOCKER_HOST" ? dockerHost : null, _ => hasSocket, null, null, ownContainer: container);
 
-        Assert.Equal(isFromContainer, text.Contains("c0ffee", StringComparison.Ordinal));
+        Assert.Equal(isFromContainer, text.Contains("__meta_weir_own_container", StringComparison.Ordinal));
+        Assert.DoesNotContain("c0ffee", text, StringComparison.Ordinal);
         Assert.Equal(!isFromContainer, text.Contains("write_to", StringComparison.Ordinal));
     }
 }

@@ -80,6 +80,19 @@ public sealed class ContainerTargetsTests
         Assert.Equal("localhost", Assert.Single(Of(container))["__address__"]);
     }
 
+    [Theory]
+    [InlineData("c1", "true")]
+    [InlineData("c2", null)]
+    [InlineData("", null)]
+    public void Only_Weirs_own_container_is_marked(string ownId, string? mark)
+    {
+        var container = Container(("backend", "n1", "10.0.0.2"));
+
+        var targets = new ContainerTargets(Addressing, [container], [Backend]) { OwnId = ownId }.Of(container);
+
+        Assert.Equal(mark, Assert.Single(targets).GetValueOrDefault("__meta_weir_own_container"));
+    }
+
     [Fact]
     public void A_shared_network_is_that_of_its_owner()
     {

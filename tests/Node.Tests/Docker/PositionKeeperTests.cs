@@ -2,6 +2,7 @@ using Weir.Node.ContainerLogs;
 using Weir.Node.Docker;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 using static Weir.Node.Tests.Docker.LogText;
@@ -37,6 +38,37 @@ public sealed class PositionKeeperTests
         Assert.Equal(
             others.Concat(kept), positions.List(host.Id).OrderBy(one => one.Offset).Select(one => one.Source.Key));
         Assert.Equal(limit == 4, engine.Requests.Count == 0);
+    }
+
+    [Theory]
+    [InlineData("weir-1", true, false, 0)]
+    [InlineData("weir-1", true, true, 0)]
+    [InlineData("weir-1", false, false, 1)]
+    [InlineData("weir-2", true, false, 1)]
+    public async Task Only_the_container_that_Weirs_own_has_replaced_leaves_no_note(
+        string name, bool isMainProcess, bool hadBacklog, int notes)
+    {
+        await using var engine = await FakeEngine.StartAsync();
+        engine.Put("weir-1");
+        var host = new RecordingHost("loki.source.docker.t");
+        var positions = new MemoryPositions();
+        using var api = DockerEngine.Connect(engine.Host, new HttpClientOptions(), host.Time);
+        var before = new OpenLogs(host, positions, Losses.ContainerLogRemoved);
+        before.Open("removed", name);
+        if (hadBacklog) before.NoteLine("removed", Start);
+        var metrics = new DockerMetrics(host.Events, host.Id);
+        var context = new TailContext(host, api, positions, metrics, () => [], default, OwnId: "weir-1")
+        {
+            IsMainProcess = isMainProcess,
+        };
+
+        Assert.True(await new PositionKeeper(context).TryCheckAsync(default));
+
+        var losses = new List<LedgerNote>();
+        host.Events.Ledger.TakeTo(losses);
+        Assert.Equal(hadBacklog ? 1 : 0, losses.Count(note => note.Outcome == "missed: container_log_removed"));
+        Assert.Equal(notes, context.Logs.FindNotes().Count);
+        Assert.Empty(context.Logs.List());
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -102,8 +103,14 @@ internal sealed class PodLogFolders(
         return folder.Targets;
     }
 
-    private void ReportGap(Folder folder) => gaps.Add(
-        $"pod {folder.Logs.Namespace}/{folder.Logs.Name}", folder.Unread.Min(log => log.CreatedAt), time.GetUtcNow());
+    private void ReportGap(Folder folder)
+    {
+        // Helm deletes the pods of the chart's hooks just before it starts the agents.
+        var pod = folder.Logs.Name;
+        if (folder.Unread.TrueForAll(log => KubeletLog.IsWeirContainer(pod, log.Container, KubeletLog.OwnPodName)))
+            return;
+        gaps.Add($"pod {folder.Logs.Namespace}/{pod}", folder.Unread.Min(log => log.CreatedAt), time.GetUtcNow());
+    }
 
     /// <param name="Wait">If the API has not listed its pod after this time, the pod is gone.</param>
     private sealed record Folder(PodFolder Logs, long FoundAt, TimeSpan Wait)

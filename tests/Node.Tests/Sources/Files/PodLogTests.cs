@@ -1,5 +1,6 @@
 using Weir.Node.Sources;
 using Weir.Node.Sources.Files;
+using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
@@ -159,13 +160,13 @@ public sealed class PodLogTests
     }
 
     [Theory]
-    [InlineData(null, "alloy", 100, 0)]
-    [InlineData(null, "weir", 20_000, 1)]
-    [InlineData("weir-writer-0", "weir", 100, 0)]
-    [InlineData("weir-writer-0", "weir", 20_000, 1)]
-    [InlineData("cart", "web", 100, 1)]
+    [InlineData(null, "alloy", 100, 0, 1)]
+    [InlineData(null, "weir", 20_000, 1, 0)]
+    [InlineData("weir-writer-0", "weir", 100, 0, 0)]
+    [InlineData("weir-writer-0", "weir", 20_000, 1, 0)]
+    [InlineData("cart", "web", 100, 1, 0)]
     public async Task Only_the_last_lines_of_Weirs_pods_are_no_loss(
-        string? otherPod, string container, int unreadBytes, int losses)
+        string? otherPod, string container, int unreadBytes, int losses, int gaps)
     {
         await using var files = Create();
         var log = $"weir_{otherPod ?? KubeletLog.OwnPodName}_{Uid}/{container}/0.log";
@@ -182,16 +183,23 @@ public sealed class PodLogTests
         folder.Parent!.Delete(recursive: true);
         await files.StartAsync("other.log");
 
+        var record = PathRecord.GetKey(files.Host.Id, files.PathOf(log), slot: 0);
+        await Signals.PollAsync("the end of the search", () => files.Positions.Find(record) is null);
         var notes = new List<LedgerNote>();
-        await Signals.PollAsync("a loss or a gap", () =>
-        {
-            files.Host.Events.Ledger.TakeTo(notes);
-            return CountLosses() > 0 || files.ReadProgress().Faults.Any(fault => fault.Code == "source.gap");
-        });
-        Assert.Equal(losses, CountLosses());
-
-        int CountLosses() => notes.Count(note => note.Outcome == "missed: file_removed");
+        files.Host.Events.Ledger.TakeTo(notes);
+        Assert.Equal(losses, notes.Count(note => note.Outcome == "missed: file_removed"));
+        Assert.Equal(gaps, files.ReadProgress().Faults.Count(fault => fault.Code == "source.gap"));
     }
+
+    [Theory]
+    [InlineData("logs-events-5d8f-x2x9q", "weir", true)]
+    [InlineData("logs-writer-0", "wait-for-dns", true)]
+    [InlineData("logs-validate-x2x9q", "agent", true)]
+    [InlineData("logs-agent-b7k2p", "sidecar", false)]
+    [InlineData("shop-writer-0", "wait-for-dns", false)]
+    [InlineData("shop-validate-x2x9q", "agent", false)]
+    public void Helper_containers_are_Weirs_only_in_its_own_release(string pod, string container, bool expected) =>
+        Assert.Equal(expected, KubeletLog.IsWeirContainer(pod, container, ownPod: "logs-agent-b7k2p"));
 
     private static FileSourceFixture Create()
     {

@@ -47,9 +47,10 @@ internal enum LossVerdict : byte { None, Gap, Doubt, Loss }
 /// <param name="WasStopped">It went while Weir was not running.</param>
 /// <param name="HasBegunSuccessor">Weir had moved on to the next file, so it had reached the end of this one.</param>
 /// <param name="HasNewerRotation">An unknown rotated file of its path was written after the last read.</param>
+/// <param name="IsOfWeir">It is the log of one of Weir's own pods.</param>
 internal readonly record struct LossEvidence(
     FileFate Fate, FileRest Rest = FileRest.None, bool HadUnread = false, bool HasGrown = false, bool WasBusy = false,
-    bool WasStopped = false, bool HasBegunSuccessor = false, bool HasNewerRotation = false);
+    bool WasStopped = false, bool HasBegunSuccessor = false, bool HasNewerRotation = false, bool IsOfWeir = false);
 
 /// <summary>Decides whether lines of a file are lost. Pure: no I/O, no clock.</summary>
 /// <seealso href="docs/reference/files.md"/>
@@ -70,6 +71,8 @@ internal static class LossRules
             // A log that has a successor was in use. One that is gone with its target may have ended long ago.
             FileFate.Replaced => LossVerdict.Loss,
             FileFate.Truncated when file.WasStopped => LossVerdict.Doubt,
+            // Every rollout deletes the logs of Weir's pods while the agent is stopped.
+            FileFate.Removed when file.IsOfWeir => LossVerdict.None,
             _ => LossVerdict.Gap,
         };
     }

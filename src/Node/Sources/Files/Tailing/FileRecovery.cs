@@ -238,6 +238,7 @@ internal sealed class FileRecovery(
         // A rollout stops Weir's other pods together with the agent, and the kubelet deletes their last lines.
         HadUnread = GetEnd(known) - known.Read.Offset
             > (KubeletLog.IsOfWeir(path.Name) ? KubeletLog.StopLogBytesMax : 0),
+        IsOfWeir = KubeletLog.IsOfWeir(path.Name),
         HasBegunSuccessor = _known.Exists(later => later.Sequence > known.Sequence && later.Read.Offset > 0),
     };
 

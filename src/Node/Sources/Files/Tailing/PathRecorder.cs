@@ -95,7 +95,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         if (_isForgotten) return;
 
         // Weir cannot read its own last lines, and the kubelet deletes them with the pod. Without this allowance, a
-        // rollout would report a loss. The next start still notes the gap.
+        // rollout would report a loss.
         var allowedBytes = KubeletLog.IsOfOwnPod(path.Name) ? KubeletLog.StopLogBytesMax : 0;
         var ends = new Dictionary<long, long>();
         foreach (var file in files)
