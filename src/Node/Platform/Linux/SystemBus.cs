@@ -11,6 +11,11 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
     /// <summary>The name and the interface of the bus itself.</summary>
     public const string BusName = "org.freedesktop.DBus";
 
+    public const string AppArmorDenial = "AppArmor denies access to D-Bus, as it does for containers on Ubuntu: run "
+        + "Weir on the host, or lift its profile (Compose: `security_opt: [apparmor=unconfined]`)";
+
+    private const string BusPath = "/org/freedesktop/DBus";
+
     private readonly DBusConnection _connection = new(new Caller($"unix:path={Uri.EscapeDataString(socket)}"));
 
     /// <exception cref="IOException">Nobody listens there, or the bus does not take this user.</exception>
@@ -19,6 +24,13 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
         try
         {
             await _connection.ConnectAsync().AsTask().WaitAsync(cancel);
+            // The library discards an error in reply to its Hello. A second Hello gets the error again.
+            if (string.IsNullOrEmpty(_connection.UniqueName))
+                await _connection.CallMethodAsync(Compose(BusName, BusPath, BusName, "Hello", [])).WaitAsync(cancel);
+        }
+        catch (DBusErrorReplyException refused) when (IsDeniedByAppArmor(refused))
+        {
+            throw new IOException(AppArmorDenial, refused);
         }
         catch (DBusExceptionBase refused)
         {
@@ -42,7 +54,7 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
 
     /// <returns>The unique name of the service's connection; null if the service is not on the bus.</returns>
     public Task<string?> FindOwnerAsync(CancellationToken cancel) => CallAsync(
-        () => Compose(BusName, "/org/freedesktop/DBus", BusName, "GetNameOwner", [service]),
+        () => Compose(BusName, BusPath, BusName, "GetNameOwner", [service]),
         (answer, _) => answer.GetBodyReader().ReadString(), cancel);
 
     /// <summary>Receives the signals that match a rule, until the connection ends.</summary>
@@ -72,6 +84,10 @@ internal sealed class SystemBus(string socket, string service) : IDisposable
     public Task WaitForDisconnectAsync() => _connection.DisconnectedAsync();
 
     public void Dispose() => _connection.Dispose();
+
+    /// <summary>dbus-daemon answers with the general error AccessDenied. Only the text has the cause.</summary>
+    private static bool IsDeniedByAppArmor(DBusErrorReplyException reply) =>
+        reply.ErrorMessage.Contains("AppArmor", StringComparison.Ordinal);
 
     private async Task<T?> CallAsync<T>(
         Func<MessageBuffer> compose, MessageValueReader<T> read, CancellationToken cancel)
