@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds weir_VERSION-1_ARCH.deb and weir-VERSION-linux-ARCH.tar.gz: one tree with all that it needs, .NET included.
 # Likewise weir-writer, which the writers of a fleet need beside it. A portable weir can be a writer by itself.
-#   deploy/package/build.sh [--output DIR] [--portable] [amd64|arm64]      --portable: see publish.sh
+#   deploy/package/build.sh [--output DIR] [--portable|--quick] [amd64|arm64]      for these two, see publish.sh
 # For tests, WEIR_BUILD and WEIR_WRITER_BUILD name existing builds to pack instead, as uncompressed debs only.
 # The same commit gives the same bytes: rebuild.sh checks it. Needs the .NET SDK, binutils and dpkg-deb.
 set -euo pipefail
@@ -12,7 +12,7 @@ source=$(cd "$here/../.." && pwd)
 output=$source/artifacts
 if [ "${1:-}" = --output ]; then output=$(realpath -m "$2"); shift 2; fi
 build=()
-if [ "${1:-}" = --portable ]; then build=("$1"); shift; fi
+if [[ ${1:-} = --portable || ${1:-} = --quick ]]; then build=("$1"); shift; fi
 host=$(dpkg --print-architecture)
 arch=${1:-$host}
 

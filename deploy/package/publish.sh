@@ -37,8 +37,8 @@ print_alternatives() {
   cat << 'END'
 Add swap, build on a larger machine, or choose a build that needs less memory:
   Docker Compose:  set IMAGE_KIND=quick in deploy/compose/standalone/.env
-  an image:        docker build --build-arg IMAGE_KIND=quick .
-  a package:       deploy/package/build.sh --portable
+  an image:        docker build --target weir --build-arg IMAGE_KIND=quick .
+  a package:       deploy/package/build.sh --quick
   a folder:        deploy/package/publish.sh DIR --quick
 END
 }

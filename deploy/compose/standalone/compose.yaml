@@ -3,7 +3,8 @@
 name: weir
 services:
   weir:
-    build: {context: ../../.., args: ["IMAGE_KIND=${IMAGE_KIND:-native}", MEMORY_CHECK]}
+    # Without a target, the legacy builder would also compile the image for a fleet's writers.
+    build: {context: ../../.., target: weir, args: ["IMAGE_KIND=${IMAGE_KIND:-native}", MEMORY_CHECK]}
     image: weir
     hostname: ${HOST_NAME:?run ./init.sh first}
     env_file: .env # the token, and settings such as WEIR_NOTIFY_URL

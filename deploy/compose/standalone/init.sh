@@ -14,5 +14,5 @@ add DOCKER_GROUP "$group"
 add WEIR_TOKEN "$(od -An -N24 -tx1 /dev/urandom | tr -d ' \n')"
 echo "The token for http://127.0.0.1:12345/ is $(sed -n 's/^WEIR_TOKEN=//p' .env)"
 if grep -qx IMAGE_KIND=quick .env; then
-  echo "Using the quick image. To save about 100 MiB of memory, set IMAGE_KIND=native in .env and build again (11 minutes, 5 GiB)."
+  echo "Using the quick image. To halve Weir's memory and idle CPU, set IMAGE_KIND=native in .env and build again (11 minutes, 5 GiB)."
 fi
