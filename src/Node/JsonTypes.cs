@@ -115,6 +115,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(BuiltInAnswer))]
 [JsonSerializable(typeof(KnownServices))]
 [JsonSerializable(typeof(MatchingLines))]
+[JsonSerializable(typeof(KnownLabels))]
+[JsonSerializable(typeof(Services.FilterAdviceAnswer))]
 [JsonSerializable(typeof(StoreUsageAnswer))]
 [JsonSerializable(typeof(FiringAlerts))]
 [JsonSerializable(typeof(ValidationAnswer))]

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Node.Alerting;
 
 /// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
@@ -70,6 +72,8 @@ internal sealed record AlertView(
 {
     /// <summary>The host check that it is a finding of; null for other alerts.</summary>
     public string? Check { get; init; }
+
+    public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Annotations.GetValueOrDefault("remedy"));
 
     /// <summary>The commands in its remedy that ask this node; null from a node of 0.7.0 or earlier.</summary>
     public IReadOnlyList<string>? Commands { get; init; }

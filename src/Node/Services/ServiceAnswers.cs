@@ -1,5 +1,6 @@
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Services;
 
@@ -139,6 +140,8 @@ internal sealed record ServiceFinding(
     string Check, string Host, string Service, string Project, string Summary, string Remedy, string Example,
     IReadOnlyList<string>? Commands = null, string? Severity = null)
 {
+    public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Remedy);
+
     /// <summary>Its project is a namespace, and it has no host.</summary>
     internal bool IsOfWorkload => FindingKind.IsOfWorkload(FindingKind.Find(Check, isCritical: true)?.Check);
 }
@@ -164,6 +167,8 @@ internal sealed record ContainerRow(
     public string? Cause { get; init; }
 
     public string? Remedy { get; init; }
+
+    public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Remedy);
 
     /// <summary>Set if it has exited, and Weir has no recent lines of it.</summary>
     public string? LogsCommand { get; init; }

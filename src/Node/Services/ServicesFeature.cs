@@ -18,7 +18,8 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
 {
     public override IEnumerable<Command> CreateCommands() => [ServicesCommand.Create()];
 
-    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [new Routes(fleet, getAlerts)];
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        [new Routes(fleet, getAlerts), new FilterAdviceRoutes(fleet.Cluster, fleet.Time)];
 
     private sealed class Routes(FleetContext fleet, Func<AlertService?> getAlerts) : IAdminRoutes
     {

@@ -53,7 +53,12 @@ internal static class CommandLine
         var commands = of.Command.Subcommands.Select(one => one.Name).ToList();
         // The options after a mistyped command belong to the command that was meant.
         if (isGroup && parsed.UnmatchedTokens is [var word, ..] && !word.StartsWith('-'))
-            return WithNearest($"{PathOf(of)} has no command {word}", word, commands);
+        {
+            var problem = $"{PathOf(of)} has no command {word}";
+            var synonym = Array.Find(ListSynonyms(word), commands.Contains);
+            return synonym is null ? WithNearest(problem, word, commands) : $"{problem}: did you mean {synonym}?";
+        }
+
         if (FindMissingValue(parsed) is { } missing) return missing;
         if (UnknownOption(parsed) is { } option) return ExplainUnknown(parsed, option);
         if (isGroup && of.Command.Action is null) return $"expected a command: {string.Join(", ", commands)}";
@@ -61,6 +66,15 @@ internal static class CommandLine
             ? $"unexpected argument {parsed.UnmatchedTokens[0]} for {PathOf(of)}"
             : parsed.Errors.Count > 0 ? Readable.Line(parsed.Errors[0].Message) : null;
     }
+
+    /// <summary>Weir's commands for those of docker, kubectl, systemctl and logcli.</summary>
+    private static string[] ListSynonyms(string word) => word switch
+    {
+        "ps" or "ls" or "list" or "containers" or "pods" or "units" => ["list", "services"],
+        "search" or "grep" or "find" or "query" => ["logs"],
+        "follow" or "watch" => ["tail"],
+        _ => [],
+    };
 
     private static string ExplainUnknown(ParseResult parsed, string option)
     {

@@ -54,6 +54,16 @@ internal sealed class FilterArgument : Argument<string[]>
     /// <exception cref="LogQlException">An option cannot be applied to the filter.</exception>
     public string TextOf(ParseResult parsed)
     {
+        var terms = ListTerms(parsed);
+        var text = terms.Count > 0 ? string.Join(' ', terms) : "{}";
+        if (parsed.GetValue(_ignoreCase) && LogFilter.ParseSearch(text).Query is { Stages.Count: > 0 })
+            throw new LogQlException(text, 0, "-i does not apply to LogQL: use |~ \"(?i)text\"");
+        return parsed.GetValue(_contains) ? LogFilter.ToContains(text) : text;
+    }
+
+    /// <summary>The arguments, with <c>-v</c> applied.</summary>
+    public List<string> ListTerms(ParseResult parsed)
+    {
         var tokens = parsed.GetResult(this)?.Tokens ?? [];
         var (terms, inverts) = (new List<string>(), false);
         foreach (var token in parsed.Tokens)
@@ -67,10 +77,7 @@ internal sealed class FilterArgument : Argument<string[]>
         // As in grep, the option may also follow its term.
         if (inverts && terms.Count == 0) throw new LogQlException("", 0, "-v needs a term to exclude");
         if (inverts) terms[^1] = Invert(terms[^1]);
-        var text = terms.Count > 0 ? string.Join(' ', terms) : "{}";
-        if (parsed.GetValue(_ignoreCase) && LogFilter.ParseSearch(text).Query is { Stages.Count: > 0 })
-            throw new LogQlException(text, 0, "-i does not apply to LogQL: use |~ \"(?i)text\"");
-        return parsed.GetValue(_contains) ? LogFilter.ToContains(text) : text;
+        return terms;
     }
 
     /// <summary>For a command that otherwise leaves checking the filter to the node.</summary>

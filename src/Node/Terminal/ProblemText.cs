@@ -1,10 +1,10 @@
-using System.Text.RegularExpressions;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Terminal;
 
 /// <summary>Prints what is wrong and what to do about it: in whole lines, broken where the screen ends.</summary>
-internal static partial class ProblemText
+internal static class ProblemText
 {
     /// <summary>Problems that are printed where nothing limits them; the API has more.</summary>
     private const int ProblemsMax = 20, NotesMax = 5;
@@ -51,16 +51,21 @@ internal static partial class ProblemText
         if (problem.Level == ProblemLevel.Ok) screen.WriteWrapped($"Note: {heading}");
         else screen.WriteWrapped(heading, ToneOf(problem.Level));
         screen.WriteWrapped(problem.Cause, prefix: Indent);
-        PrintRemedy(problem.Remedy, screen);
+        PrintRemedy(problem.RemedySteps, screen);
     }
 
     /// <summary>A terminal gets a line for each step. A pipe gets one line, so that grep finds all of it.</summary>
-    public static void PrintRemedy(string remedy, Screen screen)
+    public static void PrintRemedy(IReadOnlyList<string> steps, Screen screen)
     {
-        // A remedy can end with a block of configuration, whose line breaks matter.
-        var parts = remedy.Split(" `\n", 2);
-        var steps = screen.Width is null ? [parts[0]] : Step().Matches(parts[0]).Select(step => step.Groups[1].Value);
-        foreach (var step in steps) screen.WriteWrapped(step, prefix: $"{Indent}→ ");
+        if (screen.Width is null) steps = [string.Join(RemedySyntax.Separator, steps)];
+        foreach (var step in steps) PrintStep(step, screen);
+    }
+
+    private static void PrintStep(string step, Screen screen)
+    {
+        // A step can end with a block of configuration, whose line breaks matter.
+        var parts = step.Split(" `\n", 2);
+        screen.WriteWrapped(parts[0], prefix: $"{Indent}→ ");
         if (parts is not [_, var block]) return;
         foreach (var line in block.TrimEnd('`').Split('\n')) screen.WriteLine(Indent + Indent + Readable.Line(line));
     }
@@ -87,10 +92,6 @@ internal static partial class ProblemText
 
         yield return text;
     }
-
-    /// <summary>Steps end at semicolons, except in commands, quotes and parentheses.</summary>
-    [GeneratedRegex("""((?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+)(?:; )?""")]
-    private static partial Regex Step();
 
     public static Tone ToneOf(ProblemLevel level) => level switch
     {

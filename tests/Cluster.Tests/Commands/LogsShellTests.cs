@@ -27,8 +27,8 @@ public sealed class LogsShellTests : SinkTrial
         followed.Expect(0, "may fail");
         (string, string)[] habits =
         [
-            ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value"), ("level:error", "level=error"),
-            ("OR other", "either of two words"), ("absent", "no matching"),
+            ("-c", "not an option"), ("^x", "(?i)^x"), ("a=b", "whole value"), ("level:error", "level=error"),
+            ("OR other", "fail|other"), ("absent", "no matching"),
         ];
         foreach (var (term, hint) in habits)
         {

@@ -180,7 +180,7 @@ public sealed class OverviewTests : SinkTrial
         {
             await Filter.FillAsync(typed);
             await Filter.PressAsync("Enter");
-            await _page.Locator(".advice a", new() { HasText = offered }).ClickAsync();
+            await _page.Locator(".advice button", new() { HasText = offered }).ClickAsync();
             await Expect(Filter).ToHaveValueAsync(offered);
             await Expect(_page.Locator(".found")).ToBeVisibleAsync();
         }

@@ -58,8 +58,10 @@ public sealed class ServicePageTests : SinkTrial
         await ShowFirstScreenAsync(1366, 768);
         await FollowAndScrollAsync();
         await FilterAndDownloadAsync();
+        await CorrectFiltersAsync();
         await OpenTabsAsync();
         await ShowScopesAsync();
+        await KeepPlaceAsync();
 
         Assert.Empty(_complaints);
     }
@@ -103,6 +105,42 @@ public sealed class ServicePageTests : SinkTrial
         var file = await DownloadAsync();
         Assert.EndsWith(Trace[0], file[0], StringComparison.Ordinal);
         Assert.Equal(Trace[1..], file[1..]);
+    }
+
+    private async Task CorrectFiltersAsync()
+    {
+        foreach (var typed in new[] { "ERROR.*failed", "level:error", "{} |= `charge`", @"charge\s+f" })
+        {
+            await _page.GetByLabel("Filter").FillAsync(typed);
+            await _page.GetByLabel("Filter").PressAsync("Enter");
+            await _page.Locator(".advice button").ClickAsync();
+
+            // The project blog has the same line.
+            await Expect(List.Locator("code:not(.event)")).ToHaveCountAsync(1);
+            await Expect(List).ToContainTextAsync("charge failed");
+            await _page.GotoAsync($"{_address}#/services/shop/api");
+            await Expect(List).ToContainTextAsync("back again");
+        }
+    }
+
+    private async Task KeepPlaceAsync()
+    {
+        await _page.GotoAsync($"{_address}#/services/shop/api");
+        var line = List.GetByText($"served {HistoryLines - 2}.");
+        var newest = _page.Locator(".newest button");
+        var follow = _page.GetByRole(AriaRole.Button, new() { Name = "Follow" });
+        await line.SelectTextAsync();
+
+        await PushAsync("shop", 590_000, "INFO one", """{"@mt":"Paid {{{Id}}} {Sum:0.0}","@r":["2.5"],"Id":7}""");
+        await Expect(newest).ToContainTextAsync("2");
+        await follow.PressAsync("Enter");
+        await Expect(follow).ToHaveAttributeAsync("aria-pressed", "false");
+
+        await Expect(newest).ToContainTextAsync("2");
+        Assert.Equal(await line.InnerTextAsync(), await _page.EvaluateAsync<string>("`${getSelection()}`"));
+        await newest.ClickAsync();
+        await Expect(List.GetByText("Paid {7} 2.5")).ToBeInViewportAsync();
+        await Expect(newest).ToHaveCountAsync(0);
     }
 
     private async Task OpenTabsAsync()
@@ -150,7 +188,7 @@ public sealed class ServicePageTests : SinkTrial
         row["state"] = "exited";
         row["trouble"] = "down";
         row["findings"] = JsonNode.Parse("""
-            [{"check":"down","host":"web-1","example":"","remedy":"Fix the cause.","summary":""}]
+            [{"check":"down","host":"web-1","example":"","remedy_steps":["Fix the cause."],"summary":""}]
             """);
         row["findings"]![0]!["summary"] = "api (project shop) on web-1 is down: it failed to start: driver failed "
             + "programming external connectivity on endpoint shop-api-1: Bind for 0.0.0.0:8080 failed: port is already "

@@ -25,7 +25,7 @@ internal static class AccessTable
     [
         .. Rows(Public, "GET", "/", "-/ready -/healthy ready"),
         .. Rows(Public, "GET HEAD", "", "/ /page/{**file}"),
-        .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context tail tokens/self"),
+        .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context logs/advice tail tokens/self"),
         .. Rows(Logs, "GET", "/api/v1/", "logs/patterns logs/patterns/stage logs/errors"),
         .. Rows(Logs, "GET", "/api/v1/", "alerts series services/status"),
         .. Rows(View, "GET", "/api/v1/", "alerts/rules logs/store"),

@@ -70,6 +70,10 @@ public sealed class ReaderTests(ITestOutputHelper output)
         var services = await client.GetStringAsync("services/status");
         Assert.Contains("\"h0\"", services, StringComparison.Ordinal);
         Assert.DoesNotMatch(OtherTenants, services);
+        // A field is suggested only if a line that the reader may see matches it.
+        const string advice = "logs/advice?empty=true&filter=nosuchfield:%22%22&within=";
+        Assert.Contains("nosuchfield=", await client.GetStringAsync($"{advice}quokka"), StringComparison.Ordinal);
+        Assert.DoesNotContain("nosuchfield=", await client.GetStringAsync($"{advice}walrus"), StringComparison.Ordinal);
         using var both = await client.GetAsync("logs?tenant=t1&tenant=t0");
         Assert.Equal(403, (int)both.StatusCode);
     }

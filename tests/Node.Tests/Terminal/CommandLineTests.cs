@@ -7,6 +7,7 @@ using Weir.Node.Operations.DeadLetters;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
+using Weir.Node.Services;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
 
@@ -29,6 +30,9 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("weir deadletters resend has no option --al: did you mean --all?", "deadletters", "resend", "--al")]
     [InlineData("weir status has no option --josn: did you mean --json?", "status", "--josn")]
     [InlineData("weir has no option --bogus", "--bogus")]
+    [InlineData("weir has no command ps: did you mean services?", "ps")]
+    [InlineData("weir has no command ls: did you mean services?", "ls")]
+    [InlineData("weir has no command search: did you mean logs?", "search")]
     [InlineData("weir has no command stauts: did you mean status?", "stauts")]
     [InlineData("weir has no command log: did you mean logs?", "log", "--since", "1h")]
     [InlineData("weir lanes has no command puase: did you mean pause?", "lanes", "puase", "a", "--bogus")]
@@ -181,6 +185,7 @@ public sealed class CommandLineTests : CommandTrial
             RunCommand.Create(), ValidateCommand.Create(new HostInspection()),
             FormatCommand.Create(TextReader.Null), StatusCommand.Create(), NodesCommand.Create(),
             LanesCommand.Create(terminal: null), DeadLettersCommand.Create(), LogsCommand.Create(),
+            ServicesCommand.Create(),
         ],
         arguments);
 }

@@ -1,4 +1,5 @@
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Tests.Terminal;
 
@@ -9,7 +10,9 @@ public sealed class ProblemTextTests : CommandTrial
     [InlineData(null, "  → wait (a; b); run `c; d`\n")]
     public void A_terminal_gets_a_remedy_in_steps_and_a_pipe_in_one_line(int? width, string expected)
     {
-        ProblemText.PrintRemedy("wait (a; b); run `c; d`", new Screen(Output, width, HasColour: false));
+        var steps = RemedySyntax.ListSteps("wait (a; b); run `c; d`");
+
+        ProblemText.PrintRemedy(steps, new Screen(Output, width, HasColour: false));
 
         Assert.Equal(expected, Output.ToString());
     }

@@ -1,3 +1,4 @@
+using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Tests.Foundation;
@@ -18,6 +19,20 @@ public sealed class RemedyTextTests
         Assert.Equal(kind.Create().Remedy, RemedyText.Create(kind.Remedy, kind.Create()).Render());
         Assert.Equal(full.Remedy, RemedyText.Create(kind.Remedy, full).Render());
     });
+
+    [Fact]
+    public void Steps_come_from_the_template_and_from_a_quoted_remedy_but_not_from_facts()
+    {
+        var fault = FileFaults.NoMatch.Create("/a; \"b").With("remedy", "wait (c; d); run `e; f`");
+
+        var steps = RemedyText.Create("fix {subject}; [[{owner}; ]]set \"g\"; {remedy}", fault).RenderSteps();
+
+        Assert.Equal(["fix /a; \"b", "set \"g\"", "wait (c; d)", "run `e; f`"], steps);
+    }
+
+    [Fact]
+    public void A_problem_of_an_older_node_has_steps() =>
+        Assert.Equal(["a", "b"], new Problem(ProblemLevel.Error, "", "", "", "", "a; b", null).RemedySteps);
 
     [Fact]
     public void Commands_name_the_node_and_where_they_run()

@@ -19,7 +19,7 @@ internal static class ReaderRights
     private static readonly string[] SearchPaths =
     [
         "/api/v1/logs", "/api/v1/logs/counts", "/api/v1/logs/context", "/api/v1/logs/patterns",
-        "/api/v1/logs/patterns/stage", "/api/v1/logs/errors",
+        "/api/v1/logs/patterns/stage", "/api/v1/logs/errors", "/api/v1/logs/advice",
     ];
 
     /// <summary>Restricts the request to the reader's tenants.</summary>

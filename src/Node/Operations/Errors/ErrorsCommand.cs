@@ -93,7 +93,7 @@ internal sealed class ErrorsCommand
         if (!isJson && answer.Errors.Any(kind => kind.Scope is not null)) await names.AddListedAsync(client, cancel);
         var exitCode = new ErrorPrinter(client.Screen, client.Errors, isJson, names).Print(answer, id, filter);
         if (id is null && (answer.Errors.Count == 0 || FilterHints.IsInteractive(client)))
-            await FilterHints.PrintAsync(client, "errors", parsed.GetValue(_filter) ?? [], cancel);
+            await FilterHints.PrintAsync(client, "errors", _filter.ListTerms(parsed), answer.Errors.Count == 0, cancel);
         return exitCode;
     }
 }

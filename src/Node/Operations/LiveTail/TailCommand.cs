@@ -21,7 +21,7 @@ internal static class TailCommand
         {
             if (filter.FindOptionMistake(parsed) is { } mistake) throw new AdminRefusalException(mistake);
             if (FilterHints.IsInteractive(client))
-                await FilterHints.PrintAsync(client, "tail", parsed.GetValue(filter) ?? [], token);
+                await FilterHints.PrintAsync(client, "tail", filter.ListTerms(parsed), foundNothing: false, token);
             var tail = new TailEvents(client, filter.TextOf(parsed), (line, _) =>
                 client.Output.WriteLine(parsed.GetValue(json) ? line.GetRawText() : TextOf(line)))
             {

@@ -39,8 +39,11 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     /// <summary>The same node, asked for another screen.</summary>
     public AdminClient For(Screen other) => new(http, other with { Caller = screen.Caller }, errors);
 
-    public Problem CompleteRemedy(Problem problem) =>
-        problem with { Remedy = screen.CompleteRemedy(problem.Remedy, problem.Commands) };
+    public Problem CompleteRemedy(Problem problem) => problem with
+    {
+        Remedy = screen.CompleteRemedy(problem.Remedy, problem.Commands),
+        RemedySteps = [.. problem.RemedySteps.Select(step => screen.CompleteRemedy(step, problem.Commands))],
+    };
 
     /// <param name="json">How the answer is written; null: as most are.</param>
     /// <exception cref="AdminRefusalException">The node refused.</exception>

@@ -15,6 +15,7 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     private int _nodes;
     private int _younger;
     private bool _hasMatches;
+    private bool _hasEndpointStore;
 
     public void Add(string node, SearchPart part)
     {
@@ -23,6 +24,7 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
         var gaps = part.Gaps?.OfType<StoreGap>().Take(StoreGaps.GapsMax).ToList() ?? [];
         // Where the store is the endpoint, there is no other place that has earlier lines.
         if (part.Feed?.IsEndpoint == true) gaps.RemoveAll(gap => gap.From <= 0);
+        _hasEndpointStore |= part.Feed?.IsEndpoint == true;
         _gaps.AddRange(gaps.Select(gap => (node, gap)));
         var seconds = part.ExpiresAfterSeconds;
         if (part.History?.IsValid() == true) _evicted.Add(part.History.Describe(node));
@@ -39,7 +41,7 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
         if (_younger > 0 && !_hasMatches) notes.Add($"All stored lines{Locate(_younger)} are newer than this period.");
         var gaps = _gaps.FindAll(known => known.Gap.From > 0 || hasStart || !_hasMatches);
         notes.AddRange(gaps.OrderByDescending(known => known.Gap.To).Take(NotesMax)
-            .Select(known => known.Gap.Describe(known.Node)));
+            .Select(known => known.Gap.Describe(known.Node) + (known.Gap.From > 0 ? Refer("that period") : "")));
         if (gaps.Count > NotesMax)
             notes.Add($"The stores also lack {Amount.Of(gaps.Count - NotesMax, "earlier period")}.");
         return notes;
@@ -50,8 +52,11 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
         var age = TimeSpan.FromSeconds(copies.Key);
         var from = (now - age).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
         return $"The local copy{Locate(copies.Value)} keeps lines for {Amount.Time(age)} (--store.copy), so it does "
-            + $"not cover the time before {from}. Search your endpoint for older lines.";
+            + $"not cover the time before {from}.{Refer("older lines")}";
     }
+
+    /// <summary>A store that is the endpoint has been searched already.</summary>
+    private string Refer(string missing) => _hasEndpointStore ? "" : $" Search your endpoint for {missing}.";
 
     private string Locate(int nodes) => _nodes > 1 ? $" on {Amount.Of(nodes, "node")}" : "";
 }

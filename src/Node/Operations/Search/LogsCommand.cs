@@ -122,7 +122,8 @@ internal sealed class LogsCommand
         foreach (var note in (parsed.GetValue(_filter) ?? []).Select(ExplainExclusion).OfType<string>())
             printer.Say(note);
         var showsHints = FilterHints.IsInteractive(client);
-        Task PrintHintsAsync() => FilterHints.PrintAsync(client, "logs", parsed.GetValue(_filter) ?? [], cancel);
+        Task<bool> AdviseAsync(bool foundNothing) =>
+            FilterHints.PrintAsync(client, "logs", _filter.ListTerms(parsed), foundNothing, cancel);
         if (showsHints && zone is null && Array.Find([since, until], LacksZone) is { } time)
             printer.Say($"{time} is read as UTC. For local time, add --timezone local.");
         if (showsHints && parsed.GetValue(_timezone) == "local" && HostTimeZone.IsUtc(zone!))
@@ -130,7 +131,7 @@ internal sealed class LogsCommand
         if (parsed.GetValue(_follow))
         {
             if (showsHints && LogFilter.ToContains(filter) != filter) printer.Say(WholeWords);
-            if (showsHints) await PrintHintsAsync();
+            if (showsHints) await AdviseAsync(foundNothing: false);
             return await new LineFollower(client, printer, node, tenant) { SkipsStored = skipsStored }
                 .FollowAsync(PathOf(filter), filter, cancel);
         }
@@ -148,8 +149,10 @@ internal sealed class LogsCommand
         printer.PrintLimits(answer, isForward);
         if (node is not null && answer is { Lines: [], Searched.Nodes: > 1 })
             printer.Say("a writer's stored lines belong to a node only if their label host has the node's name.");
-        if (showsHints || answer.Lines is []) await PrintHintsAsync();
-        if (showsHints && FindGrepHint(filter, isEmpty: answer.Lines is []) is { } habit) printer.Say(habit);
+        var isEmpty = answer.Lines is [];
+        var hasAdvice = false;
+        if (showsHints || isEmpty) hasAdvice = await AdviseAsync(isEmpty);
+        if (showsHints && !hasAdvice && FindGrepHint(filter, isEmpty) is { } habit) printer.Say(habit);
         if (showsHints && LogFilter.ToContains(filter) is var wider && wider != filter
             && await FindContainsHintAsync(client, PathOf(wider), answer, cancel) is { } hint) printer.Say(hint);
         return missing.Count > 0 ? ExitCodes.Undecided : answer.Lines.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
@@ -169,11 +172,7 @@ internal sealed class LogsCommand
         if (Array.Find(filter.Split(' '), term => term is ['-', var one] && char.IsAsciiLetter(one)) is { } option)
             return $"{option} is not an option: it excludes lines with the word {option[1]}.";
         if (!isEmpty || filter.Contains('~')) return null;
-        if (filter.Contains(".*", StringComparison.Ordinal) || filter.AsSpan().ContainsAny('^', '$'))
-            return "a filter is not a regular expression. For one, use LogQL: '{} |~ \"(?i)failed.*root\"'";
         var terms = filter.Split(' ');
-        if (terms.Contains("OR"))
-            return "OR is searched as a word. For either of two words, use LogQL: '{} |~ \"(?i)first|second\"'";
         return Array.Exists(terms, term => term.Contains('=') && !term.StartsWith("level", StringComparison.Ordinal))
             ? "name=value matches the whole value. For a part, use name=~\".*part.*\"." : null;
     }

@@ -15,7 +15,7 @@ internal sealed record StoreGap(long From, long To)
     public string Describe(string node) => From <= 0
         ? $"The local copy of {node} began at {SearchProgress.Format(To)}, and lacks the lines sent before."
         : $"The store of {node} did not get all lines between {SearchProgress.Format(From)} and "
-            + $"{SearchProgress.Format(To)}. Search your endpoint for that period.";
+            + $"{SearchProgress.Format(To)}.";
 }
 
 /// <summary>Remembers when a node sent lines without storing them. The time while it was stopped is no gap, because it

@@ -1,6 +1,7 @@
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Status;
@@ -40,7 +41,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     public static void PrintAdvice(string? check, string? example, string remedy, Screen screen)
     {
         if (example?.Length > 0) screen.WriteWrapped($"{NameExample(check)}: {example}", prefix: "  ");
-        if (remedy.Length > 0) ProblemText.PrintRemedy(remedy, screen);
+        if (remedy.Length > 0) ProblemText.PrintRemedy(RemedySyntax.ListSteps(remedy), screen);
     }
 
     /// <summary>Prints the first findings of the host checks in full.</summary>

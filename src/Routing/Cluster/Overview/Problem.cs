@@ -34,6 +34,13 @@ public sealed record Problem(
     /// Null from a node of 0.7.0 or earlier.</summary>
     public IReadOnlyList<string>? Commands { get; init; }
 
+    /// <summary>The remedy as a list. A node before 0.10.0 sends only the text, which is then split.</summary>
+    public IReadOnlyList<string> RemedySteps
+    {
+        get => field ?? RemedySyntax.ListSteps(Remedy);
+        init;
+    }
+
     /// <summary>Further nodes that have the same.</summary>
     public int MoreNodes { get; init; }
 
@@ -60,8 +67,10 @@ public sealed record Problem(
     /// <summary>The source of <see cref="Remedy"/>; null after the problem was read from JSON.</summary>
     internal RemedyText? RemedyParts { get; private init; }
 
-    internal Problem WithRemedy(RemedyText remedy) =>
-        this with { Remedy = remedy.Render(), Commands = remedy.Commands, RemedyParts = remedy };
+    internal Problem WithRemedy(RemedyText remedy) => this with
+    {
+        Remedy = remedy.Render(), RemedySteps = remedy.RenderSteps(), Commands = remedy.Commands, RemedyParts = remedy,
+    };
 
     /// <summary>Names of all affected nodes; null if <see cref="Node"/> is the only one.</summary>
     internal IReadOnlyList<string>? Nodes { get; init; }

@@ -53,6 +53,9 @@ public sealed record LedgerBalance
     /// <summary>By rules, in the order of reasons.</summary>
     public IReadOnlyList<DroppedLines> Dropped { get; init; } = [];
 
+    /// <summary>The reasons in <see cref="Dropped"/> that are losses, because no rule selected the lines.</summary>
+    public IReadOnlyList<string> LossReasons => [.. Dropped.Select(drop => drop.Reason).Where(Losses.IsLoss)];
+
     /// <summary>Came to sources that cannot read them again, and found no place; in the order of reasons.</summary>
     public IReadOnlyList<DroppedLines> Missed { get; init; } = [];
 

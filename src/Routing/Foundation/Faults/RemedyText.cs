@@ -12,6 +12,8 @@ internal sealed partial record RemedyText
 
     private static readonly SuggestedCommand ShowNode = CommandCatalogue.Nodes.With("NODE");
 
+    private static readonly Part StepEnd = new(RemedySyntax.Separator, null, EndsStep: true);
+
     private readonly Part[] _parts;
 
     private RemedyText(Part[] parts) => _parts = parts;
@@ -34,34 +36,56 @@ internal sealed partial record RemedyText
     ];
 
     /// <param name="template">Of <see cref="FaultText"/>.</param>
-    public static RemedyText Create(string template, Fault fault) => new(
-    [
-        .. Boundary().Split(FaultText.SelectParts(template, fault)).SelectMany(piece => piece == QuotedRemedy
-            ? Boundary().Split(fault["remedy"]).Select(quoted => CreatePart(quoted, quoted))
-            : [CreatePart(piece, FaultText.Render(piece, fault))]),
-    ]);
+    public static RemedyText Create(string template, Fault fault) =>
+        new([.. Parse(FaultText.SelectParts(template, fault), piece => Fill(piece, fault))]);
 
     /// <summary>Adds the steps of another remedy.</summary>
     public RemedyText Append(RemedyText steps) =>
-        new([.. _parts, new Part("; ", null), .. steps._parts]) { ReloadsWriters = ReloadsWriters };
+        new([.. _parts, StepEnd, .. steps._parts]) { ReloadsWriters = ReloadsWriters };
 
-    public string Render() => string.Concat(_parts.Select(part =>
+    public string Render() => string.Concat(_parts.Select(RenderPart));
+
+    /// <summary>The template defines the steps, so a semicolon or a quote in a fact does not change them.</summary>
+    public IReadOnlyList<string> RenderSteps()
     {
-        var command = GetCommand(part);
-        if (command is null) return part.Text;
-        var place = GetPlace(command);
-        return place.Length > 0 ? $"{command} (on {place})" : command.ToString();
-    }));
+        List<string> steps = [""];
+        foreach (var part in _parts)
+        {
+            if (part.EndsStep) steps.Add("");
+            else steps[^1] += RenderPart(part);
+        }
+
+        return steps.FindAll(step => step.Length > 0);
+    }
 
     public bool Equals(RemedyText? other) => other is not null && ReloadsWriters == other.ReloadsWriters
         && Node == other.Node && Place == other.Place && _parts.SequenceEqual(other._parts);
 
     public override int GetHashCode() => _parts.Length;
 
+    private static IEnumerable<Part> Parse(string text, Func<string, IEnumerable<Part>> read) =>
+        RemedySyntax.Split(text).SelectMany(step => Boundary().Split(step).SelectMany(read).Prepend(StepEnd)).Skip(1);
+
+    private static IEnumerable<Part> Fill(string piece, Fault fault) => piece switch
+    {
+        QuotedRemedy => Parse(fault["remedy"], quoted => [CreatePart(quoted, quoted)]),
+        // These facts are whole remedies too, so they have steps.
+        "{hint}" or "{promtail_remedy}" => Parse(FaultText.Render(piece, fault), quoted => [new Part(quoted, null)]),
+        _ => [CreatePart(piece, FaultText.Render(piece, fault))],
+    };
+
     private static Part CreatePart(string piece, string text)
     {
         var isCommand = piece.StartsWith("`weir ", StringComparison.Ordinal) && piece.EndsWith('`');
         return new Part(text, isCommand ? new SuggestedCommand(text[1..^1]) : null);
+    }
+
+    private string RenderPart(Part part)
+    {
+        var command = GetCommand(part);
+        if (command is null) return part.Text;
+        var place = GetPlace(command);
+        return place.Length > 0 ? $"{command} (on {place})" : command.ToString();
     }
 
     private SuggestedCommand? GetCommand(Part part) =>
@@ -73,8 +97,8 @@ internal sealed partial record RemedyText
         return command.Scope == CommandScope.Node ? Place : "";
     }
 
-    [GeneratedRegex(@"(@?`weir [^`]*`|\{remedy\})")]
+    [GeneratedRegex(@"(@?`weir [^`]*`|\{(?:remedy|promtail_remedy|hint)\})")]
     private static partial Regex Boundary();
 
-    private sealed record Part(string Text, SuggestedCommand? Command);
+    private sealed record Part(string Text, SuggestedCommand? Command, bool EndsStep = false);
 }

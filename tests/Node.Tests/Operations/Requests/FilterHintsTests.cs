@@ -20,7 +20,7 @@ public sealed class FilterHintsTests
         using var output = new StringWriter();
         var client = new AdminClient(http, Screen.Of(output), output);
 
-        await FilterHints.PrintAsync(client, "logs", terms.Split(' '), default);
+        await FilterHints.PrintAsync(client, "logs", terms.Split(' '), foundNothing: true, default);
 
         Assert.Contains($"`weir logs {filter}`", $"{output}", StringComparison.Ordinal);
     }

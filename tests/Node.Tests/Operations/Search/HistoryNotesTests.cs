@@ -40,4 +40,18 @@ public sealed class HistoryNotesTests : SearchTrial
 
         Assert.Matches(note, string.Concat(notes.List()));
     }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 2)]
+    public void Notes_refer_to_the_endpoint_unless_the_store_is_the_endpoint(bool isEndpoint, int referring)
+    {
+        var notes = new HistoryNotes(hasStart: true, UnixNanoseconds.ToTime(Sent));
+        var feed = new StoreFeed(isEndpoint, IsIdle: false, IsBypassed: false);
+
+        notes.Add("a", new SearchPart(IsDone: true, Feed: feed, ExpiresAfterSeconds: 60, Gaps: [new(1, 2)]));
+
+        Assert.Equal(2, notes.List().Count);
+        Assert.Equal(referring, notes.List().Count(note => note.Contains("endpoint", StringComparison.Ordinal)));
+    }
 }

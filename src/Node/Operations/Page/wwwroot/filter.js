@@ -10,12 +10,6 @@ export const examples = 'timeout  "a phrase"  -health  service=api  error|fatal 
 /** @param {string} filter */
 export const isLogQl = filter => filter.trimStart().startsWith('{');
 
-/**
- * @param {string} filter not LogQL
- * @returns {string[]}
- */
-export const listTerms = filter => filter.match(terms) ?? [];
-
 /** @param {string} text */
 const unquote = text => (text.startsWith('"') ? text.slice(1, -1).replace(/\\(["\\])/g, '$1')
   : text.startsWith('`') ? text.slice(1, -1) : text);
@@ -73,17 +67,6 @@ export function excludeLabel(filter, name, value) {
   const rest = hasLabel(filter, name, value) ? toggleLabel(filter, name, value) : filter.trim();
   return `${rest} ${partOf(filter, name, value).replace('=', '!=')}`.trim();
 }
-
-/**
- * Makes words match parts of words too, as LogFilter.ToContains does.
- * @param {string} filter
- */
-export const toContains = filter => (isLogQl(filter) ? filter : filter.replace(terms, (term, not, name, _, text) => {
-  if (name || unquote(text) !== text || /^(detected_)?level[<>]/.test(text)) return term;
-  const words = text.split('|').includes('') ? [text] : text.split('|');
-  return not + (words.length > 1 || text.includes('*')
-    ? words.map(word => `*${word}*`.replace(/\*+/g, '*')).join('|') : JSON.stringify(text));
-}));
 
 /**
  * @param {string} filter

@@ -13,9 +13,13 @@ import { html, useMemo } from './preact.js';
  */
 
 // These fields already have a column.
-const columns = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
+const columns = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp', '@t', '@l']);
 
-const messageNames = ['msg', 'message', 'Message', 'MESSAGE', '@m', '@message', 'event'];
+// Serilog writes a template, with the values beside it or in Properties. A property can be named Message.
+const templateNames = ['@mt', 'MessageTemplate'];
+const messageNames =
+  ['@m', 'RenderedMessage', ...templateNames, 'msg', 'message', 'Message', 'MESSAGE', '@message', 'event'];
+const placeholders = /\{\{|\}\}|\{[@$]?(\w+)(?:,-?\d+)?(:[^{}]+)?\}/g;
 
 const leadingTime = /^(\[?)(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,]\d+)?(?:Z| UTC|([+-]\d\d:\d\d))?(\]?) +(?=\S)/;
 const sameTimeWithin = 2000; // milliseconds
@@ -37,6 +41,20 @@ function withoutTime({ line: text, timestamp }, marks) {
 }
 
 /**
+ * @param {string} template such as "Order {Id} took {Elapsed:0.0} ms"
+ * @param {Record<string, any>} event `@r` has the texts of the placeholders with a format, in their order
+ */
+function fillTemplate(template, event) {
+  const values = { ...event.Properties, ...event };
+  const formatted = Array.isArray(event['@r']) ? [...event['@r']] : [];
+  return template.replace(placeholders, (placeholder, name, format) => {
+    if (!name) return placeholder[0];
+    if (format && formatted.length > 0) return textOf(formatted.shift());
+    return Object.hasOwn(values, name) ? textOf(values[name]) : placeholder;
+  });
+}
+
+/**
  * A structured line is shown as its message followed by its other fields, unless that would hide the match.
  * @param {Parameters<typeof parseJson>[0]} line
  * @param {RegExp | null} marks
@@ -52,8 +70,9 @@ function readableRuns(line, marks) {
     .filter(({ name, value, pair }) => name !== key && (!columns.has(name) || isNested(value) || marks?.test(pair)))
     .map(({ pair }) => pair).sort((one, other) => Number(one.includes('\n')) - Number(other.includes('\n')));
   const rest = runsOf(others.join(' '));
+  const message = templateNames.includes(key) ? fillTemplate(object[key], object) : object[key];
   const runs = key
-    ? [...runsOf(`${object[key]} `), ...rest.map(run => ({ ...run, style: run.style || 'soft' }))] : rest;
+    ? [...runsOf(`${message} `), ...rest.map(run => ({ ...run, style: run.style || 'soft' }))] : rest;
   return runs.length === 0 || (marks?.test(text) && !marks.test(joinRuns(runs))) ? runsOf(text) : runs;
 }
 

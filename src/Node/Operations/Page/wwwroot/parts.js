@@ -29,9 +29,9 @@ export const capital = text => text.replace(/^[a-z](?=[a-z]* )/, letter => lette
 export const Prose = ({ text }) => capital(text).split('`').map((part, index) => (
   index % 2 === 1 ? html`<code>${part}</code>` : part));
 
-/** Steps end at semicolons, except in commands, quotes and parentheses, as in ProblemText.cs. */
-export const Remedy = ({ text }) => [...text.matchAll(/((?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+)(?:; )?/g)]
-  .map(([, step]) => html`<span class="step"><${Prose} text=${step} /></span>`);
+/** @param {{ steps?: string[], text: string }} props a host relays only the text from a writer before 0.10.0 */
+export const Remedy = ({ steps, text }) => (steps ?? [text]).map(step => html`
+  <span class="step"><${Prose} text=${showControls(step)} /></span>`);
 
 export const Empty = ({ title, children }) => html`
   <div class="empty"><h2>${title}</h2><p>${children}</p></div>`;

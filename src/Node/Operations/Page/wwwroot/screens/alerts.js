@@ -9,7 +9,7 @@ import { html, useEffect, useRef, useState } from '../preact.js';
 /**
  * @typedef {{ id: string, name: string, state: string, labels: Record<string, string>,
  *   annotations: Record<string, string>, example: string, search: string, since: string, resolved_at: string,
- *   check?: string }} Alert `check` is set on a host finding
+ *   remedy_steps?: string[], check?: string }} Alert `check` is set on a host finding
  * @typedef {{ id: string, matchers: Record<string, string>, ends_at: string, author: string, comment: string }} Silence
  * @typedef {{ tenant: string, value: number | null, series: number }} RuleValue
  * @typedef {{ id: string, name: string, state: string, condition: string, for_seconds: number, tenants: string[],
@@ -63,7 +63,8 @@ const showDetails = alert => html`
   ${Object.entries(alert.annotations).sort(([one], [other]) => Number(other === 'summary') - Number(one === 'summary'))
     .map(([name, text]) => html`
       <p key=${name} class="why">${name !== 'summary' && name !== 'remedy' && html`<b>${name}: </b>`}
-        ${name === 'remedy' ? html`<${Remedy} text=${showControls(text)} />` : showControls(text)}</p>`)}
+        ${name === 'remedy' ? html`<${Remedy} steps=${alert.remedy_steps} text=${text} />`
+          : showControls(text)}</p>`)}
   ${alert.example && html`<p class="why">
     ${alert.check && html`<b>Last ${alert.check === 'down' ? 'line' : 'error'}: </b>`}
     <code class="example">${marked(alert.example, null)}</code></p>`}

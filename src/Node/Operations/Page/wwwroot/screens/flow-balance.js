@@ -13,8 +13,8 @@ import { componentOf } from './flow-signals.js';
 
 const hour = 3_600_000; // milliseconds
 
-// The ledger counts these as dropped, but no rule selected the lines. The same as in Losses.cs.
-const losses = ['backlog_full', 'queue_is_full', 'no_endpoint', 'no_labels', 'too_old', 'stream_limited'];
+/** @type {(total: Record<string, any>, drop: { reason: string }) => boolean} */
+const isLoss = (total, drop) => total.lossReasons?.includes(drop.reason);
 
 const defaults = ['', ';', '0s', '0B', false, null];
 
@@ -36,10 +36,13 @@ const outcomes = [
   ['delivered', 'Delivered', total => total.delivered.lines],
   ['owed', 'Waiting', total => total.waiting.lines],
   ['owed', 'With the broker', total => total.handedOver.lines],
-  ['dropped', 'Dropped by your rules', total => sum(total.dropped.filter(one => !losses.includes(one.reason)))],
+  ['dropped', 'Dropped by your rules',
+    total => (total.lossReasons ? sum(total.dropped.filter(one => !isLoss(total, one))) : 0)],
+  // A host can relay the answer of a writer before 0.10.0, which does not tell them apart.
+  ['dropped', 'Dropped or lost', total => (total.lossReasons ? 0 : sum(total.dropped))],
   ['discarded', 'Discarded by an operator', total => total.discarded.lines],
   ['dead', 'Rejected', total => total.deadLetters.lines],
-  ['dead', 'Lost', total => sum(total.missed) + sum(total.dropped.filter(one => losses.includes(one.reason)))],
+  ['dead', 'Lost', total => sum(total.missed) + sum(total.dropped.filter(one => isLoss(total, one)))],
   ['difference', 'Unaccounted for', total => Math.abs(total.difference)],
 ];
 
@@ -106,7 +109,7 @@ function Outcomes({ signal, total, drops, period, id, details }) {
       </dl>
       ${isOpen && html`
         <${Table} label=${`Dropped ${signal}`} columns=${columns} keyOf=${drop => `${drop.component} ${drop.reason}`}
-          rows=${drops.filter(drop => !losses.includes(drop.reason))} />`}
+          rows=${drops.filter(drop => !isLoss(total, drop))} />`}
     </div>`;
 }
 

@@ -42,7 +42,8 @@ const Problem = ({ problem, isNote, ...others }) => html`
   <li class=${isNote ? 'note' : problem.level}>
     <a href=${evidenceOf(problem)}>${capital(problem.title ?? problem.subject)}</a>
     <p><${Prose} text=${problem.cause} /></p>
-    ${problem.remedy && html`<p class="remedy"><${Remedy} text=${problem.remedy} /></p>`}
+    ${problem.remedy && html`
+      <p class="remedy"><${Remedy} steps=${problem.remedySteps} text=${problem.remedy} /></p>`}
     <small>${problem.code && html`<code class="code">${problem.code}</code>`}${whereAndWhen(problem)}</small>
     ${!isNote && html`<${Remedies} problem=${problem} ...${others} />`}
   </li>`;

@@ -1,17 +1,30 @@
 // The alert rule for the current search. It is only printed; the configuration is not changed.
+import { get } from '../api.js';
 import { BuiltInHint } from '../built-in.js';
 import { copyText } from '../field-table.js';
-import { toContains } from '../filter.js';
-import { html, useRef } from '../preact.js';
+import { Act } from '../parts.js';
+import { html, useLayoutEffect, useRef, useState } from '../preact.js';
 
 /** @typedef {import('./logs-model.js').Wanted} Wanted */
 
+/** @param {string} filter */
+async function fetchContainsFilter(filter) {
+  try {
+    return (await get(`/api/v1/logs/advice?${new URLSearchParams({ filter })}`)).contains_filter ?? filter;
+  } catch (failure) {
+    // A host relays the request, and a writer before 0.10.0 lacks the route.
+    if (failure.status !== 404) throw failure;
+    throw new Error('The writer needs an upgrade. Use its web UI, or turn on "Whole words".', { cause: failure });
+  }
+}
+
 /** @param {Wanted} wanted */
-function ruleOf({ filter, contains, tenant }) {
+async function createRule({ filter, contains, tenant }) {
+  const rewritten = contains ? await fetchContainsFilter(filter) : filter;
   const words = filter.replace(/[\w.]+[=<>]+/g, ' ').match(/\b[A-Za-z]{2,20}\b/g) ?? ['matching', 'lines'];
   const values = {
     name: words.slice(0, 4).map(word => word[0].toUpperCase() + word.slice(1)).join(''),
-    filter: contains ? toContains(filter) : filter, count: 1, window: '5m', by: ['service'],
+    filter: rewritten, count: 1, window: '5m', by: ['service'],
     ...tenant && { tenants: [tenant] },
   };
   const rows = Object.entries(values).map(([name, value]) =>
@@ -22,9 +35,13 @@ function ruleOf({ filter, contains, tenant }) {
 /** @param {{ wanted: Wanted }} props */
 export function AlertRule({ wanted }) {
   const dialog = useRef();
-  const rule = ruleOf(wanted);
+  const [shown, setShown] = useState(/** @type {{ rule: string } | null} */ (null));
+  const rule = shown?.rule;
+  useLayoutEffect(() => {
+    if (shown) dialog.current.showModal();
+  }, [shown]);
   return html`
-    <button type="button" class="link" onClick=${() => dialog.current.showModal()}>Alert rule</button>
+    <${Act} kind="link" run=${async () => setShown({ rule: await createRule(wanted) })}>Alert rule<//>
     <dialog ref=${dialog} class="alert-rule" aria-labelledby="alert-rule" onKeyDown=${event => event.stopPropagation()}>
       <h2 id="alert-rule">Alert on this search</h2>
       <pre class="block">${rule}</pre>

@@ -1,9 +1,8 @@
-// The filter field with its completions, and the advice for a filter that is probably mistaken.
+// The filter field with its completions.
 import { showControls } from '../ansi.js';
 import { get } from '../api.js';
 import { complete } from '../filter-advice.js';
 import { examples } from '../filter.js';
-import { href } from '../parts.js';
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../preact.js';
 import { topValues } from './logs-fields.js';
 import { levels } from './logs-histogram.js';
@@ -122,9 +121,3 @@ export function FilterField({ value, set, known, placeholder = examples }) {
               onClick=${() => accept(one)}>${showControls(one.text)}</li>`)}</ul>`}
     </div>`;
 }
-
-/** @param {{ correction: import('../filter-advice.js').Correction | null, query: URLSearchParams }} props */
-export const Advice = ({ correction, query }) => correction && html`
-  <span class="advice">${showControls(correction.reason)}${correction.filter && html` Try <a href=${`${href('logs')}?${
-    parametersOf({ ...Object.fromEntries(query), filter: correction.filter })}`}><code>${
-    showControls(correction.filter)}</code></a>`}</span>`;

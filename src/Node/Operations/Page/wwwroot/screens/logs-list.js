@@ -7,6 +7,7 @@ import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { scopeOf, usePrefixes } from '../scopes.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
+import { NewestButton } from './logs-newest.js';
 import { useWindow } from './logs-rows.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
@@ -83,15 +84,16 @@ export function Cells({ line, showsNode, showsSource, prefix = '', columns = [],
 /**
  * @param {{ lines: Line[], marks: RegExp | null, opened: string, open: (line: Line | null) => void,
  *   loadMore: () => void, wraps: boolean, showsNode: boolean, isOldestFirst: boolean, isOneService: boolean,
- *   columns: import('./logs-columns.js').Columns }} props `opened` is the id of the line shown below
+ *   columns: import('./logs-columns.js').Columns, live: import('./logs-model.js').Live | null }} props
+ *   `opened` is the id of the line shown below
  */
 export function LineList({
-  lines, marks, opened, open, loadMore, wraps, showsNode, isOldestFirst, isOneService, columns,
+  lines, marks, opened, open, loadMore, wraps, showsNode, isOldestFirst, isOneService, columns, live,
 }) {
   const box = useRef();
   const [moved, setMoved] = useState(''); // the id of the row that the keys are on
   const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
-  const { first, end, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
+  const { first, end, top, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
   const active = indexOf(lines, moved || opened);
   const ambiguous = useMemo(() => findAmbiguous(lines), [lines]);
   const prefixOf = usePrefixes(isOneService ? [] : lines);
@@ -129,8 +131,17 @@ export function LineList({
     setMoved(idOf(line));
     open(idOf(line) === opened ? null : line);
   };
+  const jump = () => {
+    getSelection().removeAllRanges();
+    if (opened) open(null); // an open line holds the list in place
+    setMoved(opened ? idOf(lines[0]) : '');
+    show(0);
+    box.current.focus({ preventScroll: true });
+  };
+  // A row is keyed by its line, so that its element, and any text selected in it, stays with that line.
   return html`
     <${ColumnHeads} columns=${columns} time=${timeOf(lines[0])} />
+    ${live && !isOldestFirst && html`<${NewestButton} rows=${lines} top=${top} live=${live} jump=${jump} />`}
     <div class="found" ref=${box} role="listbox" tabindex="0" onKeyDown=${onKey}
       aria-label=${`Lines, ${isOldestFirst ? 'oldest' : 'newest'} first`}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
@@ -138,7 +149,7 @@ export function LineList({
       <div class=${[wraps && 'wrapped', isDetailed && 'detailed'].filter(Boolean).join(' ')}
         style=${{ padding }}>
         ${lines.slice(first, end).map((line, offset) => html`
-          <div key=${first + offset} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
+          <div key=${line} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
             aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
             <${Cells} line=${line} marks=${marks} showsNode=${showsNode} columns=${columns.names}

@@ -19,7 +19,9 @@ import { useEffect, useRef, useState } from '../preact.js';
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
  * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
  * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean,
- *   lastMatch?: string, wasPageEmpty?: boolean, filled?: object[] }} Held `lines` are entries, newest first
+ *   lastMatch?: string, wasPageEmpty?: boolean, filled?: object[], pending?: Line[] }} Held `lines` are entries,
+ *   newest first. `pending` are new ones that wait outside a full list, while the reader has scrolled back
+ * @typedef {{ pending: Line[], setScrolled: (isScrolled: boolean) => void }} Live of a list that is or was followed
  */
 
 export const linesMax = 10_000;
@@ -75,6 +77,10 @@ export function indexOf(lines, id) {
   return lines.findIndex(line => line.timestamp === timestamp && idOf(line) === id);
 }
 
+/** @type {(one: Line, other: Line) => number} negative if the first is newer */
+export const compareAge = ({ timestamp: one }, { timestamp: other }) =>
+  other.length - one.length || Number(one < other) - Number(one > other);
+
 /**
  * @param {Line[]} held
  * @param {Line[]} fresh
@@ -93,9 +99,34 @@ export function merge(held, fresh, areNewer, most = linesMax) {
   // A tail that starts in the middle of an entry takes its remainder for an entry.
   const parts = new Set(fresh.flatMap(line => line.rest ?? []).map(line => known.get(keyOf(line))));
   return (areNewer ? [...added, ...held] : [...held, ...added]).filter(line => !parts.has(line))
-    .sort(({ timestamp: one }, { timestamp: other }) =>
-      other.length - one.length || Number(one < other) - Number(one > other))
-    .slice(0, most);
+    .sort(compareAge).slice(0, most);
+}
+
+/**
+ * New lines push the oldest out of a full list, unless somebody may be reading those.
+ * @param {Held} held
+ * @param {Line[]} fresh
+ * @param {boolean} isScrolled
+ * @returns {Partial<Held>}
+ */
+function addNewer({ lines, pending = [] }, fresh, isScrolled) {
+  if (isScrolled && lines.length >= linesMax) return { pending: merge(pending, fresh, true) };
+  return { lines: merge(lines, [...fresh, ...pending], true, isScrolled ? Infinity : linesMax), pending: [] };
+}
+
+/**
+ * Turning Follow on starts a new search. Turning it off keeps the lines, and so the reader's place.
+ * @param {string} key of all else that starts a new search
+ * @param {boolean} isFollowing
+ * @returns {{ isFollowing: boolean, isLive: boolean, isScrolled: boolean, tail?: ReturnType<typeof useTail> }} the
+ *   same object until a new search starts
+ */
+function useSearch(key, isFollowing) {
+  const search = useRef(null);
+  if (search.current?.key !== key || (isFollowing && !search.current.isFollowing))
+    search.current = { key, isLive: isFollowing, isScrolled: false };
+  search.current.isFollowing = isFollowing;
+  return search.current;
 }
 
 /**
@@ -103,11 +134,12 @@ export function merge(held, fresh, areNewer, most = linesMax) {
  * @param {Wanted} wanted
  * @param {{ isFollowing: boolean, isOldestFirst: boolean, turn: number }} how another `turn` searches again
  * @returns {Held & { loadMore: () => Promise<void>, lost: number, refused: string[],
- *   gaps: import('../lines.js').Gap[] }}
+ *   gaps: import('../lines.js').Gap[], live: Live | null }}
  */
 export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   const [held, setHeld] = useState(nothing);
   const stop = useRef(new AbortController());
+  const search = useSearch(`${parametersOf(wanted)} ${isOldestFirst} ${turn}`, isFollowing);
   // A kind is known only when its entry has ended, so no tail can filter by it. The search is repeated instead.
   const isTailed = isFollowing && !/(^|\s)-?error_kind!?=/.test(wanted.filter);
   /**
@@ -131,8 +163,9 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
       ({ ...page, lines: merge(page.lines, before.lines, true), wasPageEmpty: page.lines.length === 0 }));
     const { signal } = stop.current;
     const catchUp = async () => {
+      if (!isTailed && !search.isFollowing) return;
       if (isTailed || !document.hidden)
-        await load({}, (before, page) => ({ lines: merge(before.lines, page.lines, true), failure: null }));
+        await load({}, (before, page) => ({ ...addNewer(before, page.lines, search.isScrolled), failure: null }));
       if (!isTailed && !signal.aborted) timer = setTimeout(catchUp, searchAgainEvery);
     };
     let timer = isFollowing && setTimeout(catchUp, storedAfter);
@@ -140,15 +173,17 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
       stop.current.abort();
       clearTimeout(timer);
     };
-  }, [`${parametersOf(wanted)}`, isFollowing, isOldestFirst, turn]);
-  const { lost, refused, failure, gaps } = useTail(wanted.filter || '{}', linesPerSecond, isTailed, fresh => {
+  }, [search]);
+  const tail = useTail(wanted.filter || '{}', linesPerSecond, isTailed, fresh => {
     const mine = fresh.filter(line =>
       (!wanted.node || [line.node, line.node_name].includes(wanted.node))
       && (!wanted.tenant || line.tenant === wanted.tenant));
-    setHeld(before => ({ ...before, lines: merge(before.lines, mine.reverse(), true) }));
+    setHeld(before => ({ ...before, ...addNewer(before, mine.reverse(), search.isScrolled) }));
   }, { contains: Boolean(wanted.contains), entries: true });
+  if (isFollowing) search.tail = tail; // the list still lacks those lines after Follow is turned off
+  const { lost, refused, gaps } = search.tail ?? tail;
   useAfterGap(gaps.at(-1), gap => load({}, (before, page) => ({
-    lines: merge(before.lines, page.lines, true), failure: null,
+    ...addNewer(before, page.lines, search.isScrolled), failure: null,
     filled: gaps.filter(known => (known === gap ? covers(page, gap) : before.filled?.includes(known))),
   })));
   const loadMore = async () => {
@@ -165,7 +200,14 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
     if (held.wasPageEmpty) loadMore(); // the list has not changed, so it does not ask
   }, [held.lastMatch]);
   const unfilled = gaps.filter(gap => !held.filled?.includes(gap));
-  return { ...held, failure: held.failure ?? failure, loadMore, lost, refused, gaps: unfilled };
+  /** @param {boolean} isScrolled */
+  const setScrolled = isScrolled => {
+    search.isScrolled = isScrolled;
+    if (isScrolled) return;
+    setHeld(before => (before.pending?.length ? { ...before, ...addNewer(before, [], false) } : before));
+  };
+  const live = search.isLive ? { pending: held.pending ?? [], setScrolled } : null;
+  return { ...held, failure: held.failure ?? tail.failure, loadMore, lost, refused, gaps: unfilled, live };
 }
 
 /**

@@ -1,17 +1,24 @@
 // The rows of the list: only those near the viewport are drawn.
 import { useLayoutEffect, useRef, useState } from '../preact.js';
+import { idOf, indexOf } from './logs-model.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
 const heightMin = 22; // pixels, as in page.css; also the estimate for a row that was never drawn
 const rowsBeside = 15; // drawn above and below the visible ones
 
+/** @type {(list: HTMLElement | undefined) => boolean} */
+const hasSelection = list => !getSelection().isCollapsed && Boolean(list?.contains(getSelection().anchorNode));
+
+/** @type {(rows: Line[], row: Line) => number} a row that was loaded again is another object */
+const findRow = (rows, row) => (rows.includes(row) ? rows.indexOf(row) : indexOf(rows, idOf(row)));
+
 /**
  * Virtual scrolling for rows of any height. The top visible row is the anchor: it stays in place when rows above it
  * are added or measured.
  * @param {{ current: HTMLElement }} box scrolls; its only child holds the drawn rows
  * @param {Line[]} rows
- * @param {boolean} isPinned keep the anchor even at the very top
+ * @param {boolean} isPinned keep the anchor even at the very top, as while text is selected
  */
 export function useWindow(box, rows, isPinned) {
   const [, redraw] = useState({});
@@ -27,7 +34,8 @@ export function useWindow(box, rows, isPinned) {
     [state.anchor, state.anchorTop] = [rows[index], state.offsets[index]];
     if (hasMoved) redraw({});
   };
-  const anchor = isPinned || box.current?.scrollTop > 0 ? rows.indexOf(state.anchor) : -1;
+  const keepsPlace = isPinned || box.current?.scrollTop > 0 || hasSelection(box.current);
+  const anchor = keepsPlace && state.anchor ? findRow(rows, state.anchor) : -1;
   const centre = Math.max(0, state.wanted >= 0 ? state.wanted : anchor);
   const first = Math.max(0, centre - rowsBeside);
   const end = Math.min(rows.length, centre + Math.ceil(innerHeight / heightMin) + rowsBeside);
@@ -52,5 +60,5 @@ export function useWindow(box, rows, isPinned) {
     redraw({});
   };
   const padding = `${state.offsets[first]}px 0 ${state.offsets.at(-1) - state.offsets[end]}px`;
-  return { first, end, padding, show, onScroll: findAnchor };
+  return { first, end, top: Math.max(0, anchor), padding, show, onScroll: findAnchor };
 }

@@ -2,8 +2,9 @@
 import { marksOf } from '../filter.js';
 import { count, many } from '../format.js';
 import { Gaps } from '../lines.js';
-import { Failure } from '../parts.js';
+import { Empty, Failure } from '../parts.js';
 import { html, useMemo } from '../preact.js';
+import { Advice } from './logs-advice.js';
 import { readColumns } from './logs-columns.js';
 import { Downloads } from './logs-download.js';
 import { OpenLine, placeOf } from './logs-line.js';
@@ -23,8 +24,9 @@ export function closeLine(go) {
 }
 
 /** @type {(found: Found, isOldestFirst: boolean) => string} */
-function describeListed({ lines, hasMore, isBusy }, isOldestFirst) {
+function describeListed({ lines, hasMore, isBusy, searched }, isOldestFirst) {
   if (lines.length === 0) return isBusy ? 'Searching …' : '';
+  if (isBusy && !searched) return 'Loading history …'; // the lines so far are from the live tail
   const part = hasMore || isFull(lines) ? `The ${isOldestFirst ? 'oldest' : 'newest'} ` : '';
   const hasTraces = lines.some(entry => entry.rest.length > 0);
   return part + (hasTraces ? many(lines.length, 'entry', 'entries') : many(lines.length, 'line'));
@@ -32,26 +34,32 @@ function describeListed({ lines, hasMore, isBusy }, isOldestFirst) {
 
 /**
  * Says why lines may be missing.
- * @param {{ found: Found, counts?: import('./logs-model.js').Counts, failure?: Error }} props
+ * @param {{ found: Found, counts?: import('./logs-model.js').Counts, failure?: Error,
+ *   advice: import('./logs-advice.js').FilterAdvice | null }} props
  */
-export function SearchNotes({ found, counts, failure }) {
+export function SearchNotes({ found, counts, failure, advice }) {
   const { searched } = found;
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
+  // Other advice is a guess, and retention may still be the reason.
+  const isMistaken = found.lines.length === 0 && ['regular_expression', 'logql'].includes(advice?.code);
   return html`
     <${Failure} failure=${found.failure ?? failure} />
     <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
     <${Gaps} gaps=${found.gaps} />
-    ${searched?.history?.map(text => html`<p class="why" key=${text}>${text}</p>`)}
+    ${!isMistaken && searched?.history?.map(text => html`<p class="why" key=${text}>${text}</p>`)}
     ${searched?.is_host_alone && html`
       <p class="why">Only this host was searched. To search the fleet, use a writer's web UI.</p>`}`;
 }
 
 /**
  * @param {{ query: URLSearchParams, go: Go, wanted: import('./logs-model.js').Wanted, found: Found, rows: Line[],
- *   isFollowing: boolean, isOldestFirst: boolean, empty: unknown, service?: string, children?: unknown }} props
+ *   isFollowing: boolean, isOldestFirst: boolean, empty: unknown, service?: string, children?: unknown,
+ *   advice: import('./logs-advice.js').FilterAdvice | null }} props
  *   `rows` are the found lines with their markers, newest first. `service` is set if all lines are of that one
  */
-export function Viewer({ query, go, wanted, found, rows, isFollowing, isOldestFirst, empty, service, children }) {
+export function Viewer({
+  query, go, wanted, found, rows, isFollowing, isOldestFirst, empty, advice, service, children,
+}) {
   const { lines, searched } = found;
   const opened = query.get('line') ?? '';
   const wraps = !query.has('nowrap');
@@ -63,14 +71,16 @@ export function Viewer({ query, go, wanted, found, rows, isFollowing, isOldestFi
     if (!line?.marker) go({ line: line ? idOf(line) : '', ...placeOf(line) });
   };
   const showOlder = () => go({ until: new Date(Number(lines.at(-1).timestamp) / 1e6 + 1).toISOString() });
+  const isEmpty = lines.length === 0 && searched && !found.isBusy;
+  const correction = advice && html`<${Advice} advice=${advice} query=${query} go=${go} />`;
   // The list comes first for the keyboard. The style sheet puts the summary above it.
   return html`
     <div class="listed">
-      ${lines.length === 0 && searched && !found.isBusy && empty}
+      ${!isEmpty ? correction : advice ? html`<${Empty} title="No line matches">${correction}<//>` : empty}
       ${listed.length > 0 && html`
         <${LineList} lines=${listed} marks=${marks} opened=${opened} open=${open} loadMore=${found.loadMore}
           columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} isOldestFirst=${isOldestFirst}
-          isOneService=${Boolean(service)} />`}
+          isOneService=${Boolean(service)} live=${found.live} />`}
       ${opened && html`
         <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} marks=${marks} go=${go}
           columns=${columns} isOldestFirst=${isOldestFirst} close=${() => closeLine(go)} />`}
@@ -88,7 +98,7 @@ export function Viewer({ query, go, wanted, found, rows, isFollowing, isOldestFi
           <label><input type="checkbox" checked=${wraps} onChange=${() => go({ nowrap: wraps ? 'on' : '' })} />
             Wrap</label>
           <${Downloads} wanted=${wanted} service=${service}
-            followed=${isFollowing && !searched?.stores && !found.hasMore ? lines : null} />`}
+            followed=${found.live && !searched?.stores && !found.hasMore ? lines : null} />`}
         ${children}
       </div>
     </div>`;

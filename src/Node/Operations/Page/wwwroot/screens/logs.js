@@ -1,12 +1,11 @@
 // Finds lines on all nodes. All that is shown follows from the address, so it can be reloaded and sent to others.
 import { useAnswer } from '../api.js';
-import { eventOf } from '../container-events.js';
 import { listMatches } from '../entries.js';
-import { correct, findOperatorMistake } from '../filter-advice.js';
 import { Empty, href } from '../parts.js';
-import { html, useEffect, useLayoutEffect, useMemo, useState } from '../preact.js';
+import { html, useLayoutEffect, useMemo, useState } from '../preact.js';
+import { Advice, useAdvice } from './logs-advice.js';
 import { AlertRule } from './logs-alert.js';
-import { Advice, FilterField, useVocabulary } from './logs-filter.js';
+import { FilterField, useVocabulary } from './logs-filter.js';
 import { Histogram } from './logs-histogram.js';
 import { LabelGroups } from './logs-labels.js';
 import { placeOf } from './logs-line.js';
@@ -48,11 +47,10 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
     </form>`;
 }
 
-/** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted, advice: unknown }} props */
-const NoLines = ({ searched: { nodes, stores, history, nodes_without_sources: idle = 0 }, wanted, advice }) => html`
+/** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted }} props */
+const NoLines = ({ searched: { nodes, stores, history, nodes_without_sources: idle = 0 }, wanted }) => html`
   <${Empty} title=${`${parametersOf({ ...wanted, contains: '' })}` ? 'No line matches' : 'No stored lines yet'}>
     ${history?.length > 0 && 'The stored lines do not cover the whole period. '}
-    ${advice}
     ${wanted.filter && !wanted.contains && 'Turn off "Whole words" to also match parts of words. '}
     ${stores + idle < nodes && html`
       ${nodes === 1 ? 'This node keeps' : `${nodes - stores - idle} of ${nodes} nodes keep`} a line only until it is
@@ -77,25 +75,20 @@ export function Logs({ query }) {
   const marked = useMarkers(lines, wanted, isFollowing, turn);
   const matches = useMemo(() => listMatches(lines), [lines]);
   const known = useVocabulary(wanted, matches);
-  // A container's name is in the text of its events, so it finds these and none of its own lines.
-  const isMiss = Boolean(filter && searched) && !found.isBusy && lines.every(eventOf) && !filter.includes('weir_event');
-  useEffect(() => { if (isMiss) known.load(); }, [isMiss]);
-  const correction = isMiss ? correct(filter, known.vocabulary) : findOperatorMistake(filter);
-  const advice = html`<${Advice} correction=${correction} query=${query} />`;
+  const advice = useAdvice(wanted, found);
   // The list comes first for the keyboard. The style sheet puts the labels to its left.
   return html`
     <div class="logs" onKeyDown=${event => event.key === 'Escape' && query.get('line') && closeLine(go)}>
       <${LogsTabs} query=${query} current="Lines" />
       <${Ask} wanted=${wanted} isFollowing=${isFollowing} go=${go} again=${() => setTurn(turn + 1)} known=${known} />
-      ${lines.length > 0 && advice}
-      <${SearchNotes} found=${found} counts=${counts} failure=${failure} />
+      <${SearchNotes} found=${found} counts=${counts} failure=${failure} advice=${advice} />
       ${counts?.lines > 0 ? html`<${Histogram} counts=${counts} choose=${(start, end) =>
         go({ since: new Date(start).toISOString(), until: new Date(end).toISOString(), follow: '' })} />`
         : !counts && !failure && html`<p class="histogram waiting">Counting …</p>`}
       <div class="results">
-        <${Viewer} query=${query} go=${go} wanted=${wanted} found=${found} rows=${marked}
+        <${Viewer} query=${query} go=${go} wanted=${wanted} found=${found} rows=${marked} advice=${advice}
           isFollowing=${isFollowing} isOldestFirst=${isOldestFirst}
-          empty=${html`<${NoLines} searched=${searched} wanted=${wanted} advice=${advice} />`}>
+          empty=${html`<${NoLines} searched=${searched} wanted=${wanted} />`}>
           ${filter && !found.failure && !filter.includes('error_kind=') && html`<${AlertRule} wanted=${wanted} />`}<//>
         ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${matches} go=${go} />`
           : !counts && !failure && html`<div class="facets"></div>`}

@@ -46,13 +46,14 @@ const Rest = ({ all }) => all.length > partsShown && html`
   <p class="why">and ${count(all.length - partsShown)} more: <code>weir services NAME</code> lists them.</p>`;
 
 /** @type {(container: Container, findings: Service['findings']) => unknown} what no finding says already */
-function advise({ name, host, trouble, cause, remedy, start_error: error, logs_command: command }, findings) {
+function advise(container, findings) {
+  const { name, host, trouble, cause, remedy, start_error: error, logs_command: command } = container;
   if (findings.some(finding => stopChecks.includes(finding.check) && finding.host === host)) return null;
   const reason = error || cause;
   if (reason || remedy) {
     return html`
       ${reason && html`<p class=${trouble ? 'why wrong' : 'why'}>${showControls(capital(reason))}</p>`}
-      ${remedy && html`<p class="why"><${Remedy} text=${showControls(remedy)} /></p>`}`;
+      ${remedy && html`<p class="why"><${Remedy} steps=${container.remedy_steps} text=${remedy} /></p>`}`;
   }
   if (trouble === notBack)
     return html`<p class="why">Run <code>docker start ${showControls(name)}</code>, or remove the container.</p>`;
@@ -142,7 +143,7 @@ export function ServiceDetails({ service }) {
       <ol class="problems" aria-label="Findings">${findings.slice(0, partsShown).map(finding => html`
         <li key=${finding.summary}><b>${showControls(finding.summary)}</b>
           ${finding.example && html`<p><code>${showControls(finding.example)}</code></p>`}
-          <p class="remedy"><${Remedy} text=${showControls(finding.remedy)} /></p></li>`)}</ol>`}
+          <p class="remedy"><${Remedy} steps=${finding.remedy_steps} text=${finding.remedy} /></p></li>`)}</ol>`}
     <${ServiceTable} rows=${rows} service=${service} />
     <${Rest} all=${hosts} />
     ${containers.length > 0 && html`<${Instances} containers=${containers} findings=${findings} />`}

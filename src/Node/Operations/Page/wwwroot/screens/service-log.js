@@ -3,6 +3,7 @@ import { showControls } from '../ansi.js';
 import { isLogQl } from '../filter.js';
 import { Empty, href } from '../parts.js';
 import { html, useState } from '../preact.js';
+import { useAdvice } from './logs-advice.js';
 import { useVocabulary } from './logs-filter.js';
 import { useMarkers } from './logs-markers.js';
 import { parametersOf, useLines, wantedOf } from './logs-model.js';
@@ -37,6 +38,7 @@ export function ServiceLog({ name, service, selector, query }) {
   const marked = useMarkers(found.lines, wanted, isFollowing, turn);
   const rows = useServiceEvents(marked, service, { found, wanted, isOldestFirst });
   const known = useVocabulary(wanted, found.lines);
+  const advice = useAdvice(typed, found, selector);
   /** @type {import('./logs-viewer.js').Go} */
   const go = change => {
     const parameters = { ...Object.fromEntries(query), ...change };
@@ -49,12 +51,12 @@ export function ServiceLog({ name, service, selector, query }) {
     <div class="logs" onKeyDown=${event => event.key === 'Escape' && query.has('line') && closeLine(go)}>
       <${Ask} wanted=${typed} isFollowing=${isFollowing} go=${go} again=${() => setTurn(turn + 1)} known=${known}
         placeholder="Filter: timeout  -health  level>=warn" />
-      <${SearchNotes} found=${found} />
+      <${SearchNotes} found=${found} advice=${advice} />
       ${found.searched?.stores === 0 && html`
         <p class="why">Delivered lines are not kept. For history, start Weir with <code>--store.copy 3d</code>
           ${' '}(Helm: <code>store.copy=3d</code>).</p>`}
       <${Viewer} query=${query} go=${go} wanted=${wanted} found=${found} rows=${rows} service=${name}
-        isFollowing=${isFollowing} isOldestFirst=${isOldestFirst}
+        isFollowing=${isFollowing} isOldestFirst=${isOldestFirst} advice=${advice}
         empty=${html`<${NoLines} isNarrowed=${isNarrowed} isFollowing=${isFollowing} service=${service} />`}>
         <a href=${`${href('logs')}?${inLogs}`}>Open in Logs</a><//>
     </div>`;

@@ -10,12 +10,14 @@ import { html, useState } from '../preact.js';
  * @typedef {{ name: string, host: string, image: string, state: string, trouble: string, uptime_seconds: number | null,
  *   restarts: number | null, exit_code: string, exit_reason: string, exit_age_seconds: number | null,
  *   cpu_seconds: number | null, memory_bytes: number | null, start_error?: string, logs_command?: string,
- *   platform?: string, cause?: string, remedy?: string, workload_kind?: string }} Container an instance on any platform
+ *   platform?: string, cause?: string, remedy?: string, remedy_steps?: string[],
+ *   workload_kind?: string }} Container an instance on any platform
  * @typedef {{ kind: string, at_ms: number, host: string, instance: string, exit_code: string, reason?: string,
  *   message?: string, count?: number }} ServiceEvent
  * @typedef {{ name: string, checked_count: number, unchecked_hosts: string[] }} Platform
  * @typedef {{ first_ms: number, change: string, host_count: number, hosts: string[] }} Deploy
  * @typedef {{ check: string, host: string, severity?: string, summary: string, remedy: string, example: string,
+ *   remedy_steps?: string[],
  *   service: string, project: string }} Finding
  * @typedef {{ name: string, state: string, trouble: string, host_count: number, hosts: string[],
  *   container_count: number, running_count: number, container_names: string[], lines_per_minute: number | null,

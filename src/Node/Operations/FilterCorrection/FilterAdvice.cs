@@ -1,0 +1,18 @@
+namespace Weir.Node.Operations.FilterCorrection;
+
+/// <summary>Why a filter does not mean what its author probably meant, and the filter that does.</summary>
+/// <param name="Code">The first mistake. Stable across releases.</param>
+/// <param name="Terms">Of the corrected filter, or one LogQL query. Empty if there is no equivalent.</param>
+internal sealed record FilterAdvice(string Code, string Reason, IReadOnlyList<string> Terms)
+{
+    public const string Operator = "operator";
+    public const string Name = "name";
+    public const string RegularExpression = "regular_expression";
+    public const string LogQl = "logql";
+
+    /// <summary>The node to search, if a term has named one.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>The correction is LogQL, whose selector replaces <see cref="FilterAdviser.Within"/>.</summary>
+    public bool IsQuery { get; init; }
+}

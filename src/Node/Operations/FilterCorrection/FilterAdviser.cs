@@ -1,0 +1,53 @@
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Operations.FilterCorrection;
+
+/// <summary>Corrects a filter that is written for another log viewer. The commands and the API both use it.</summary>
+internal sealed class FilterAdviser(IFilterEvidence evidence)
+{
+    /// <summary>For all lookups of evidence together.</summary>
+    public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(4);
+
+    /// <summary>Otherwise text such as <c>or</c> and <c>$HOME</c> may be meant literally.</summary>
+    public bool FoundNothing { get; init; }
+
+    /// <summary>Looks for the names of services and fields even if the filter has found lines.</summary>
+    public bool AlwaysChecksNames { get; init; }
+
+    /// <summary>Terms that the filter only narrows, such as those of a service's page.</summary>
+    public string Within { get; init; } = "";
+
+    /// <returns>Null if the filter has no known mistake. A corrected filter is always valid.</returns>
+    public async Task<FilterAdvice?> AdviseAsync(string filter)
+    {
+        if (filter.Length + Within.Length > LogFilter.LengthMax) return null;
+        filter = filter.Trim();
+        var queries = new QueryCorrection(evidence, FilterTerms.Split(Within));
+        var advice = QueryCorrection.IsLogQl(filter)
+            ? await queries.CompleteAsync(filter)
+            : await CorrectTermsAsync(FilterTerms.Split(filter), queries);
+        if (advice is null) return null;
+        return FilterTerms.TryParse(string.Join(' ', advice.Terms)) is null ? advice with { Terms = [] } : advice;
+    }
+
+    private async Task<FilterAdvice?> CorrectTermsAsync(IReadOnlyList<string> terms, QueryCorrection queries)
+    {
+        var advice = OperatorCorrection.Correct(terms, ignoresCase: FoundNothing);
+        if (advice?.Terms.Count == 0) return advice;
+        if (FoundNothing || AlwaysChecksNames)
+        {
+            var names = new NameCorrection(evidence, FoundNothing, Within);
+            advice = Combine(advice, await names.CorrectAsync(advice?.Terms ?? terms));
+        }
+
+        if (!FoundNothing) return advice;
+        return Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
+    }
+
+    private static FilterAdvice? Combine(FilterAdvice? first, FilterAdvice? next)
+    {
+        if (first is null || next is null) return first ?? next;
+        var reason = $"{first.Reason} {next.Reason}";
+        return next with { Code = first.Code, Reason = reason, Node = first.Node ?? next.Node };
+    }
+}

@@ -1,0 +1,29 @@
+using System.Text.RegularExpressions;
+
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>The steps of a remedy are separated by semicolons, except in commands, quotes and parentheses.</summary>
+internal static partial class RemedySyntax
+{
+    public const string Separator = "; ";
+
+    /// <summary>For a remedy that exists only as text: one from another release, or an alert's annotation.</summary>
+    public static IReadOnlyList<string> ListSteps(string? remedy) =>
+        [.. Split(remedy ?? "").Where(step => step.Length > 0)];
+
+    /// <summary>Keeps empty steps, so that joining the result gives the same text.</summary>
+    public static IEnumerable<string> Split(string text)
+    {
+        var start = 0;
+        foreach (var separator in Token().Matches(text).Where(token => token.Value == Separator))
+        {
+            yield return text[start..separator.Index];
+            start = separator.Index + Separator.Length;
+        }
+
+        yield return text[start..];
+    }
+
+    [GeneratedRegex("""`[^`]*`|"[^"]*"|\([^()]*\)|; """)]
+    private static partial Regex Token();
+}

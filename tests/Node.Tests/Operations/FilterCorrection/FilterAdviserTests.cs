@@ -1,0 +1,94 @@
+using Weir.Node.Operations.FilterCorrection;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Tests.Operations.FilterCorrection;
+
+public sealed class FilterAdviserTests
+{
+    [Theory]
+    [InlineData("GET.*500", "", """{} |~ "(?i)GET.*500" """)]
+    [InlineData("/GET.*500/ -health", "", """{} |~ "(?i)GET.*500" !~ "(?i)health" """)]
+    [InlineData("GET.*500", "service=web", """ "GET" "500" """)]
+    [InlineData(@"5\d\d", "service=web namespace=shop", """{pod=~"web-[^-]+", namespace="shop"} |~ "(?i)5\\d\\d" """)]
+    [InlineData("level:error ^ERR", "", """{} |~ "(?i)^ERR" | detected_level=~"error" """)]
+    [InlineData("user=a.*n", "", """user=~"a.*n" """)]
+    [InlineData("|= `GET`", "", "{} |= `GET`")]
+    [InlineData("{} |= `GET`", "service=app", """{service_name="app"} |= `GET`""")]
+    [InlineData("{pod=`web-0`}", "namespace=shop", """{namespace="shop", pod=`web-0`}""")]
+    [InlineData("level:error", "service=web", "level=error")]
+    [InlineData("user:ann -level:info took:>5", "", "user=ann -level=info took>5")]
+    [InlineData("(get or post) and web-0", "", "get|post pod=web-0")]
+    [InlineData("service:web OR service:x NOT y", "", "service=web|x -y")]
+    public async Task The_corrected_filter_finds_the_line(string typed, string within, string expected)
+    {
+        var advice = await AdviseAsync(typed, within);
+
+        var corrected = string.Join(' ', advice!.Terms);
+        Assert.Equal(expected.Trim(), corrected);
+        Assert.NotNull(await new OneLine().FindLineAsync(advice.IsQuery ? corrected : $"{within} {corrected}"));
+    }
+
+    [Theory]
+    [InlineData("a=1 OR b=2", FilterAdvice.Operator)]
+    [InlineData("user=ann ^ERR", FilterAdvice.RegularExpression)]
+    [InlineData("(GET.*", FilterAdvice.RegularExpression)]
+    public async Task A_mistake_without_an_equivalent_is_only_explained(string typed, string code)
+    {
+        var advice = await AdviseAsync(typed, "");
+
+        Assert.Equal(code, advice!.Code);
+        Assert.Empty(advice.Terms);
+    }
+
+    [Theory]
+    [InlineData(@"not found [error] $HOME C:\data fail* a|b /api/ http://web:80 12:30 level:loud", "", true)]
+    [InlineData("user=~\"a.*\"", "", true)]
+    [InlineData("{} |~ `a.*b`", "", true)]
+    [InlineData("{\"id\":7", "service=web", true)]
+    [InlineData("web", "service=db", true)]
+    [InlineData("file or directory a.*b web", "", false)]
+    public async Task A_filter_that_may_be_meant_gets_no_advice(string typed, string within, bool foundNothing) =>
+        Assert.Null(await AdviseAsync(typed, within, foundNothing));
+
+    [Fact]
+    public async Task Any_text_gets_a_valid_correction_or_none()
+    {
+        var pieces = " , , ,{,},|,=,~,!,-,:,>,\",`,\\,/,(,),.*,^,\n,#, OR ,NOT ,web,level,service,error".Split(',');
+        for (var seed = 0; seed < 3000; seed++)
+        {
+            var typed = string.Concat(new Random(seed).GetItems(pieces, seed % 9));
+
+            var advice = await AdviseAsync(typed, seed % 2 == 0 ? "" : "service=web");
+
+            Assert.True(FilterTerms.TryParse(string.Join(' ', advice?.Terms ?? [])) is not null, $"seed {seed}");
+        }
+    }
+
+    private static Task<FilterAdvice?> AdviseAsync(string typed, string within, bool foundNothing = true) =>
+        new FilterAdviser(new OneLine()) { FoundNothing = foundNothing, Within = within }.AdviseAsync(typed);
+
+    private sealed class OneLine : IFilterEvidence
+    {
+        private static readonly Dictionary<string, string> Labels =
+            new() { ["namespace"] = "shop", ["pod"] = "web-0", ["container"] = "app" };
+
+        private static readonly LabelSet Stream = new LabelSets().Of(Labels);
+
+        public Task<IReadOnlyList<KnownService>> ListServicesAsync() =>
+            Task.FromResult<IReadOnlyList<KnownService>>([new("web", [])]);
+
+        public Task<IReadOnlyList<KnownLabel>> ListLabelsAsync() =>
+            Task.FromResult<IReadOnlyList<KnownLabel>>([new("pod", "web-0")]);
+
+        public Task<bool> HasNodeAsync(string name) => Task.FromResult(false);
+
+        public Task<MatchingLine?> FindLineAsync(string filter)
+        {
+            var parsed = FilterTerms.TryParse(filter);
+            var isMatch = parsed?.Selects(Stream) == true
+                && new FilterMatcher(parsed).IsMatch(Stream, [], "ERROR GET /cart 500 user=ann took=7"u8);
+            return Task.FromResult(isMatch ? new MatchingLine("app", Labels) : null);
+        }
+    }
+}
