@@ -1,6 +1,6 @@
 using System.Globalization;
 using Weir.Node.HostChecks.Model;
-using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.FilterCorrection;
 using Weir.Node.Operations.Status;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Paths;
@@ -121,7 +121,7 @@ internal sealed class ServicePrinter(Screen screen)
         workload.PrintWarnings(service.Events ?? []);
         var hasLines = service.LinesPerMinute is not null || service.Errors is not null;
         if (!hasLines && service.Containers?.Any(container => container.LogsCommand is not null) == true) return;
-        var filter = service.Filter ?? [FilterHints.CreateArgument("service", service.Name)];
+        var filter = service.Filter ?? [FilterTerms.Create("service", service.Name)];
         screen.WriteLine();
         screen.WriteWrapped($"See {screen.Suggest("weir logs", filter)} and {screen.Suggest("weir errors", filter)}.");
     }

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.Node.HostChecks.Model;
-using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.FilterCorrection;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Text;
@@ -126,7 +126,7 @@ internal static class ServiceRows
     {
         if (shares.TrueForAll(share => share.IsOfKubernetes))
             return WorkloadIndex.CreateFilter(new ServiceKey(row.Project ?? "", row.Name), shares);
-        var service = FilterHints.CreateArgument("service", row.Name);
+        var service = FilterTerms.Create("service", row.Name);
         return hasNamesake ? [service, .. CreateProjectTerms(row, shares)] : [service];
     }
 
@@ -135,9 +135,9 @@ internal static class ServiceRows
     {
         var label = ServiceOrigin.ProjectLabels.Intersect(shares.Select(share => share.Part.ProjectLabel))
             .FirstOrDefault();
-        if (label is not null) return [FilterHints.CreateArgument(label, row.Project ?? "")];
+        if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
-        if (labels.Count == 1) return [FilterHints.CreateArgument("container", labels[0])];
+        if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
         if (hasUnlabelledLines || row.ContainerNames.Count == 0) return [];
         return [$"container=~{LogFilter.Quote($"/?({string.Join('|', row.ContainerNames.Select(Regex.Escape))})")}"];

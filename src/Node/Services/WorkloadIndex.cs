@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.Node.HostChecks.Model;
-using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.FilterCorrection;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Expressions.Filters;
 
@@ -41,12 +41,12 @@ internal sealed class WorkloadIndex
     /// <returns>The search terms for the lines of all its pods and their containers.</returns>
     public static string[] CreateFilter(ServiceKey row, List<Share> shares)
     {
-        var space = FilterHints.CreateArgument(PodLabels.Namespace, row.Scope);
+        var space = FilterTerms.Create(PodLabels.Namespace, row.Scope);
         var groups = shares.SelectMany(share => share.Part.PodGroups).ToHashSet();
         var withoutPods = shares.FindAll(share => !share.IsOfCluster && share.Part.PodGroups.Count == 0);
         var isWorkload = shares.Exists(share => share.IsOfCluster)
             || (withoutPods.Count == 0 && groups.All(group => PodNames.GetWorkloadOfGroup(group) == row.Name));
-        if (!isWorkload) return [FilterHints.CreateArgument("service", row.Name), space];
+        if (!isWorkload) return [FilterTerms.Create("service", row.Name), space];
 
         var pods = PodNames.CreatePattern(row.Name, groups);
         if (withoutPods.Count == 0) return [space, $"pod=~{LogFilter.Quote(pods)}"];

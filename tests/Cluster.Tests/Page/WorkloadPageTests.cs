@@ -27,7 +27,10 @@ public sealed class WorkloadPageTests : SinkTrial
         await PushAsync(client, "shop", "cart-77f9b8c5d4-bbbbb", "envoy", "INFO proxied");
         await PushAsync(client, "shop", "cart-api-0", "cart", "ERROR foreign");
         await PushAsync(client, "staging", Pod, "app", "ERROR foreign");
-        var list = JsonNode.Parse(await client.GetStringAsync("/api/v1/services/status?name=shop/cart"))!;
+        // A node answers a moment before it is in its own roster.
+        var list = JsonNode.Parse(await Eventually.SeeAsync(
+            "the service", () => client.GetStringAsync("/api/v1/services/status?name=shop/cart"),
+            text => JsonNode.Parse(text)!["services"]!.AsArray().Count > 0))!;
         foreach (var (name, value) in ScriptIncident()) list["services"]![0]![name] = value!.DeepClone();
         var page = await browser.OpenAsync();
         var complaints = new ConcurrentQueue<string>();

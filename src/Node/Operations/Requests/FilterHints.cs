@@ -26,9 +26,6 @@ internal static class FilterHints
     public static bool IsInteractive(AdminClient client) =>
         client.Errors == Console.Error && !Console.IsErrorRedirected;
 
-    /// <returns>A term of a filter.</returns>
-    public static string CreateArgument(string name, string value) => FilterTerms.Create(name, value);
-
     /// <param name="command">Such as <c>logs</c>.</param>
     /// <param name="terms">The arguments of the filter.</param>
     /// <returns>Whether there was any advice.</returns>

@@ -1,4 +1,4 @@
-using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.FilterCorrection;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
 
@@ -14,7 +14,7 @@ internal sealed record ServiceScope(string Name, string Filter)
     {
         var origin = ServiceOrigin.Read(service, stream);
         if (origin.Project.Length > 0)
-            return new ServiceScope(origin.Project, FilterHints.CreateArgument(origin.ProjectLabel, origin.Project));
+            return new ServiceScope(origin.Project, FilterTerms.Create(origin.ProjectLabel, origin.Project));
 
         var project = ServiceIdentity.GetScope(stream);
         if (project.Length == 0) return null;
