@@ -25,16 +25,18 @@ internal sealed class FilterAdviser(IFilterEvidence evidence)
         var queries = new QueryCorrection(evidence, FilterTerms.Split(Within));
         var advice = QueryCorrection.IsLogQl(filter)
             ? await queries.CompleteAsync(filter)
-            : await CorrectTermsAsync(FilterTerms.Split(filter), queries);
+            : await CorrectTermsAsync(filter, queries);
         if (advice is null) return null;
         return FilterTerms.TryParse(string.Join(' ', advice.Terms)) is null ? advice with { Terms = [] } : advice;
     }
 
-    private async Task<FilterAdvice?> CorrectTermsAsync(IReadOnlyList<string> terms, QueryCorrection queries)
+    private async Task<FilterAdvice?> CorrectTermsAsync(string filter, QueryCorrection queries)
     {
-        var advice = OperatorCorrection.Correct(terms, ignoresCase: FoundNothing);
+        var terms = FilterTerms.Split(filter);
+        var advice = SyntaxCorrection.Correct(filter, FoundNothing);
+        advice = Combine(advice, OperatorCorrection.Correct(advice?.Terms ?? terms, ignoresCase: FoundNothing));
         if (advice?.Terms.Count == 0) return advice;
-        if (FoundNothing || AlwaysChecksNames)
+        if (FoundNothing || AlwaysChecksNames || advice is not null)
         {
             var names = new NameCorrection(evidence, FoundNothing, Within);
             advice = Combine(advice, await names.CorrectAsync(advice?.Terms ?? terms));

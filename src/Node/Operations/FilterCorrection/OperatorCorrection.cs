@@ -33,12 +33,15 @@ internal static partial class OperatorCorrection
     /// <returns>One term that matches either; null if there is none.</returns>
     private static string? JoinAlternatives(string first, string second)
     {
-        var left = Alternative().Match(first.Contains(')') ? first : first.TrimStart('('));
+        var left = Alternative().Match(first.Contains(')') ? first : GroupStart().Replace(first, ""));
         var right = Alternative().Match(second.Contains('(') ? second : second.TrimEnd(')'));
         var field = right.Groups[1].Value;
         var hasOneField = field.Length == 0 || field == left.Groups[1].Value;
         return left.Success && right.Success && hasOneField ? $"{left.Value}|{right.Groups[2].Value}" : null;
     }
+
+    [GeneratedRegex(@"(?<=^|[=:])\(+")]
+    private static partial Regex GroupStart();
 
     [GeneratedRegex("""^(?:([A-Za-z_@][\w.-]*)[=:])?([^-"`=<>~][^"`=<>~]*)$""")]
     private static partial Regex Alternative();

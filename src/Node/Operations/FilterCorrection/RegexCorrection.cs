@@ -66,7 +66,7 @@ internal static partial class RegexCorrection
     /// </summary>
     [GeneratedRegex("""
         [.\])][*+] | ^\^ | .\$$ | ^\(\?i\) | ^\\b | \\[dsw](?![a-z]{3}) | \\[.\[(]
-        | \[\^?(?:\w-\w)+\] | [\w\].]\{\d+,?\d*\} | \([^()|]+\|[^()]+\) | \d\.\.$
+        | \[\^?(?:\w-\w)+\] | [\w\].]\{\d+,?\d*\} | \([^()|]+\|[^()]+\) | \d\.\.$ | \b\d+\[\d+\]
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex RegexSyntax();
 }

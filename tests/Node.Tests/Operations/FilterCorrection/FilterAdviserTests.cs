@@ -20,6 +20,10 @@ public sealed class FilterAdviserTests
     [InlineData("user:ann -level:info took:>5", "", "user=ann -level=info took>5")]
     [InlineData("(get or post) and web-0", "", "get|post pod=web-0")]
     [InlineData("service:web OR service:x NOT y", "", "service=web|x -y")]
+    [InlineData("level:(error OR warn)", "", "level=error|warn")]
+    [InlineData("level: error took >= 5", "", "level=error took>=5")]
+    [InlineData("took:[5 TO 9]", "", "took>=5 took<=9")]
+    [InlineData("50[02]", "", """{} |~ "(?i)50[02]" """)]
     public async Task The_corrected_filter_finds_the_line(string typed, string within, string expected)
     {
         var advice = await AdviseAsync(typed, within);
@@ -46,10 +50,15 @@ public sealed class FilterAdviserTests
     [InlineData("user=~\"a.*\"", "", true)]
     [InlineData("{} |~ `a.*b`", "", true)]
     [InlineData("{\"id\":7", "service=web", true)]
+    [InlineData(@"sshd[12] `a = b` `a\|b` user=~a\|b error: failed", "", true)]
     [InlineData("web", "service=db", true)]
     [InlineData("file or directory a.*b web", "", false)]
     public async Task A_filter_that_may_be_meant_gets_no_advice(string typed, string within, bool foundNothing) =>
         Assert.Null(await AdviseAsync(typed, within, foundNothing));
+
+    [Fact]
+    public async Task An_alternative_of_grep_is_corrected_although_it_finds_lines() =>
+        Assert.Equal(["post|get"], (await AdviseAsync(@"post\|get", "", foundNothing: false))!.Terms);
 
     [Fact]
     public async Task Any_text_gets_a_valid_correction_or_none()

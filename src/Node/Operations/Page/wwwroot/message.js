@@ -70,7 +70,7 @@ function readableRuns(line, marks) {
     .filter(({ name, value, pair }) => name !== key && (!columns.has(name) || isNested(value) || marks?.test(pair)))
     .map(({ pair }) => pair).sort((one, other) => Number(one.includes('\n')) - Number(other.includes('\n')));
   const rest = runsOf(others.join(' '));
-  const message = templateNames.includes(key) ? fillTemplate(object[key], object) : object[key];
+  const message = templateNames.includes(key) ? fillTemplate(`${object[key]}`, object) : object[key];
   const runs = key
     ? [...runsOf(`${message} `), ...rest.map(run => ({ ...run, style: run.style || 'soft' }))] : rest;
   return runs.length === 0 || (marks?.test(text) && !marks.test(joinRuns(runs))) ? runsOf(text) : runs;

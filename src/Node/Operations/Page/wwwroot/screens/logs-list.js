@@ -5,6 +5,7 @@ import { fileAndHostOf, moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
 import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { scopeOf, usePrefixes } from '../scopes.js';
+import { copyRows } from '../selection.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
 import { NewestButton } from './logs-newest.js';
@@ -145,7 +146,7 @@ export function LineList({
     <div class="found" ref=${box} role="listbox" tabindex="0" onKeyDown=${onKey}
       aria-label=${`Lines, ${isOldestFirst ? 'oldest' : 'newest'} first`}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
-      onScroll=${onScroll}>
+      onScroll=${onScroll} onCopy=${copyRows}>
       <div class=${[wraps && 'wrapped', isDetailed && 'detailed'].filter(Boolean).join(' ')}
         style=${{ padding }}>
         ${lines.slice(first, end).map((line, offset) => html`

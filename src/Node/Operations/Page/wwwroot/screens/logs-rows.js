@@ -1,14 +1,12 @@
 // The rows of the list: only those near the viewport are drawn.
 import { useLayoutEffect, useRef, useState } from '../preact.js';
+import { hasSelection } from '../selection.js';
 import { idOf, indexOf } from './logs-model.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
 const heightMin = 22; // pixels, as in page.css; also the estimate for a row that was never drawn
 const rowsBeside = 15; // drawn above and below the visible ones
-
-/** @type {(list: HTMLElement | undefined) => boolean} */
-const hasSelection = list => !getSelection().isCollapsed && Boolean(list?.contains(getSelection().anchorNode));
 
 /** @type {(rows: Line[], row: Line) => number} a row that was loaded again is another object */
 const findRow = (rows, row) => (rows.includes(row) ? rows.indexOf(row) : indexOf(rows, idOf(row)));

@@ -3,7 +3,7 @@ import { useAnswer } from '../api.js';
 import { listMatches } from '../entries.js';
 import { Empty, href } from '../parts.js';
 import { html, useLayoutEffect, useMemo, useState } from '../preact.js';
-import { Advice, useAdvice } from './logs-advice.js';
+import { useAdvice } from './logs-advice.js';
 import { AlertRule } from './logs-alert.js';
 import { FilterField, useVocabulary } from './logs-filter.js';
 import { Histogram } from './logs-histogram.js';

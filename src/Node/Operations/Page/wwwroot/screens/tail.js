@@ -6,8 +6,9 @@ import { count, many, moment, nanoseconds } from '../format.js';
 import { Gaps, Message, moodOfLevel, originOf, prepend, useTail } from '../lines.js';
 import { marked } from '../message.js';
 import { Failure, Labels, Title, href } from '../parts.js';
-import { html, useState } from '../preact.js';
+import { html, useRef, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
+import { copyRows, hasSelection } from '../selection.js';
 
 const linesMax = 400;
 const linesPerSecond = 300; // more than anybody reads
@@ -50,13 +51,26 @@ export function Tail({ query, cluster }) {
   const [draft, setDraft] = useState(wanted);
   const [isFrozen, setFrozen] = useState(false);
   const [lines, setLines] = useState([]);
+  const [held, setHeld] = useState(null); // shown instead, while the reader has scrolled back or selected text
+  const list = useRef();
   const { lost, refused, failure, gaps } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
+    const isReading = hasSelection(list.current) || list.current?.getBoundingClientRect().top < 0;
+    setHeld(isReading ? held ?? lines : null);
     for (const line of fresh) line.id ??= ++lastId;
     setLines(before => prepend(before, fresh.slice(-linesMax), linesMax));
   }, { entries: true });
-  const prefixOf = usePrefixes(lines);
+  const shown = held ?? lines;
+  const prefixOf = usePrefixes(shown);
+  const heldIds = new Set(shown.map(line => line.id));
+  const unseen = lines.filter(line => !heldIds.has(line.id)).length;
+  const jump = () => {
+    getSelection().removeAllRanges();
+    setHeld(null);
+    scrollTo(0, 0);
+  };
   const setFilter = filter => {
     setLines([]);
+    setHeld(null);
     setFrozen(false);
     setDraft(filter);
     setSelector(filter);
@@ -83,7 +97,10 @@ export function Tail({ query, cluster }) {
       ${' '}Delivery is not affected.</p>`}
     ${lines.length === 0 && !failure && html`
       <p class="waiting">${isFrozen ? 'Frozen.' : 'Waiting for the next line …'}</p>`}
-    <div class="tail">${lines.map(line => html`
+    ${unseen > 0 && html`
+      <div class="newest"><button type="button" class="primary" onClick=${jump}>
+        ↑ ${unseen >= linesMax && 'At least '}${many(unseen, 'new line')}</button></div>`}
+    <div class="tail" ref=${list} onCopy=${copyRows}>${shown.map(line => html`
       <${Line} key=${line.id} line=${line} prefix=${prefixOf(line)} cluster=${cluster}
         filter=${selector} setFilter=${setFilter} />`)}</div>`;
 }
