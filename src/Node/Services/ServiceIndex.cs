@@ -62,6 +62,9 @@ internal sealed class ServiceIndex
         var container = origin.Container.TrimStart('/');
         if (_projectOfContainer.TryGetValue(container, out var ofContainer)) return ofContainer;
         var projects = GetProjects(origin.Name);
+        // As in the list of errors, blog-web-1 is not counted under shop/web.
+        var named = ServiceIdentity.GetProject(container, origin.Name);
+        if (projects.Count > 0 && named.Length > 0) return named;
         if (projects.Count == 1) return projects.First();
         // The container was removed, and Compose has named it after its project.
         return projects.FirstOrDefault(

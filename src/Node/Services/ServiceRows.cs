@@ -138,6 +138,9 @@ internal static class ServiceRows
         if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
         if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
+        // A node of 0.9.0 would find nothing with service=/NAME, while this term excludes nothing there.
+        var hasOnlyLines = row.ContainerNames.Count == 0 && shares.TrueForAll(share => share.Node.Report.HasProjects);
+        if (hasOnlyLines && row.Project == "") return [$"service!~{LogFilter.Quote($".+/{Regex.Escape(row.Name)}")}"];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
         if (hasUnlabelledLines || row.ContainerNames.Count == 0) return [];
         return [$"container=~{LogFilter.Quote($"/?({string.Join('|', row.ContainerNames.Select(Regex.Escape))})")}"];

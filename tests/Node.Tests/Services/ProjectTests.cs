@@ -11,7 +11,7 @@ public sealed class ProjectTests
     [InlineData("db", "blog/db shop/db")]
     [InlineData("shop/db", "shop/db")]
     [InlineData("shop", "api shop/db")]
-    [InlineData("blog", "blog blog/db")] // the service, and not its project
+    [InlineData("blog", "blog blog/db")] // both the service and the project
     [InlineData("blog-db-1", "blog/db")]
     [InlineData("shop/api", "api")]
     [InlineData("blog/api", "")]

@@ -50,6 +50,8 @@ public sealed class WorkloadLinesTests : SearchTrial
         Assert.Single(all, known => known.Name == "kubernetes-events");
         Assert.Equal(["ERROR denied", "proxied", "started"], lines.Select(line => line.Line));
         Assert.Equal(row.Name, error.Service);
+        var kinds = (await GetAsync<ErrorsAnswer>(rig, "logs/errors")).Errors;
+        Assert.Distinct(kinds.Select(kind => $"{kind.Id} {kind.ScopeFilter}"));
         Assert.Equal(("shop", 1, isWatched), (error.Scope, error.Count, error.Deploy is not null));
         Assert.Equal(isWatched ? (1, 1, 2) : (0, 0, 0), (row.Deploys!.Count, row.Events!.Count, row.Containers!.Count));
     }

@@ -127,7 +127,9 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
             if (kind.File is not null) Field("File", kind.File);
             if (kind.Silence is not null) Field("Silence", kind.Silence);
             List<string> terms = [$"{ErrorKindId.Field}={kind.Id}"];
-            if (names.NeedsScope(kind.Service, kind.Scope) && kind.ScopeFilter?.Length > 0) terms.Add(kind.ScopeFilter);
+            var sharesId = answer.Errors.Any(other => other.Service != kind.Service);
+            var needsTerm = sharesId || names.NeedsScope(kind.Service, kind.Scope);
+            if (needsTerm && kind.ScopeFilter?.Length > 0) terms.Add(kind.ScopeFilter);
             Field("Entries", screen.Suggest("weir logs", terms.Append("--entries")).Line);
             if (kind.Entry is not null) PrintEntry(kind.Entry);
         }
@@ -175,7 +177,9 @@ internal sealed class ErrorPrinter(Screen screen, TextWriter errors, bool isJson
     private string NameService(ErrorAnswer kind)
     {
         var service = screen.Width is null ? kind.Service : names.Format(kind.Service, kind.Scope);
-        return Readable.Line(kind.Tenant.Length > 0 ? $"{kind.Tenant}/{service}" : service);
+        if (kind.Tenant.Length == 0) return Readable.Line(service);
+        // TENANT/NAME looks like a value for service=, so only scripts still get it.
+        return Readable.Line(screen.Width is null ? $"{kind.Tenant}/{service}" : $"{service} ({kind.Tenant})");
     }
 
     private static string Format(long milliseconds, string layout) =>

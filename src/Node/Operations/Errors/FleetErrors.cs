@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Operations.FilterCorrection;
 using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Linux;
@@ -47,6 +48,7 @@ internal sealed class FleetErrors(
         MergeRelated(showsDetails);
         MergeUnscoped();
         MergeData();
+        SeparateWorkloads();
         foreach (var merged in _kinds.Values) merged.Kind.Silence = silences.Find(merged.Kind);
         var ranked = _kinds.Values.Where(one => showsDetails || one.Kind.Count > 0)
             .Select(one => (one.Kind, one.ReadFrom,
@@ -168,6 +170,19 @@ internal sealed class FleetErrors(
                 row.Kind.Scope = new ServiceScope(scopes[0], Filter: "");
                 AddOrMerge(row);
             }
+        }
+    }
+
+    /// <summary>Workloads with one application label share their ids, so the namespace alone selects too much.
+    /// </summary>
+    private void SeparateWorkloads()
+    {
+        var scoped = _kinds.Values.Select(row => row.Kind).Where(kind => kind.Scope is not null);
+        var shared = scoped.GroupBy(kind => kind.Key with { DisplayName = null }).Where(same => same.Count() > 1);
+        foreach (var kind in shared.SelectMany(same => same))
+        {
+            var scope = kind.Scope!.Name;
+            kind.Scope = new ServiceScope(scope, FilterTerms.Create("service", $"{scope}/{kind.DisplayName}"));
         }
     }
 

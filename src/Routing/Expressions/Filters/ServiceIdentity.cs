@@ -27,8 +27,14 @@ internal readonly partial record struct ServiceIdentity(string Scope, string Nam
         foreach (var label in ServiceOrigin.ProjectLabels)
             if (stream.TryGet(label, out var project)) return project;
 
-        var stem = GetComposeStem(stream);
-        var suffix = $"-{ServiceName.Of(stream)}";
+        return stream.TryGet("container", out var container) ? GetProject(container, ServiceName.Of(stream)) : "";
+    }
+
+    /// <returns>"" unless Compose has named the container after a project and that service.</returns>
+    public static string GetProject(string container, string service)
+    {
+        var stem = ComposeContainer().Match(container).Groups[1].Value;
+        var suffix = $"-{service}";
         return stem.EndsWith(suffix, StringComparison.Ordinal) ? stem[..^suffix.Length].TrimStart('/') : "";
     }
 

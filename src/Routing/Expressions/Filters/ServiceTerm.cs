@@ -86,6 +86,8 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
         if (scope.Length > 0 && scope != WantedScope) return false;
         if (ServiceIdentity.GetComposeStem(stream).TrimStart('/') == $"{WantedScope}-{Required}") return true;
         // With container_name and no project label, nothing tells the projects apart.
-        return FindLabel(stream, "service") == Required;
+        var mayBeContainer = stream.TryGet("container", out _)
+            || !(stream.TryGet("job", out _) || stream.TryGet("filename", out _));
+        return mayBeContainer && FindLabel(stream, "service") == Required;
     }
 }

@@ -13,6 +13,7 @@ public sealed class ServiceTermTests
     [InlineData("service=web container=/shop-web-1", "", "web", "shop/web", "blog/web")]
     [InlineData("container=shop-web-1", "", "shop-web-1", "shop/web", "blog/web web")]
     [InlineData("service=web container=front", "", "web", "shop/web /web", "shop/db")]
+    [InlineData("service=web job=files", "", "web", "/web", "shop/web")]
     [InlineData("container=web", "", "web", "/web", "shop/web")]
     [InlineData("job=shop/web", "", "shop/web", "/shop/web", "web")]
     [InlineData("app=proxy unit=nginx.service", "", "proxy", "nginx.service", "cron.service")]

@@ -108,14 +108,16 @@ export function ErrorKind({ id, query }) {
   const { data, failure } = useOnce(errorsPathOf({ ...wanted, filter, id }));
   const kinds = data?.errors ?? [];
   const prefixOf = usePrefixes(kinds);
-  const ofScope = kinds.filter(kind => kind.scope === query.get('scope'));
+  const ofScope = kinds.filter(kind =>
+    kind.scope === query.get('scope') && kind.service === (query.get('name') ?? kind.service));
   return html`
     <div class="logs errors">
       <${LogsTabs} query=${query} current="Errors" />
       <p class="why"><a href=${`${href('logs', 'errors')}?${query}`}>← All errors</a></p>
       ${data ? html`<${Failure} failure=${partialOf(data.basis)} />` : html`<${Waiting} failure=${failure} />`}
       ${(ofScope.length > 0 ? ofScope : kinds).map(kind => html`
-        <${Details} key=${`${kind.tenant} ${kind.scope}`} kind=${kind} prefix=${prefixOf(kind)} wanted=${wanted} />`)}
+        <${Details} key=${`${kind.tenant} ${kind.scope} ${kind.service}`} kind=${kind} prefix=${prefixOf(kind)}
+          wanted=${wanted} />`)}
       ${data?.errors.length === 0 && html`
         <${Empty} title="No stored entry has this kind">
           Its entries may have left the store, or come from a node that keeps none. ${data.basis.notes.join(' ')}<//>`}

@@ -29,8 +29,9 @@ export const errorsPathOf = parameters =>
  * @param {Kind} kind
  * @param {Record<string, string>} search the parameters of the list that the link is in
  */
-export const linkToKind = ({ id, tenant, scope }, search) =>
-  `${href('logs', 'errors', id)}?${parametersOf({ ...search, tenant: tenant || search.tenant, scope })}`;
+export const linkToKind = ({ id, tenant, scope, service }, search) => `${href('logs', 'errors', id)}?${parametersOf({
+  ...search, tenant: tenant || search.tenant, scope, name: scope && service,
+})}`;
 
 /** @type {(term: string, kind: Kind) => string} */
 export const withinScope = (term, kind) => `${term} ${kind.scope_filter ?? ''}`.trim();

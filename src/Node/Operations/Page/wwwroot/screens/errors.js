@@ -31,7 +31,8 @@ export const AfterDeploy = ({ kind: { deploy } }) => deploy && html`
 /** @param {{ kind: import('./errors-model.js').Kind, prefix: string, link: string }} props */
 const Row = ({ kind, prefix, link }) => html`
   <li>
-    <b class="service">${prefix}${showControls(kind.service)}${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
+    <b class="service">${prefix}<wbr />${showControls(kind.service)}
+      ${kind.tenant && html` <small>${kind.tenant}</small>`}</b>
     <span class="what"><${Change} change=${kind.written_ms ? 'old' : kind.change} />
       <a href=${link}>${showControls(kind.title)}</a>
       <${Place} kind=${kind} /><${AfterDeploy} kind=${kind} /></span>
@@ -46,7 +47,7 @@ export function Kinds({ label, kinds, query }) {
   const prefixOf = usePrefixes(kinds);
   return kinds.length > 0 && html`
     <ol class="kinds" aria-label=${label}>${kinds.map(kind => html`
-      <${Row} key=${`${kind.tenant} ${kind.scope} ${kind.id}`} kind=${kind} prefix=${prefixOf(kind)}
+      <${Row} key=${`${kind.tenant} ${kind.scope} ${kind.service} ${kind.id}`} kind=${kind} prefix=${prefixOf(kind)}
         link=${linkToKind(kind, Object.fromEntries(query))} />`)}</ol>`;
 }
 
