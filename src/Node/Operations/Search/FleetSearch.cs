@@ -132,11 +132,14 @@ internal sealed class FleetSearch(Participation cluster, Roster roster, IReadOnl
     {
         var (gate, missing, answered, stores) = (new Lock(), roster.Gaps.ToList(), 0, 0);
         var (silentWriters, ownStores) = (new List<string>(), 0);
-        var history = new HistoryNotes(hasStart: order.From > 0, time.GetUtcNow());
         var withoutSources = 0;
         var isSample = (order.Group?.SampleSeconds ?? order.Errors?.SampleSeconds) > 0;
         var since = isSample ? DateTimeOffset.MaxValue : UnixNanoseconds.ToTime(order.From);
         var filter = LogFilter.ParseSearch(order.Filter);
+        var history = new HistoryNotes(hasStart: order.From > 0, time.GetUtcNow())
+        {
+            SelectsService = !filter.HasScopedService && filter.Fields.Any(term => term.ShownService is not null),
+        };
         using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
         var atOnce = new ParallelOptions

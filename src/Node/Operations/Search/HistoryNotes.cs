@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Says which part of a search's period the stores do not cover. For one thread at a time.</summary>
+/// <summary>Says which part of a search the stores do not cover. For one thread at a time.</summary>
 /// <param name="hasStart">The search has asked for a start time.</param>
 internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
 {
@@ -14,13 +14,18 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     private readonly List<(string Node, StoreGap Gap)> _gaps = [];
     private int _nodes;
     private int _younger;
+    private int _withoutWorkloads;
     private bool _hasMatches;
     private bool _hasEndpointStore;
+
+    /// <summary>The filter has <c>service=</c>, for which nodes before 0.10.0 know fewer names.</summary>
+    public bool SelectsService { get; init; }
 
     public void Add(string node, SearchPart part)
     {
         _nodes++;
         _hasMatches |= part.Lines?.Count > 0;
+        if (SelectsService && part.HasStore && !part.HasScopes && part.Lines?.Count == 0) _withoutWorkloads++;
         var gaps = part.Gaps?.OfType<StoreGap>().Take(StoreGaps.GapsMax).ToList() ?? [];
         // Where the store is the endpoint, there is no other place that has earlier lines.
         if (part.Feed?.IsEndpoint == true) gaps.RemoveAll(gap => gap.From <= 0);
@@ -44,6 +49,12 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
             .Select(known => known.Gap.Describe(known.Node) + (known.Gap.From > 0 ? Refer("that period") : "")));
         if (gaps.Count > NotesMax)
             notes.Add($"The stores also lack {Amount.Of(gaps.Count - NotesMax, "earlier period")}.");
+        if (_withoutWorkloads > 0)
+        {
+            notes.Add($"On {Amount.Of(_withoutWorkloads, "node")} before 0.10.0, service= does not find a Kubernetes "
+                + "workload that has another application label. For those lines, use pod=NAME-*.");
+        }
+
         return notes;
     }
 
