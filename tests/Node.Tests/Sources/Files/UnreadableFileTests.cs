@@ -154,6 +154,29 @@ public sealed class UnreadableFileTests
     }
 
     [Fact]
+    public async Task A_read_that_fails_during_a_stop_is_repeated_after_the_start()
+    {
+        await using var files = new FileSourceFixture();
+        files.Write("a.log", "1\n");
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 2);
+        var reading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var diskResponse = new ManualResetEventSlim();
+        files.FileSystem.Delay = () =>
+        {
+            // The disk hangs for a while before it reports the error.
+            if (reading.TrySetResult() && !diskResponse.Wait(500)) throw new IOException("injected", hresult: 5);
+        };
+        files.Write("a.log", "2\n");
+        await reading.Task.WaitAsync(Signals.Patience);
+
+        Assert.Null(await Record.ExceptionAsync(files.StopAsync));
+
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilLineAsync("2");
+    }
+
+    [Fact]
     [Provokes("file.rotated_unreadable")]
     public async Task An_unreadable_file_that_came_and_was_rotated_during_a_downtime_is_named()
     {

@@ -137,6 +137,10 @@ internal sealed class FileTail : IAsyncDisposable
         {
             // What was asked for.
         }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            // A read that fails during the stop is not retried. The next start continues at the stored position.
+        }
 
         try
         {
