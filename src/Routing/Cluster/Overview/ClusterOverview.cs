@@ -43,7 +43,10 @@ public sealed record ClusterOverview(
 
     // Notes that cast doubt on lines which count as delivered.
     private static readonly string?[] DoubtCodes =
-        [LossFaults.Unverified.Code, LossFaults.NotFound.Code, EndpointFaults.AcceptsAnything.Code];
+    [
+        LossFaults.Unverified.Code, LossFaults.TracesUnverified.Code, LossFaults.NotFound.Code,
+        EndpointFaults.AcceptsAnything.Code,
+    ];
 
     /// <param name="self">Id of the node that answers.</param>
     /// <param name="members">Of <see cref="Members.All"/>.</param>
