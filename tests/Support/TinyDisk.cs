@@ -14,7 +14,8 @@ public sealed partial class TinyDisk : IDisposable
 
     public TinyDisk(int mebibytes)
     {
-        Path = Directory.CreateTempSubdirectory("weir-tiny-disk-").FullName;
+        // Host checks ignore mounts below /dev. Anywhere else, the nodes of other tests would report a full disk.
+        Path = Directory.CreateDirectory($"/dev/shm/weir-tiny-disk-{System.IO.Path.GetRandomFileName()}").FullName;
         _filler = System.IO.Path.Combine(Path, "filler");
         if (Mount("tmpfs", Path, "tmpfs", 0, $"size={mebibytes}m,mode=0700") != 0)
             throw new InvalidOperationException(

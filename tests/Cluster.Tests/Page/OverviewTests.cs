@@ -38,7 +38,6 @@ public sealed class OverviewTests : SinkTrial
 
         await ShowHealthyAsync();
         await ShowDoubtAsync("**/api/v1/alerts");
-        await ShowDoubtAsync("**/api/v1/logs/errors?*");
         await CompleteFilterAsync();
         await CorrectFiltersAsync();
 
@@ -79,6 +78,7 @@ public sealed class OverviewTests : SinkTrial
         await Expect(_page.Locator("aside [aria-current]")).ToHaveTextAsync("Cluster");
         await ShowProjectsAsync();
         await ShowTroubleWithoutAlertAsync(alerts);
+        await ShowDoubtAsync("**/api/v1/logs/errors?*");
         await _page.UnrouteAsync("**/api/v1/alerts");
     }
 
