@@ -20,6 +20,8 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 PATH=$PATH:/usr/sbin:/sbin
 # nor write-protects generated code, neither collects in the background nor keeps the heap small, and idle threads sleep.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 \
   DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+# As in Node.csproj, it optimizes a method after 2,000 calls instead of 30.
+export DOTNET_TC_CallCountThreshold=0x7d0
 
 which=${1:-all}
 [ "$which" != coverage ] || exec tests/coverage.sh "${@:2}"

@@ -35,7 +35,7 @@ build_release() {
     say "build the release $2"
     rm -rf "$release" "$release.part"
     mkdir "$scratch/release" && git archive "$2" | tar -C "$scratch/release" -x \
-      && dotnet publish "$scratch/release/src/Node" -c Release -v q -p:RunAnalyzers=false -o "$release.part" \
+      && dotnet publish "$scratch/release/src/Node" -c Release -v q -p:RunAnalyzers=false -p:DebugType=none -o "$release.part" \
       && mv "$release.part" "$release"
     [ -x "$release/weir" ] || note failed "the build of the release $2"
     rm -rf "$scratch/release"
