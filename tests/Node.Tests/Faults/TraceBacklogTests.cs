@@ -38,6 +38,7 @@ public sealed class TraceBacklogTests : ReceiverTrial
         _status = 200;
 
         await UntilAsync("the note", () => PrintsAsync(Code, "status"));
+        Assert.DoesNotContain("delivered", Output.ToString().Split('\n')[0], StringComparison.Ordinal);
         Assert.Equal(isFullPace, Assert.Single(Events.DeliveryNotes.ListPaces(default))["rate"] == "500");
         await StopAsync();
         await ListenAsync(configuration);
