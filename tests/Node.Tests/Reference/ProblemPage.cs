@@ -43,5 +43,5 @@ internal static class ProblemPage
     }
 
     private static string Describe(string name) => name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal)
-        ? SettingNames.Find(name) : name.ToUpperInvariant();
+        ? SettingNames.Find(name).Replace("__", @"\_\_") : name.ToUpperInvariant();
 }

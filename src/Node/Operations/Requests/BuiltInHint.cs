@@ -18,7 +18,7 @@ internal static class BuiltInHint
             (client.Screen with { Output = client.Errors }).WriteWrapped(
                 "This node has no configuration file. To change a setting, save the output of "
                 + $"{client.Screen.Suggest("weir config export")} as config.alloy, and add config.alloy "
-                + "--store.enabled to `weir run`.");
+                + "--store.enabled to `weir run`. For Compose, docs/compose.md has the steps.");
         }
         catch (AdminRefusalException)
         {

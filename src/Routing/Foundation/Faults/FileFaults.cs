@@ -28,8 +28,8 @@ internal static class FileFaults
     {
         Meaning = "A wildcard found a file or folder that Weir's user cannot read.",
         Cause = "{subject} is skipped: permission denied",
-        Remedy = "to collect it, let the user that runs weir read it; otherwise exclude it from the glob; "
-            + FaultText.RestartForGroup,
+        Remedy = "to collect it, let the user that runs weir read it; otherwise name it in {own_exclude}, "
+            + "a folder as FOLDER/**; " + FaultText.RestartForGroup,
     };
 
     public static readonly FaultKind Missing = new("file.missing", FaultLevel.Warning)

@@ -48,6 +48,8 @@ internal static class SettingNames
         new("own_path", [Otel], "include"),
         new("own_glob", [Loki, "local."], "local.file_match", Promtail: "__path__"),
         new("own_glob", [Otel], "include"),
+        new("own_exclude", [Loki, "local."], "the target's __path_exclude__"),
+        new("own_exclude", [Otel], "the receiver's exclude list"),
         new("own_api_client", [Loki, "discovery.", "remote.", Operator], "kubeconfig_file or api_server"),
         new("own_scrape_timeout", [Scrape], "scrape_timeout"),
         new("own_scrape_timeout", [Operator], "scrapeTimeout in the resource"),

@@ -11,5 +11,5 @@ export function BuiltInHint() {
   return data?.built_in && html`
     <div class="why built-in">This node has no configuration file. To change a setting, write one with
       ${' '}<code>${'weir config export > config.alloy'}</code>, and add <code>config.alloy --store.enabled</code> to
-      ${' '}<code>weir run</code>.</div>`;
+      ${' '}<code>weir run</code>. For Compose, <code>docs/compose.md</code> has the steps.</div>`;
 }
