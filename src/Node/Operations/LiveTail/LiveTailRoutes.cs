@@ -113,10 +113,13 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             cluster.Members, context.Features.Get<TenantScope>()?.Tenants,
             isLimited: context.Features.Get<TenantScope>() is not null);
         var names = roster.Names;
-        var older = feed.ReadsEntries ? new OlderNodeEntries(LogFilter.ParseTail(feed.Query)) : null;
+        var filter = LogFilter.ParseTail(feed.Query);
+        var older = feed.ReadsEntries ? new OlderNodeEntries(filter) : null;
         var identities = new LineIdentities();
         buffer.Write(": lines follow\n\n"u8);
         WriteAbsences(buffer, roster);
+        if (OlderNodeNames.FindNote(filter, roster.Running.Select(node => node.State.Version)) is { } note)
+            WriteEvent(buffer, "note", json => json.WriteString("text", note));
         while (true)
         {
             await context.Response.Body.WriteAsync(buffer.WrittenMemory, cancel);

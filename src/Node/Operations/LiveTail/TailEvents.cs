@@ -102,10 +102,16 @@ internal sealed class TailEvents(AdminClient client, string filter, Action<JsonE
             if (text.StartsWith("event: ", StringComparison.Ordinal)) name = text["event: ".Length..];
             _isEvicted = name == "evicted";
             if (_isEvicted) return "the node has too many open tails, and ended the oldest to make room";
-            if (!text.StartsWith("data: ", StringComparison.Ordinal) || name is not ("line" or "lost" or "refused"))
-                continue;
+            var isKnown = name is "line" or "lost" or "refused" or "note";
+            if (!isKnown || !text.StartsWith("data: ", StringComparison.Ordinal)) continue;
             using var document = JsonDocument.Parse(text.AsMemory("data: ".Length));
             var data = document.RootElement;
+            if (name == "note")
+            {
+                Say(data.GetProperty("text").ToString());
+                continue;
+            }
+
             // An older node sends only the id.
             var node = data.TryGetProperty("node_name", out var named) ? named.ToString()
                 : (names ??= await client.GetNamesAsync(cancel)).Of(data.GetProperty("node").GetString() ?? "");

@@ -75,17 +75,17 @@ export const tailOf = (selector, perSecond) =>
  * @param got takes all lines since the last call, oldest first
  * @param {{ contains?: boolean, entries?: boolean }} options `contains`: words also match inside longer words.
  *   `entries`: `got` takes whole entries, and takes an entry again when it has grown
- * @returns {{ lost: number, refused: string[], failure: Refusal | null, gaps: Gap[] }}
+ * @returns {{ lost: number, refused: string[], note: string, failure: Refusal | null, gaps: Gap[] }}
  */
 export function useTail(selector, perSecond, isOn, got, { contains = false, entries = false } = {}) {
-  const [state, setState] = useState({ lost: 0, refused: [], failure: null, gaps: [] });
+  const [state, setState] = useState({ lost: 0, refused: [], note: '', failure: null, gaps: [] });
   const heardAt = useRef(0);
   const take = useRef();
   const isVisible = useVisible();
   take.current = got;
   useEffect(() => {
     heardAt.current = 0;
-    setState({ lost: 0, refused: [], failure: null, gaps: [] });
+    setState({ lost: 0, refused: [], note: '', failure: null, gaps: [] });
   }, [selector, isOn, contains, entries]);
   useEffect(() => {
     if (!isOn || !isVisible) return undefined;
@@ -106,12 +106,14 @@ export function useTail(selector, perSecond, isOn, got, { contains = false, entr
       heardAt.current = Date.now();
       if (isOpen) return;
       isOpen = true;
-      setState(before => ({ ...before, refused: [], failure: null, gaps: [...before.gaps, ...gap].slice(-gapsMax) }));
+      setState(before => (
+        { ...before, refused: [], note: '', failure: null, gaps: [...before.gaps, ...gap].slice(-gapsMax) }));
     };
     const path = `${tailOf(selector, perSecond)}&contains=${contains}&entries=${entries}`;
     const connect = () => follow(path, (name, data) => {
       if (name === 'line') waiting.push(data);
       else if (name === 'lost') lost += data.lines;
+      else if (name === 'note') setState(before => ({ ...before, note: data.text }));
       else if (name === 'refused') setState(before => ({ ...before, refused: [...before.refused, data.reason] }));
     }, stop.signal, noteHeard).catch(cause => {
       if (stop.signal.aborted) return;

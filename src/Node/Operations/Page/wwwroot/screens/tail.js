@@ -53,7 +53,7 @@ export function Tail({ query, cluster }) {
   const [lines, setLines] = useState([]);
   const [held, setHeld] = useState(null); // shown instead, while the reader has scrolled back or selected text
   const list = useRef();
-  const { lost, refused, failure, gaps } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
+  const { lost, refused, note, failure, gaps } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
     const isReading = hasSelection(list.current) || list.current?.getBoundingClientRect().top < 0;
     setHeld(isReading ? held ?? lines : null);
     for (const line of fresh) line.id ??= ++lastId;
@@ -93,6 +93,7 @@ export function Tail({ query, cluster }) {
     <${Failure} failure=${failure} />
     <${Gaps} gaps=${gaps} />
     ${refused.map(reason => html`<${Failure} key=${reason} failure=${{ message: reason }} />`)}
+    ${note && html`<p class="why">${note}</p>`}
     ${lost > 0 && html`<p class="why">${many(lost, 'line')} arrived too fast to be shown.
       ${' '}Delivery is not affected.</p>`}
     ${lines.length === 0 && !failure && html`
