@@ -24,8 +24,8 @@ commit=${WEIR_COMMIT:-}
 if [ -z "$commit" ] && [ -e "$source/.git" ]; then commit=$(git -C "$source" rev-parse --verify -q HEAD 2> /dev/null) || true; fi
 [[ $commit =~ ^([0-9a-f]{7,64})?$ ]] || { echo "publish.sh: WEIR_COMMIT must be a commit's id, as git rev-parse HEAD prints it" >&2; exit 2; }
 
-# In MiB, with swap. Without a limit, the native build takes 5 GiB.
-memory_min=3072 memory_ample=6144 memory_outside_heap=384
+# In MiB, with swap. Without a limit, the native build takes 5 GiB. With 3 GiB, it fails in its last step.
+memory_min=4608 memory_ample=6144 memory_outside_heap=384
 
 # The compilers' server GC is faster, but keeps far more garbage.
 save_memory() {
