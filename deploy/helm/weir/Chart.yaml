@@ -2,5 +2,5 @@ apiVersion: v2
 name: weir
 description: Collects pod logs and Kubernetes events, and delivers them to Loki
 type: application
-version: 0.10.0
-appVersion: 0.10.0
+version: 0.11.0
+appVersion: 0.11.0
