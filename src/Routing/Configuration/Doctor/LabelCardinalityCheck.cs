@@ -9,6 +9,7 @@ namespace Weir.Routing.Configuration.Doctor;
 internal sealed class LabelCardinalityCheck : IConfigurationCheck
 {
     private const string Code = "label-cardinality";
+    private const string DiscoveryRelabel = "discovery.relabel";
 
     /// <summary>Like <c>containerd://0f3a…</c>: what stands before the identifier takes few values.</summary>
     private const string PodContainer = "__meta_kubernetes_pod_container_id";
@@ -23,8 +24,19 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
             // What rules set goes to some pipeline, which may take it off again.
             var removed = component.Name == "loki.process" ? RemovedBy(component.Body.All) : removedSomewhere;
             var extracted = ExtractedNames.Of(component.Body);
-            foreach (var body in component.Body.All) Examine(body, extracted, removed, findings);
+            foreach (var body in component.Body.All) Examine(component, body, extracted, removed, findings);
         }
+    }
+
+    /// <summary>Whether the labels that its rules set end up on samples, and on no lines.</summary>
+    private static bool LabelsOnlySamples(ComponentView component)
+    {
+        List<ComponentView> reached = [component];
+        for (var i = 0; i < reached.Count; i++)
+            if (reached[i].Name == DiscoveryRelabel) reached.AddRange([.. reached[i].UsedBy.Except(reached)]);
+        var users = reached.FindAll(user => user.Name != DiscoveryRelabel);
+        return users.Count > 0
+            && users.TrueForAll(user => user.Name.StartsWith("prometheus.", StringComparison.Ordinal));
     }
 
     /// <returns>Labels that stages take off again: these make no streams.</returns>
@@ -42,7 +54,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
     }
 
     private static void Examine(
-        BodyView body, ExtractedNames extracted, HashSet<string> removed, Findings findings)
+        ComponentView component, BodyView body, ExtractedNames extracted, HashSet<string> removed, Findings findings)
     {
         switch (body.Name)
         {
@@ -51,7 +63,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
                 ExamineGroups(body, removed, findings);
                 break;
             case "rule" when SettingActions.Contains(body.Text("action")):
-                ExamineRule(body, removed, findings);
+                ExamineRule(component, body, removed, findings);
                 break;
         }
     }
@@ -90,10 +102,11 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
             ? GoRegex.TryCompile(body.Text("expression"), out var regex, out _) ? regex.GroupNames : []
             : ExtractedNames.GroupsOf(body.Text("pattern"));
         var place = body.PlaceOf(body.Name == "stage.regex" ? "expression" : "pattern");
-        foreach (var name in names) CheckLabel(name, name, place, removed, findings);
+        foreach (var name in names)
+            if (FindReason(name, name, removed) is { } reason) ReportLabel(name, name, reason, place, findings);
     }
 
-    private static void ExamineRule(BodyView body, HashSet<string> removed, Findings findings)
+    private static void ExamineRule(ComponentView component, BodyView body, HashSet<string> removed, Findings findings)
     {
         var target = body.Text("target_label");
         if (target.StartsWith("__", StringComparison.Ordinal)) return;
@@ -101,21 +114,23 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         if (sources.Count == 0 || !body.Text("replacement").Contains('$', StringComparison.Ordinal)) return;
         if (sources is [PodContainer] && TakesRuntime(body)) return;
         var source = sources.FirstOrDefault(name => RiskyLabels.ReasonFor(name) is not null) ?? target;
-        CheckLabel(target, source, body.PlaceOf("target_label"), removed, findings);
+        var reason = RiskyLabels.ReasonFor(target) ?? RiskyLabels.ReasonFor(source);
+        if (reason is null || removed.Contains(target)) return;
+        var place = body.PlaceOf("target_label");
+        if (LabelsOnlySamples(component)) ReportSeriesLabel(target, reason, place, findings);
+        else ReportLabel(target, source, reason, place, findings);
     }
 
     private static bool TakesRuntime(BodyView rule) => rule.Text("replacement") is "$1" or "${1}"
         && rule.Text("regex").Replace("\\", "", StringComparison.Ordinal).Contains("):/", StringComparison.Ordinal);
 
-    private static void CheckLabel(
-        string label, string source, SourcePlace place, HashSet<string> removed, Findings findings)
-    {
-        var reason = FindReason(label, source, removed);
-        if (reason is not null) ReportLabel(label, source, reason, place, findings);
-    }
-
     private static string? FindReason(string label, string source, HashSet<string> removed) =>
-        removed.Contains(label) ? null : RiskyLabels.ReasonFor(label) ?? RiskyLabels.ReasonFor(source);
+        removed.Contains(label) ? null : RiskyLabels.ReasonFor(label) ?? RiskyLabels.ReasonForField(source);
+
+    private static void ReportSeriesLabel(string label, string reason, SourcePlace place, Findings findings) =>
+        findings.Add(Code, place, $"label \"{label}\" holds {reason}: every new value becomes a new series",
+            "remove the rule if queries do not need the label, or limit the series with series_guard in "
+            + "prometheus.remote_write");
 
     private static void ReportLabel(string label, string source, string reason, SourcePlace place, Findings findings)
     {

@@ -34,7 +34,7 @@ internal static class RiskyLabels
             "ip", "client_ip", "clientip", "remote_ip", "remote_addr", "remote_address", "src_ip", "source_ip",
             "dst_ip", "x_forwarded_for", "client", "peer", "remote_port", "src_port",
         ]),
-        ("the text of a line", ["message", "msg", "body", "log", "line", "stack", "stacktrace", "traceback", "error"]),
+        ("the text of a line", ["message", "msg", "body", "log", "line", "stacktrace", "traceback", "error"]),
     ];
 
     private static readonly Dictionary<string, string> Reasons = Kinds
@@ -54,7 +54,10 @@ internal static class RiskyLabels
 
     /// <summary>A severity, or the name of a line's text: as the source of a label it is rather a constant.</summary>
     public static bool IsText(string source) =>
-        Levels.Contains(source) || Kinds[^1].Words.Contains(source, StringComparer.OrdinalIgnoreCase);
+        Levels.Contains(source) || ReasonForField(source) == Kinds[^1].Reason;
+
+    /// <summary>Like <see cref="ReasonFor"/>, for the name of a field that a stage has extracted from a line.</summary>
+    public static string? ReasonForField(string name) => IsStack(name) ? Kinds[^1].Reason : ReasonFor(name);
 
     /// <returns>What such a label holds; null for one that takes few values as far as its name tells.</returns>
     public static string? ReasonFor(string name)
@@ -63,4 +66,7 @@ internal static class RiskyLabels
         if (name.StartsWith("__", StringComparison.Ordinal)) return null;
         return Reasons.GetValueOrDefault(name.Replace('-', '_').Replace('.', '_'));
     }
+
+    // In a line it is a stack trace. As a label, it names a project of Compose or Swarm.
+    private static bool IsStack(string name) => name.Equals("stack", StringComparison.OrdinalIgnoreCase);
 }
