@@ -131,6 +131,7 @@ public sealed class MemorySpool : ISpool
                            lane.Key, lane.Count(), lane.Sum(one => (long)one.Fragment.Body.Length),
                            lane.Min(one => one.Fragment.Id), lane.Max(one => one.Fragment.Id), lane.Min(one => one.At))
                        {
+                           Entries = lane.Sum(one => (long)one.Fragment.Facts.Entries),
                            BegunTo = _begunTo.GetValueOrDefault(lane.Key),
                        };
             return ValueTask.FromResult<IReadOnlyList<LaneBacklog>>([.. owed]);

@@ -35,7 +35,10 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
             .Bind(6, fragment.StoredAt.ToUnixTimeMilliseconds())
             .Bind(7, fragment.Account).Bind(8, fragment.Facts.LineBytes).Run();
         change.Fragments.Add((fragment.Id, 1, length));
-        var row = new FragmentRow { Id = fragment.Id, Route = route, Length = length };
+        var row = new FragmentRow
+        {
+            Id = fragment.Id, Route = route, Length = length, Entries = fragment.Facts.Entries,
+        };
         foreach (var endpoint in fragment.Endpoints) _ = TryOwe(row, endpoint, change);
         foreach (var endpoint in fragment.UnlistedAt) _copies.Set(fragment.Id, route, endpoint, CopyState.Unlisted);
         if (fragment.ReplacedId == 0 || !TryFind(fragment.ReplacedId, out var replaced)) return;
@@ -113,7 +116,7 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
         if (!row.Route.Lanes.TryGetValue(endpoint, out var lane)) return false;
         _deleteOwed.Bind(1, lane.Id).Bind(2, row.Id).Run();
         if (database.Changes == 0) return false;
-        change.Lanes.Add((lane, -1, row.Length));
+        change.Lanes.Add((lane, -1, row.Length, row.Entries));
         return true;
     }
 
@@ -137,7 +140,7 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
         var lane = routes.LaneOf(row.Route, endpoint, change);
         _insertOwed.Bind(1, lane.Id).Bind(2, row.Id).Run();
         if (database.Changes == 0) return false;
-        change.Lanes.Add((lane, 1, row.Length));
+        change.Lanes.Add((lane, 1, row.Length, row.Entries));
         return true;
     }
 

@@ -76,7 +76,7 @@ internal sealed class RouteTable(SqliteDatabase database)
 
         var lanes = database.Prepare(
             """
-            SELECT lanes.id, lanes.route, endpoint, count(*), sum(length)
+            SELECT lanes.id, lanes.route, endpoint, count(*), sum(length), sum(entries)
             FROM lanes JOIN owed ON owed.lane = lanes.id JOIN fragments ON fragments.id = owed.fragment
             GROUP BY lanes.id
             """);
@@ -84,7 +84,7 @@ internal sealed class RouteTable(SqliteDatabase database)
         {
             var route = _routesById[lanes.Long(1)];
             var lane = new SpoolLane(lanes.Long(0), KeyOf(route, lanes.Text(2)));
-            lane.Count(lanes.Long(3), lanes.Long(4));
+            lane.Count(lanes.Long(3), lanes.Long(4), lanes.Long(5));
             route.Lanes[lane.Key.Endpoint] = lane;
         }
     }

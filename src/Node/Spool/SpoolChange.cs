@@ -5,7 +5,7 @@ namespace Weir.Node.Spool;
 internal sealed class SpoolChange
 {
     /// <summary>Per lane and fragment: +1 when the lane needs it, -1 when it is acknowledged.</summary>
-    public List<(SpoolLane Lane, int Fragments, int Length)> Lanes { get; } = [];
+    public List<(SpoolLane Lane, int Fragments, int Length, long Entries)> Lanes { get; } = [];
 
     /// <summary>Per fragment: +1 when it is added, -1 when nobody needs it any more.</summary>
     public List<(long Id, int Fragments, int Length)> Fragments { get; } = [];

@@ -235,7 +235,8 @@ internal sealed class SpoolIndex
     private void Apply(SpoolChange change)
     {
         _ledger.Committed();
-        foreach (var (lane, fragments, length) in change.Lanes) lane.Count(fragments, (long)fragments * length);
+        foreach (var (lane, fragments, length, entries) in change.Lanes)
+            lane.Count(fragments, (long)fragments * length, fragments * entries);
         foreach (var (id, fragments, length) in change.Fragments)
             Count(FragmentId.SegmentOf(id), fragments, length);
         Interlocked.Add(ref _letterCount, change.Letters);

@@ -21,6 +21,7 @@ internal sealed class SpoolLane(long id, LaneKey key)
 {
     private long _fragments;
     private long _bytes;
+    private long _entries;
 
     public long Id { get; } = id;
 
@@ -31,8 +32,11 @@ internal sealed class SpoolLane(long id, LaneKey key)
     /// <summary>Size of the records, with their headers.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    public void Count(long fragments, long bytes)
+    public long Entries => Volatile.Read(ref _entries);
+
+    public void Count(long fragments, long bytes, long entries)
     {
+        Interlocked.Add(ref _entries, entries);
         var (owed, length) = (Interlocked.Add(ref _fragments, fragments), Interlocked.Add(ref _bytes, bytes));
         Debug.Assert(owed >= 0 && length >= 0, "a fragment was acknowledged twice");
     }

@@ -311,6 +311,7 @@ public sealed class SqliteSpool : ISpool
             if (firstId == 0) continue;
             backlogs.Add(new LaneBacklog(lane.Key, lane.Fragments, lane.Bytes, firstId, lastId, oldestAt)
             {
+                Entries = lane.Entries,
                 BegunTo = _parts.Marks.Of(lane.Id),
                 InputTime = _parts.Reader.MeasureInputTime(lane),
             });

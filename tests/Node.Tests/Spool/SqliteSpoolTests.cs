@@ -99,6 +99,7 @@ public sealed class SqliteSpoolTests
 
         Assert.Equal(before, after);
         Assert.Equal(["a", "b"], before.Select(one => one.Lane.Endpoint));
+        Assert.Equal([12 + 13, 11], before.Select(one => one.Entries));
         Assert.Equal((2, stored[1].Id, stored[2].Id), (before[0].Fragments, before[0].FirstId, before[0].LastId));
         Assert.Equal((1, stored[0].Id, stored[0].Id), (before[1].Fragments, before[1].FirstId, before[1].LastId));
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Pipeline.Components;
@@ -11,6 +12,9 @@ public sealed class CollectingTelemetry : ITelemetryReceiver
 {
     private readonly Signals _signals = new();
     private readonly List<IMessage> _requests = [];
+
+    /// <summary>How each batch counts in the ledger.</summary>
+    public ConcurrentQueue<string> Arrivals { get; } = new();
 
     public IReadOnlyList<LogRecord> Records =>
     [
@@ -60,6 +64,7 @@ public sealed class CollectingTelemetry : ITelemetryReceiver
 
     private void Take(TelemetryBatch batch)
     {
+        Arrivals.Enqueue(batch.Arrival);
         lock (_requests) _requests.Add(Parse(batch.Signal, batch.Request));
         batch.Dispose();
         _signals.Raise();

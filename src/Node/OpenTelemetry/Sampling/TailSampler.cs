@@ -232,6 +232,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
         public async ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel)
         {
             var spans = (TelemetryBatch)batch;
+            spans.Arrival = LedgerOutcome.Again; // they counted as read when they were stored for the decision
             var removed = owner._traces.RemoveDropped(spans.Open(), owner._plan!);
             owner.Events.Ledger.Dropped(spans, owner.Id, "", "processor", removed, 0);
             if (spans.Count > 0) await _next.SendAsync(spans, cancel);

@@ -70,12 +70,13 @@ internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
     {
         var (facts, body) = refused.Body.IsEmpty
             ? (fragment.Facts, fragment.Body.ToArray()) : (refused.Contents.ToFacts(), refused.Body.Memory);
-        lane.Refusals.Add(facts.Entries, refused.Reason, refused.Status, refused.Detail);
         context.Refusals.Add(lane.Key, refused.Reason, refused.Status, refused.Detail, facts.Entries);
-        return new DeadLetter(
+        var letter = new DeadLetter(
             lane.Key, facts, body, refused.Reason, refused.Status, refused.Detail, context.Time.GetUtcNow())
         {
             Account = fragment.Account,
         };
+        lane.Refusals.Add(letter);
+        return letter;
     }
 }

@@ -16,7 +16,8 @@ internal static partial class HostTexts
 {
     private const string Withheld = "the response also concerns other hosts, so it is only in the writer's log";
 
-    private static readonly string[] SharedFacts = ["status", "is_loki", "is_format", "path", LaneErrors.FirstFailure];
+    private static readonly string[] SharedFacts =
+        ["status", "is_loki", "is_otlp", "is_format", "path", LaneErrors.FirstFailure];
 
     public static LaneTrouble Of(LaneStatus trouble, DateTimeOffset now)
     {

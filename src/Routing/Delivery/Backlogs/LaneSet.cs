@@ -429,7 +429,8 @@ internal sealed class LaneSet(
 
     private LaneStatus GetStatus(Lane lane) => _aside.Describe(FindRunner(lane.Key)?.Status ?? Stale.Describe(lane)
         ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan
-            : lane.StatusAsOrphan.With(LaneFaults.Unrouted.Create()) with { State = LaneState.Misconfigured }));
+            : lane.StatusAsOrphan.With(LaneFaults.Unrouted.Create()) with { State = LaneState.Misconfigured }))
+        with { BacklogEntries = lane.Entries };
 
     private Lane Create(LaneKey key)
     {

@@ -47,6 +47,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _droppedEntries;
     private long _fragments;
     private long _bytes;
+    private long _entries;
     private long _addedBytes;
     private long _lineBytes; // too low after a restart, because the spool lists only compressed sizes
     private long _settledTo;
@@ -109,6 +110,15 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
+    /// <summary>The entries of the backlog.</summary>
+    public long Entries
+    {
+        get
+        {
+            lock (_gate) return _fragments == 0 ? 0 : Math.Max(_entries, 0);
+        }
+    }
+
     public LaneRefusals Refusals { get; } = new(key, time);
 
     public bool IsEmpty
@@ -168,6 +178,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _cursors.AddSpilled(backlog.LastId);
             _fragments = backlog.Fragments;
             _bytes = backlog.Bytes;
+            _entries = backlog.Entries;
             _empty.Lower();
         }
 
@@ -199,6 +210,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                 _empty.Lower();
                 _rate?.Clear();
                 _droppedEntries = 0;
+                _entries = 0;
                 _lineBytes = 0;
                 _settledTo = fragment.Id - 1;
             }
@@ -206,6 +218,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _usedAt = time.GetTimestamp();
             _ages.Add(fragment.Id);
             _fragments++;
+            _entries += fragment.Facts.Entries;
             _bytes += fragment.Body.Length;
             _addedBytes += fragment.Body.Length;
             _lineBytes += fragment.Facts.LineBytes;
@@ -296,6 +309,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             {
                 Debug.Assert(fragment.Id > _cursors.AcknowledgedTo, "acknowledged twice or out of order");
                 _fragments = Math.Max(_fragments - 1, 0);
+                _entries -= fragment.Facts.Entries;
                 _bytes = Math.Max(_bytes - fragment.Body.Length, 0);
                 _lineBytes = Math.Max(_lineBytes - fragment.Facts.LineBytes, 0);
                 _settledTo = fragment.Id;
@@ -326,6 +340,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             Release();
             _cursors.Drop(read.Count == 0 ? until : Math.Min(read[^1].Id, until));
             _droppedEntries += dropped.Sum(fragment => fragment.Facts.Entries);
+            _entries -= dropped.Sum(fragment => fragment.Facts.Entries);
             _fragments = Math.Max(_fragments - dropped.Count, 0);
             _lineBytes = Math.Max(_lineBytes - dropped.Sum(fragment => (long)fragment.Facts.LineBytes), 0);
             _bytes = Math.Max(_bytes - dropped.Sum(fragment => fragment.Body.Length), 0);

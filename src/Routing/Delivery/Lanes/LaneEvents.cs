@@ -38,9 +38,14 @@ internal sealed class LaneEvents(NodeEvents node)
         families.DroppedBytes.With(component, host, tenant, reason).Add(bytes);
     }
 
-    internal LaneMetrics MetricsOf(string component, string host, string tenant)
+    internal LaneMetrics MetricsOf(LaneKey lane, string host, string tenant)
     {
-        var families = FamiliesOf(component);
+        var component = lane.Destination;
+        // Spans that reach the decision of tail sampling are not sent yet. The exporter counts those that are kept.
+        var families = lane.Endpoint == LaneKey.Decision
+            ? PushFamilies.OfTelemetry(new MetricRegistry(), "spans") : FamiliesOf(component);
+        // Alloy's alerts add the failed to the sent records, which matches only a series without a reason.
+        if (families.IsTelemetry) families.FailedEntries!.With(component, host, tenant, "");
         // Shown as 0 before anything is refused: a panel without data looks like one that does not work.
         (families.FailedEntries ?? families.DroppedEntries).With(component, host, tenant, DropReason.IngesterError);
         families.DroppedBytes.With(component, host, tenant, DropReason.IngesterError);

@@ -36,6 +36,7 @@ internal static class LaneFolding
             Lane = parts.Key,
             BacklogFragments = parts.Sum(part => part.BacklogFragments),
             BacklogBytes = parts.Sum(part => part.BacklogBytes),
+            BacklogEntries = parts.Sum(part => part.BacklogEntries),
             OldestAge = parts.Max(part => part.OldestAge),
             Trend = parts.Max(part => part.Trend),
             InFlightFragments = parts.Sum(part => part.InFlightFragments),

@@ -36,6 +36,7 @@ internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<Lane
     private readonly Metric _orphaned = metrics.Gauge(
         "weir_lane_orphaned_fragments", "Fragments for endpoints that are not configured.").With();
 
+    private readonly RemoteWriteGauges _remoteWrite = new(metrics);
     private HashSet<LaneKey> _shown = [];
     private long _orphans;
 
@@ -45,6 +46,7 @@ internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<Lane
     private void Collect()
     {
         var all = lanes();
+        _remoteWrite.Collect(all);
         var shown = new HashSet<LaneKey>();
         // A lane may have a part in each of several shards.
         foreach (var parts in all.GroupBy(status => status.Lane))

@@ -1,4 +1,6 @@
 using Weir.Protocol.Fragments;
+using Weir.Protocol.Prometheus;
+using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -9,6 +11,7 @@ namespace Weir.Routing.Delivery.Lanes;
 internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 {
     private const string PartlyStored = "are partly stored, and all of them become dead letters";
+    private const int ExampleLengthMax = 200;
 
     private static readonly TimeSpan BucketTime = TimeSpan.FromMinutes(1);
 
@@ -21,8 +24,18 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
     private long _bucket;
     private long _all;
 
+    public void Add(DeadLetter letter)
+    {
+        // Prometheus names no series in this response, and the second sender cannot be found without one.
+        var isDuplicate = FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite
+            && Rejections.Classify(letter.Detail) == RejectionFaults.DuplicateSamples;
+        var example = isDuplicate ? FindSeries(letter) : null;
+        Add(letter.Facts.Entries, letter.Reason, letter.StatusCode, letter.Detail, example);
+    }
+
     /// <param name="detail">What the endpoint said.</param>
-    public void Add(int entries, string reason, int status, string detail)
+    /// <param name="example">A series of the entries, for the fault to name.</param>
+    public void Add(int entries, string reason, int status, string detail, string? example = null)
     {
         lock (_gate)
         {
@@ -39,8 +52,10 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             if (isLookedUp && kind == RejectionFaults.TooFarBehind) kind = RejectionFaults.Unconfirmed;
             if (wire == FragmentKind.OtlpLogs && kind == RejectionFaults.TooFarBehind)
                 kind = RejectionFaults.RecordsTooFarBehind;
+            var content = FragmentKinds.ContentOf(lane.Destination);
+            if (example is not null) content += $" such as {FaultText.Cut(example, ExampleLengthMax)}";
             var fault = kind.Create().With("is_partial", isPartial)
-                .With(LaneErrors.Answer, $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer})");
+                .With(LaneErrors.Answer, $"{content} {fate} ({answer})");
             var earlier = _kinds.Find(tally => tally.Fault.Kind == kind);
             if (kind == RejectionFaults.StreamLimit)
                 fault = fault.With("keeps_labels", isLookedUp || earlier?.Fault["keeps_labels"].Length > 0);
@@ -84,6 +99,15 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
                 RefusedEntries = _all, RefusedLately = lately, LastRefusal = main?[LaneErrors.Answer] ?? "",
             };
         }
+    }
+
+    /// <returns>The first series of a dead letter with samples; null if it is damaged.</returns>
+    private static string? FindSeries(DeadLetter letter)
+    {
+        var request = new byte[letter.Facts.UncompressedLength];
+        if (!SnappyDecoder.TryDecompress(letter.Body.Span, request, out _)) return null;
+        var reader = new WriteRequestReader(request);
+        return reader.Read() == WriteToken.Series ? SeriesText.Of(reader.Labels) : null;
     }
 
     /// <summary>Forgets what is no longer late.</summary>

@@ -1,4 +1,5 @@
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -78,6 +79,12 @@ public sealed record LaneStatus(
 
     /// <summary>The fault behind <see cref="LastError"/>; null if there is none.</summary>
     internal Fault? Fault { get; init; }
+
+    /// <summary>Null unless the backlog is in this node's spool.</summary>
+    internal long? BacklogEntries { get; init; }
+
+    /// <summary>The lane's series of <see cref="PushFamilies.NewestSent"/>; null unless it pushes samples.</summary>
+    internal Metric? NewestSent { get; init; }
 
     internal LagTrend Trend { get; init; }
 

@@ -23,6 +23,9 @@ internal sealed record PushFamilies(
     /// <summary>Bytes of metadata, which dashboards add to those of samples.</summary>
     public MetricFamily? MetadataBytes { get; init; }
 
+    /// <summary>The families have the names of the OpenTelemetry Collector's exporters.</summary>
+    public bool IsTelemetry { get; init; }
+
     private static readonly double[] Seconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
     private static readonly double[] Bytes =
@@ -76,13 +79,20 @@ internal sealed record PushFamilies(
             "component_id", "url", "tenant", "reason"),
         RetriedEntries = metrics.Counter("prometheus_remote_storage_samples_retried_total",
             "Samples in retried pushes.", "component_id", "url", "tenant"),
-        NewestSent = metrics.Gauge("prometheus_remote_storage_queue_highest_sent_timestamp_seconds",
-            "Timestamp of the newest sample that an endpoint accepted.", "component_id", "url", "tenant"),
+        NewestSent = CreateNewestSent(metrics),
         Shards = metrics.Gauge("prometheus_remote_storage_shards",
             "Maximum concurrent pushes: one per lane.", "component_id", "url", "tenant"),
         MetadataBytes = metrics.Counter("prometheus_remote_storage_metadata_bytes_total",
             "Always 0: Weir sends no separate metadata requests.", "component_id", "url", "tenant"),
     };
+
+    public static MetricFamily CreateNewestSent(MetricRegistry metrics) => metrics.Gauge(
+        "prometheus_remote_storage_queue_highest_sent_timestamp_seconds",
+        "Timestamp of the newest sample that an endpoint accepted.", "component_id", "url", "tenant");
+
+    public static MetricFamily CreatePendingSamples(MetricRegistry metrics) => metrics.Gauge(
+        "prometheus_remote_storage_samples_pending",
+        "Samples in the backlog, including those in flight.", "component_id", "url", "tenant");
 
     /// <param name="records">As Alloy's names of metrics call what is sent: <c>log_records</c>, <c>metric_points</c>,
     /// <c>spans</c>.</param>
@@ -105,6 +115,7 @@ internal sealed record PushFamilies(
         metrics.Histogram("weir_otlp_record_age_seconds",
             "Age of the newest record of a request when it was accepted.", Ages, "component_id", "host"))
     {
+        IsTelemetry = true,
         FailedEntries = metrics.Counter($"otelcol_exporter_send_failed_{records}_total",
             "Records that endpoints rejected; dead letters are kept in the spool.",
             "component_id", "host", "tenant", "reason"),

@@ -22,6 +22,8 @@ internal static partial class Rejections
         ("mimir-too-far-in-past", RejectionFaults.LateSamples),
         ("out of order sample", RejectionFaults.LateSamples),
         ("sample-out-of-order", RejectionFaults.LateSamples),
+        ("duplicate sample", RejectionFaults.DuplicateSamples),
+        ("sample-duplicate-timestamp", RejectionFaults.DuplicateSamples),
     ];
 
     /// <param name="reason">A <see cref="DropReason"/>.</param>

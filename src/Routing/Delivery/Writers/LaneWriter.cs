@@ -28,6 +28,7 @@ internal sealed class LaneWriter : LaneRunner
     public override LaneStatus Status => _lane.Queue.Refusals.AddTo(base.Status) with
     {
         LookupsOffFor = _lane.Endpoint.GetLookup(_lane.Tenant)?.OffFor ?? TimeSpan.Zero,
+        NewestSent = _driver.Metrics.NewestSent,
     };
 
     /// <inheritdoc cref="PushDriver.OutlastsStop"/>
@@ -112,15 +113,16 @@ internal sealed class LaneWriter : LaneRunner
         var (reason, status, detail) = rejected.Why;
         var facts = rejected.Entries.Facts;
         CountDropped(reason, facts);
-        _lane.Queue.Refusals.Add(facts.Entries, reason, status, detail);
         _lane.Writer.Refusals.Add(_lane.Lane, reason, status, detail, facts.Entries);
 
         var key = _lane.Lane with { Endpoint = _lane.Endpoint.Name };
         var body = rejected.Entries.Body.ToArray(); // the letter outlives the fragment's rented memory
-        return new DeadLetter(key, facts, body, reason, status, detail, _lane.Time.GetUtcNow())
+        var letter = new DeadLetter(key, facts, body, reason, status, detail, _lane.Time.GetUtcNow())
         {
             Account = ComposedFragment.ListOrigins(rejected.Entries)[0].Fragment.Account,
         };
+        _lane.Queue.Refusals.Add(letter);
+        return letter;
     }
 
     private void CountDropped(string reason, in FragmentFacts facts) => _lane.Writer.LaneEvents.EntriesDropped(

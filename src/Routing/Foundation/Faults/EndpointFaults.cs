@@ -149,6 +149,16 @@ internal static class EndpointFaults
         Runbook = RefusesNode,
     };
 
+    public static readonly FaultKind ReceiverDisabled = new("endpoint.receiver_disabled", FaultLevel.Error)
+    {
+        Meaning = "The endpoint is a Prometheus that runs without its receiver for remote write or OTLP.",
+        Cause = Returns,
+        Remedy = "restart Prometheus with [[{is_otlp:unless}--web.enable-remote-write-receiver]][[{is_otlp:if}"
+            + "--web.enable-otlp-receiver (before version 3: --enable-feature=otlp-write-receiver)]]; Weir then sends "
+            + "the backlog",
+        Runbook = RefusesNode,
+    };
+
     public static readonly FaultKind AnswerChanged = new("endpoint.answer_changed", FaultLevel.Error)
     {
         Meaning = "The endpoint reports success in another way than before, and does not reject an invalid request. "

@@ -147,6 +147,17 @@ internal static class RejectionFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind DuplicateSamples = new("rejected.duplicate_samples", FaultLevel.Error)
+    {
+        Meaning = "The endpoint already has another value for the same series and timestamp.",
+        Cause = Rejected,
+        Remedy = "a second sender probably writes the same series: look for an Alloy or Prometheus that still scrapes "
+            + "these targets, another host with the same name, two scrapes with the same job and instance, or a rule "
+            + "that removes the label which tells two series apart; stop one of them, or give them different labels; "
+            + "`weir deadletters` shows all series, and a resend would be rejected again",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind DeadLetters = new("rejected.dead_letters", FaultLevel.Warning)
     {
         Meaning = "Entries that were rejected more than five minutes ago are still kept.",

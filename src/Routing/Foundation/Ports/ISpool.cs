@@ -161,6 +161,9 @@ public sealed record SpoolTransaction
 public readonly record struct LaneBacklog(
     LaneKey Lane, long Fragments, long Bytes, long FirstId, long LastId, DateTimeOffset OldestAt)
 {
+    /// <summary>The lines, samples or spans in its fragments.</summary>
+    public long Entries { get; init; }
+
     /// <summary>The last id given to <see cref="ISpool.NoteSending"/>. Waiting fragments up to here may have reached
     /// the endpoint. 0 when nothing was sent.</summary>
     public long BegunTo { get; init; }

@@ -39,6 +39,20 @@ public sealed class TailSamplerTests
     }
 
     [Fact]
+    public async Task The_decision_counts_no_span_as_read_or_sent()
+    {
+        await RunAsync(Short, async sampler =>
+        {
+            await SendAsync(sampler, Span(1, "a", isFailed: true), Span(2, "b"));
+            await _receiver.UntilAsync("a span", receiver => receiver.Spans.Count == 1);
+            await UntilEmptyAsync();
+        });
+
+        Assert.Equal([LedgerOutcome.Again], _receiver.Arrivals);
+        Assert.Equal(0, _host.Events.Metrics.Sum("otelcol_exporter_sent_spans_total"));
+    }
+
+    [Fact]
     public async Task What_waits_for_a_decision_survives_a_restart_with_all_that_was_known()
     {
         await RunAsync(Long, async sampler =>

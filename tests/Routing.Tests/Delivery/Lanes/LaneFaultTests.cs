@@ -21,6 +21,10 @@ public sealed class LaneFaultTests
     [Theory]
     [InlineData(401, "no", "endpoint.unauthorized")]
     [InlineData(404, "", "endpoint.wrong_url")]
+    [InlineData(404, "remote write receiver needs to be enabled with --web.enable-remote-write-receiver",
+        "endpoint.receiver_disabled")]
+    [InlineData(404, "otlp write receiver needs to be enabled with --web.enable-otlp-receiver",
+        "endpoint.receiver_disabled")]
     [InlineData(200, "<!DOCTYPE html><p>hi", "endpoint.wrong_url")]
     [InlineData(400, "tenant ID is too long", "endpoint.invalid_tenant")]
     [InlineData(407, "", "endpoint.proxy_failed")]
@@ -29,7 +33,7 @@ public sealed class LaneFaultTests
     [InlineData(503, "upstream: Connection refused, bad certificate", "endpoint.server_error")]
     [Provokes("endpoint.unauthorized", "endpoint.wrong_url")]
     [Provokes("endpoint.invalid_tenant", "endpoint.unexpected_status", "endpoint.rate_limited")]
-    [Provokes("endpoint.server_error")]
+    [Provokes("endpoint.server_error", "endpoint.receiver_disabled")]
     public void A_failed_push_is_classified_by_its_status(int status, string text, string code) =>
         AssertCode(code, Push(status, text));
 

@@ -81,6 +81,29 @@ public sealed class SamplesDeliveryTests
     }
 
     [Fact]
+    [Provokes("rejected.duplicate_samples")]
+    public void The_fault_of_a_duplicate_sample_names_its_series()
+    {
+        var endpoint = new SampleEndpoint
+        {
+            Gateway = forward => forward() is var answer && answer.Status == 400
+                ? answer with { Detail = "duplicate sample for timestamp" } : answer,
+        };
+
+        _fixture.Run(Settings(Endpoint(endpoint)), async () =>
+        {
+            await SendAsync(("load", 1000, 1));
+            await _fixture.DeliveredAsync();
+            await SendAsync(("up", 1000, 1), ("load", 1000, 2));
+            await _fixture.DeliveredAsync();
+
+            var fault = Assert.Single(_fixture.Delivery.Lanes).Fault!;
+            Assert.Equal("rejected.duplicate_samples", fault.Code);
+            Assert.Contains("load{job=\"a\"}", fault.Cause);
+        }, Id);
+    }
+
+    [Fact]
     public void A_series_that_is_refused_each_time_is_searched_for_once()
     {
         var endpoint = new SampleEndpoint();

@@ -33,6 +33,20 @@ public sealed class TelemetryDeliveryTests
     }
 
     [Fact]
+    public void The_failed_spans_have_a_series_with_the_labels_of_the_sent_ones()
+    {
+        _fixture.Run(Settings(new OtlpEndpoint(OtlpSignal.Traces)), async () =>
+        {
+            await SendAsync("a");
+            await _fixture.DeliveredAsync();
+
+            var families = PushFamilies.OfTelemetry(_fixture.Metrics, "spans");
+            string[] labels = [.. Assert.Single(families.SentEntries.Series).LabelValues, ""];
+            Assert.Contains(families.FailedEntries!.Series, series => series.LabelValues.SequenceEqual(labels));
+        }, Id);
+    }
+
+    [Fact]
     public void What_an_endpoint_puts_off_is_sent_again_and_arrives_once()
     {
         var endpoint = new OtlpEndpoint(OtlpSignal.Traces, 503, 429, 502, 401, 404, 504, 408);

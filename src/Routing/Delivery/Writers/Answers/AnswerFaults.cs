@@ -16,6 +16,7 @@ internal static class AnswerFaults
             .With("address", answer.Address)
             .With("certificate", answer.ClientCertificate)
             .With("is_loki", kind == EndpointFaults.WrongUrl && content == FragmentKind.LokiPush)
+            .With("is_otlp", kind == EndpointFaults.ReceiverDisabled && content != FragmentKind.RemoteWrite)
             .With("path", kind == EndpointFaults.MissingPath ? KnownUrl.GetUsualPath(content) : null)
             .With("is_format", answer.Status == 415 && content == FragmentKind.RemoteWrite);
         return answer.Status > 0 ? fault.With("status", answer.Status) : fault;
@@ -30,6 +31,7 @@ internal static class AnswerFaults
         400 when AnswerText.IsWrongPath(answer.Detail) => EndpointFaults.WrongUrl,
         400 => EndpointFaults.GatewayRejects,
         401 or 403 => EndpointFaults.Unauthorized,
+        404 when AnswerText.IsReceiverDisabled(answer.Detail) => EndpointFaults.ReceiverDisabled,
         < 400 or 404 or 405 => EndpointFaults.WrongUrl,
         407 => EndpointFaults.ProxyFailed,
         408 => EndpointFaults.Timeout,

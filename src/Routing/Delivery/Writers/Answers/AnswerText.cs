@@ -41,6 +41,10 @@ internal static class AnswerText
 
     public static bool IsWrongPath(string text) => HasAny(text, PathWords) && !QuotesLabels(text);
 
+    /// <summary>Prometheus knows the path, but was started without the flag for it.</summary>
+    public static bool IsReceiverDisabled(string text) =>
+        text.Contains("write receiver needs to be enabled", StringComparison.Ordinal);
+
     public static bool IsInvalidTenant(string text) => HasAny(text, TenantWords) && !QuotesLabels(text);
 
     public static bool IsTooLarge(string text) => HasAny(text, SizeWords);

@@ -29,7 +29,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
     private long _sentAt;
 
     public LaneMetrics Metrics { get; } =
-        lane.Writer.LaneEvents.MetricsOf(lane.Lane.Destination, lane.Endpoint.Host, lane.Tenant);
+        lane.Writer.LaneEvents.MetricsOf(lane.Lane, lane.Endpoint.Host, lane.Tenant);
 
     public LaneBackoff Backoff { get; } = new(lane, writer);
 

@@ -1,0 +1,77 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>The gauges of remote write that sum up several lanes. They are read when metrics are collected.</summary>
+internal sealed class RemoteWriteGauges(MetricRegistry metrics)
+{
+    private HashSet<SeriesKey> _pendingShown = [];
+    private HashSet<SeriesKey> _sentShown = [];
+
+    // Created on first use, so that a node without samples does not list them.
+    private MetricFamily Pending => PushFamilies.CreatePendingSamples(metrics);
+
+    private MetricFamily NewestSent => PushFamilies.CreateNewestSent(metrics);
+
+    public void Collect(IEnumerable<LaneStatus> all)
+    {
+        var lanes = all.Where(lane => FragmentKinds.Of(lane.Lane.Destination) == FragmentKind.RemoteWrite).ToList();
+        CollectPending(lanes);
+        CollectNewestSent(lanes);
+    }
+
+    /// <summary>The labels that the lane's other series have. A lane that does not push has only an endpoint name.
+    /// </summary>
+    private static SeriesKey GetKey(LaneStatus lane) =>
+        lane.NewestSent?.LabelValues is [var component, var url, var tenant]
+            ? new SeriesKey(component, url, tenant)
+            : new SeriesKey(lane.Lane.Destination, lane.Lane.ShownEndpoint, lane.Lane.Tenant);
+
+    /// <summary>The tenant that is furthest behind decides. An idle tenant has an old timestamp too, but no delay.
+    /// </summary>
+    private static double FindProgress(IEnumerable<LaneStatus> lanes) =>
+        lanes.Where(lane => lane.OldestAge > TimeSpan.Zero).Min(lane => lane.NewestSent?.Value)
+        ?? lanes.Max(lane => lane.NewestSent!.Value);
+
+    private void CollectPending(List<LaneStatus> lanes)
+    {
+        var shown = new HashSet<SeriesKey>();
+        foreach (var parts in lanes.Where(lane => lane.BacklogEntries is not null).GroupBy(GetKey))
+        {
+            shown.Add(parts.Key);
+            Pending.With(parts.Key.Values).Set(parts.Sum(lane => lane.BacklogEntries!.Value));
+        }
+
+        foreach (var gone in _pendingShown.Except(shown)) Pending.Remove(gone.Values);
+        _pendingShown = shown;
+    }
+
+    /// <summary>Gives each URL a series without a tenant. Alloy's queries for the delay subtract it from the newest
+    /// timestamp of the component, and find no match for a series with a tenant.</summary>
+    private void CollectNewestSent(List<LaneStatus> lanes)
+    {
+        var shown = new HashSet<SeriesKey>();
+        var pushing = lanes.Where(lane => lane.NewestSent is not null);
+        foreach (var ofUrl in pushing.GroupBy(lane => GetKey(lane) with { Tenant = "" }))
+        {
+            if (ofUrl.Any(lane => GetKey(lane) == ofUrl.Key))
+            {
+                // A lane without a tenant owns this series.
+                _sentShown.Remove(ofUrl.Key);
+                continue;
+            }
+
+            shown.Add(ofUrl.Key);
+            NewestSent.With(ofUrl.Key.Values).Set(FindProgress(ofUrl));
+        }
+
+        foreach (var gone in _sentShown.Except(shown)) NewestSent.Remove(gone.Values);
+        _sentShown = shown;
+    }
+
+    private readonly record struct SeriesKey(string Component, string Url, string Tenant)
+    {
+        public string[] Values => [Component, Url, Tenant];
+    }
+}
