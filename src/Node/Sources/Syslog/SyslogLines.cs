@@ -14,6 +14,9 @@ internal sealed record SyslogForm(ListenerOptions Options, RelabelRules Rules)
 {
     /// <summary>Whether a rule asks for senders' names.</summary>
     public bool NamesPeers { get; } = Rules.Reads(SyslogLabels.PeerHostname);
+
+    /// <summary>They begin anew with each form, so that a corrected format ends the note at once.</summary>
+    public ParseFailures Failures { get; } = new();
 }
 
 /// <summary>Makes lines of messages: those of one connection, or all that come over UDP.</summary>
@@ -59,7 +62,10 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     public void Take(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> bytes)
     {
         var options = _form!.Options;
-        if (!TryParse(options, bytes, out var message, out var fault))
+        var isParsed = TryParse(options, bytes, out var message, out var fault);
+        _counts.Messages++;
+        if (!isParsed || fault.Length > 0) _counts.Unparsed++;
+        if (!isParsed)
         {
             TakeMalformed(batch, peer, bytes, fault);
             return;
@@ -110,6 +116,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     {
         var counts = _counts;
         _counts = default;
+        _form?.Failures.Add(counts.Messages, counts.Unparsed, host.Time.GetElapsedTime(0));
         return counts;
     }
 

@@ -27,6 +27,12 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
     /// <summary>Why it does not listen; null: it does, or is about to.</summary>
     public Fault? Fault => _fault;
 
+    public Fault? FindFormatNote()
+    {
+        var form = _form;
+        return form.Failures.FindFault(form.Options, context.Host.Time.GetElapsedTime(0));
+    }
+
     /// <summary>Takes over other arguments of the same address.</summary>
     public void Apply(SyslogForm form) => _form = form;
 

@@ -8,6 +8,9 @@ internal record struct MessageCounts
 {
     public int Lines;
 
+    /// <summary>Whole messages, and those of them that do not have the listener's format, delivered or not.</summary>
+    public int Messages, Unparsed;
+
     /// <summary>Delivered as they came: malformed.</summary>
     public int Malformed;
 

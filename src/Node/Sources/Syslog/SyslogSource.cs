@@ -39,7 +39,11 @@ internal sealed class SyslogSource : Component<SyslogSourceOptions>, IProgressSo
         var all = _shown.Select(listener => listener.Progress.Read()).ToList();
         return new SourceProgress([.. all.SelectMany(one => one.Unread)], all.Max(one => one.LastContact))
         {
-            Faults = [.. all.SelectMany(one => one.Faults)],
+            Faults =
+            [
+                .. all.SelectMany(one => one.Faults),
+                .. _shown.Select(listener => listener.FindFormatNote()).OfType<Fault>(),
+            ],
         };
     }
 

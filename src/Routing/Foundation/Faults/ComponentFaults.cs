@@ -55,6 +55,16 @@ internal static class ComponentFaults
             + "note, add `set_labels: never`",
     };
 
+    public static readonly FaultKind TimestampFudged = new("component.timestamp_fudged", FaultLevel.Note)
+    {
+        Meaning = "A timestamp stage keeps failing on a stream, so its lines get the last time that could be read, "
+            + "which is over two minutes old. The note lasts five minutes after the last such line.",
+        Cause = "the timestamp stage keeps failing to read a time from {subject}, so lines get a time that is "
+            + "{age:time} old",
+        Remedy = "correct the stage's source and format, or add fallback_formats; to give such lines the time at "
+            + "which they are read, set action_on_failure to skip",
+    };
+
     public static readonly FaultKind Unclassified = new("component.unclassified", FaultLevel.Error)
     {
         Meaning = "A problem that was reported as text without a code, as nodes of 0.3.0 and earlier do. It is a "

@@ -72,6 +72,15 @@ internal static class ListenerFaults
         Effect = HealthEffect.Degraded,
     };
 
+    public static readonly FaultKind FormatMismatch = new("listener.format_mismatch", FaultLevel.Note)
+    {
+        Meaning = "Most recent messages of a syslog listener cannot be parsed in its format. They lack the labels "
+            + "and the time from their header, and rules that need those may drop them.",
+        Cause = "{unparsed} of the last {messages} messages on {subject} cannot be parsed as {format}",
+        Remedy = "set the listener's syslog_format to the senders' format, probably {other}; give senders with "
+            + "different formats a listener each",
+    };
+
     public static readonly FaultKind OverLimit = new("listener.over_limit", FaultLevel.Error)
     {
         Meaning = "The receiver accepts nothing, because requests exceed its limit on size, rate or tenants.",

@@ -4,7 +4,8 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>Reports the faults that single batches cause, until they stop recurring. Any thread.</summary>
-internal sealed class RecentFaults(IComponentHost host)
+/// <param name="report">For a component that has other faults too. By default, they go to the host.</param>
+internal sealed class RecentFaults(IComponentHost host, Action<IReadOnlyList<Fault>>? report = null)
 {
     /// <summary>Spans several exports of an OpenTelemetry SDK, which are a minute apart by default.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(5);
@@ -45,7 +46,9 @@ internal sealed class RecentFaults(IComponentHost host)
         {
             foreach (var (kind, entry) in _faults)
                 if (host.Time.GetElapsedTime(entry.SeenAt) >= AgeMax) _faults.Remove(kind);
-            host.Report([.. _faults.Values.Select(entry => entry.Fault)]);
+            List<Fault> faults = [.. _faults.Values.Select(entry => entry.Fault)];
+            if (report is null) host.Report(faults);
+            else report(faults);
             return _faults.Count;
         }
     }

@@ -18,12 +18,14 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     : Component<ProcessOptions>(host), ILogsReceiver
 {
     private readonly HoldingInlets _holding = new();
+    private readonly Lock _reporting = new();
     private volatile List<object> _downstream = [];
     private ProcessOptions? _options;
     private CompiledPipeline? _pipeline;
     private IReadOnlyList<ILogsReceiver> _receivers = [];
     private volatile GeoIpDatabases? _databases;
     private volatile IReadOnlyList<Fault> _notes = [];
+    private IReadOnlyList<Fault> _fileFaults = [], _lineFaults = [];
 
     /// <summary>Lines as they come in.</summary>
     public LineSampler Incoming { get; } = new();
@@ -31,8 +33,9 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     /// <summary>A plan seeds it, so that an unchanged <c>stage.sampling</c> keeps the same lines twice.</summary>
     internal Func<Random> CreateRandom { get; init; } = () => new Random();
 
-    private FileUpdates<MaxMindDatabase> Updates =>
-        field ??= new(Time, faults => Host.Report([.. faults, .. _notes], "arguments applied"));
+    private FileUpdates<MaxMindDatabase> Updates => field ??= new(Time, faults => Report(ref _fileFaults, faults));
+
+    private RecentFaults Recent => field ??= new(Host, faults => Report(ref _lineFaults, faults));
 
     public ILogsInlet Open() => new ProcessInlet(
         () => Volatile.Read(ref _pipeline)!, new FanOut(() => Volatile.Read(ref _receivers)), Incoming, Time)
@@ -71,7 +74,7 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     public override Task RunAsync(CancellationToken cancel)
     {
         Reloaded();
-        return Updates.RunAsync(cancel);
+        return Task.WhenAny(Updates.RunAsync(cancel), Recent.RunAsync(cancel)).Unwrap();
     }
 
     public override async ValueTask DisposeAsync()
@@ -89,6 +92,7 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
             var compiler = new StageCompiler(Id, Labels, Events, CreateRandom(), Time, process)
             {
                 Databases = new GeoIpDatabases(process, _databases),
+                ReportFault = Recent.Add,
             };
             var before = _pipeline;
             var pipeline = CompiledPipeline.Compile(options.Stages, compiler);
@@ -104,6 +108,16 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
         Volatile.Write(ref _receivers, options.ForwardTo);
         Host.Export(new ProcessExports { Receiver = this });
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Replaces one part of the component's faults.</summary>
+    private void Report(ref IReadOnlyList<Fault> part, IReadOnlyList<Fault> faults)
+    {
+        lock (_reporting)
+        {
+            part = faults;
+            Host.Report([.. _fileFaults, .. _lineFaults, .. _notes], "arguments applied");
+        }
     }
 
     private void FollowDatabases(StageCompiler compiler)

@@ -62,6 +62,9 @@ public sealed class StageCompiler(
     /// <summary>Notes about the compiled stages, for the status.</summary>
     internal List<Fault> Notes { get; } = [];
 
+    /// <summary>For a fault that the lines of a batch show. Stages call it at most once for a batch.</summary>
+    internal Action<Fault> ReportFault { get; init; } = _ => { };
+
     internal GeoIpDatabases Databases { get; init; } = new(process, inUse: null);
 
     /// <summary>The time zone of the host.</summary>

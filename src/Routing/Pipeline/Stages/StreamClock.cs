@@ -14,6 +14,12 @@ internal sealed class StreamClock
     private const int ResumeOffsetMin = 100_000;
     private const int ResumeOffsets = 800_000;
 
+    // A stack trace has fewer lines than the largest number, and arrives within less than the time.
+    private const int FailuresSlowMin = 10, FailuresFastMin = 2000;
+    private const long FailingTimeMin = 10 * UnixNanoseconds.PerSecond;
+
+    private long _failures;
+    private long _failingSince;
     private Times _parsed;
     private Times _assigned; // the last timestamp that was given out for each time
     private long _added;
@@ -29,6 +35,7 @@ internal sealed class StreamClock
     /// <param name="isDistinct">False: the entry keeps its time.</param>
     public long Assign(long time, bool isDistinct)
     {
+        _failures = 0;
         var known = isDistinct ? Find(time) : -1;
         if (known >= 0)
         {
@@ -41,6 +48,15 @@ internal sealed class StreamClock
         Add(time);
         _entries++;
         return _assigned[_current] = time + offset;
+    }
+
+    /// <summary>Counts an entry whose time cannot be read.</summary>
+    /// <param name="now">Unix nanoseconds.</param>
+    /// <returns>Whether the failures in a row are more than the lines of one multi-line entry.</returns>
+    public bool CountFailure(long now)
+    {
+        if (_failures++ == 0) _failingSince = now;
+        return _failures >= (now - _failingSince >= FailingTimeMin ? FailuresSlowMin : FailuresFastMin);
     }
 
     /// <summary>A nanosecond after the previous entry.</summary>

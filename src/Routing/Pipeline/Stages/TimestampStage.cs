@@ -2,6 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
@@ -74,7 +75,8 @@ public sealed record TimestampOptions : IStageOptions, IValidated
         ActionOnFailure == TimestampFailureAction.Fudge,
         ActionOnDuplicate == TimestampDuplicateAction.Fudge,
         compiler.Failed("timestamp", "no_source"),
-        compiler.Failed("timestamp", "not_a_time")));
+        compiler.Failed("timestamp", "not_a_time"),
+        age => compiler.ReportFault(ComponentFaults.TimestampFudged.Create(Source).With("age", age))));
 
     /// <summary>Only warns, because Promtail and Alloy start with any format.</summary>
     private static void CheckFormat(string argument, string format, OptionProblems problems)
@@ -94,9 +96,10 @@ public sealed record TimestampOptions : IStageOptions, IValidated
 }
 
 /// <param name="IsRfc3339">The first layout is: it is tried by its own reader, which is several times as fast.</param>
+/// <param name="ReportStale">Gets the age of the time that a failing stream's lines were given.</param>
 internal sealed record TimestampPlan(
     int Slot, bool IsRfc3339, GoTimeLayout[] Layouts, bool FudgesFailures, bool FudgesDuplicates,
-    Metric Absent, Metric Unreadable);
+    Metric Absent, Metric Unreadable, Action<TimeSpan> ReportStale);
 
 /// <summary>Remembers the last times of each stream of its source, where the configuration needs it.</summary>
 internal sealed class TimestampStage(TimestampPlan plan) : Stage
@@ -104,6 +107,9 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
     /// <summary>Streams remembered; at one more all are forgotten, and their next entries
     /// keep their own times.</summary>
     public const int StreamsMax = 10_000;
+
+    /// <summary>A line with an older time is missing from a search of the last minutes.</summary>
+    private const long FudgedAgeMax = 120 * UnixNanoseconds.PerSecond;
 
     private readonly LabelSetCache<StreamClock> _clocks = new(StreamsMax);
     private Rfc3339Reader _times;
@@ -114,6 +120,7 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
     {
         var remembers = plan.FudgesFailures || plan.FudgesDuplicates;
         var (absent, unreadable) = (0, 0);
+        var fudgedAge = 0L;
         foreach (var entry in batch.Live)
         {
             var isAbsent = !batch.TryInput(entry, plan.Slot, out var input);
@@ -129,9 +136,13 @@ internal sealed class TimestampStage(TimestampPlan plan) : Stage
             }
             else if (isTime) target.Timestamp = ClockOf(target.Labels).Assign(time, plan.FudgesDuplicates);
             else if (plan.FudgesFailures && ClockOf(target.Labels) is { IsSet: true } clock)
+            {
                 target.Timestamp = clock.AssignNext();
+                if (clock.CountFailure(batch.Now)) fudgedAge = Math.Max(fudgedAge, batch.Now - target.Timestamp);
+            }
         }
 
+        if (fudgedAge > FudgedAgeMax) plan.ReportStale(TimeSpan.FromSeconds(fudgedAge / UnixNanoseconds.PerSecond));
         if (absent > 0) plan.Absent.Add(absent);
         if (unreadable > 0) plan.Unreadable.Add(unreadable);
     }
