@@ -23,6 +23,7 @@ public sealed class DockerSource(
     private readonly DockerMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
     private readonly OptionalEngine _optional = new(host, positions);
+    private readonly LegacyAccess _legacy = new(host, positions);
     private volatile SourceRun? _run;
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -38,11 +39,16 @@ public sealed class DockerSource(
     internal bool LacksEngine =>
         _arguments.Current?.Options is { Optional: true } options && _optional.IsAbsent(options.Host);
 
-    SourceProgress IProgressSource.ReadProgress() => _run?.ReadProgress() ?? SourceProgress.None;
+    SourceProgress IProgressSource.ReadProgress()
+    {
+        var progress = _run?.ReadProgress() ?? SourceProgress.None;
+        return progress with { Faults = [.. progress.Faults, .. _legacy.FindFaults()] };
+    }
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
     {
+        await _legacy.WaitAsync(() => FindLegacyFile(_arguments.Current!.Options), cancel);
         var watchedSince = await PositionKeeper.ReadWatchedSinceAsync(Host, positions, cancel);
         await _arguments.RunAsync(async (arguments, either) =>
         {
@@ -50,7 +56,7 @@ public sealed class DockerSource(
             using var engine = open(arguments.Options);
             var context = new TailContext(
                 Host, engine, positions, _metrics, () => _arguments.Current!.Options.ForwardTo, watchedSince, ownId,
-                ReadLegacy(arguments.Options));
+                LegacyPositions.Read(FindLegacyFile(arguments.Options), Host));
             var run = new SourceRun(context, () => _arguments.Current!.Options, () => _arguments.Current!.Targets)
             {
                 IsOptional = IsDefault()
@@ -80,8 +86,7 @@ public sealed class DockerSource(
         if (goesOn) _run?.Look();
     }
 
-    private LegacyPositions ReadLegacy(DockerSourceOptions options) =>
-        LegacyPositions.Read(Alloy.PositionsOf(Id, options.LegacyPositionsFile), Host);
+    private string FindLegacyFile(DockerSourceOptions options) => Alloy.PositionsOf(Id, options.LegacyPositionsFile);
 
     private sealed record Arguments(DockerSourceOptions Options, IReadOnlyDictionary<string, TailTarget> Targets);
 }

@@ -6,18 +6,22 @@ using Weir.Node.Kubernetes.Events;
 using Weir.Node.Kubernetes.Logs;
 using Weir.Node.Kubernetes.Targets;
 using Weir.Node.Sources;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes;
 
 /// <summary>The components that ask a Kubernetes cluster.</summary>
-internal sealed class KubernetesFeature(AlloyStorage alloy) : Feature
+internal sealed class KubernetesFeature(AlloyStorage alloy, LogFileSystem files) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node)
     {
         return new()
         {
-            ["discovery.kubernetes"] = host => new KubernetesTargets(host, node.Positions, Open),
+            ["discovery.kubernetes"] = host => new KubernetesTargets(host, node.Positions, Open)
+            {
+                FileSystem = files, Watches = node.Watches,
+            },
             ["loki.source.kubernetes"] = host => new PodLogSource(host, node.Positions, Open, Sharing),
             ["loki.source.kubernetes_events"] = host => new EventSource(host, node.Positions, Open, Sharing)
             {

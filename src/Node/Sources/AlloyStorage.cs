@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources;
@@ -29,7 +30,7 @@ public sealed class AlloyStorage(string folder)
     public bool TryFind(string component, out string file)
     {
         file = folder.Length > 0 ? FileOf(component) : "";
-        return file.Length > 0 && File.Exists(file);
+        return file.Length > 0 && !FileFacts.IsMissing(file);
     }
 
     /// <summary>There or not.</summary>

@@ -22,6 +22,10 @@ public sealed class LegacyPositions
     /// <summary>Why the file, or a line of it, could not be read; null: whole.</summary>
     public string? Damage { get; private set; }
 
+    /// <summary>The file could not be read for lack of permission. That is no damage: see <see cref="LegacyAccess"/>.
+    /// </summary>
+    internal bool IsDenied { get; private set; }
+
     /// <summary>When the file was last written, in Unix nanoseconds.</summary>
     internal long SavedAt { get; private set; }
 
@@ -57,7 +61,7 @@ public sealed class LegacyPositions
         var positions = new LegacyPositions();
         try
         {
-            if (!File.Exists(file)) return positions;
+            if (FileFacts.IsMissing(file)) return positions;
             // Through a handle, because the path may be a symbolic link.
             using (var handle = File.OpenHandle(file, share: FileShare.ReadWrite))
                 positions.SavedAt = UnixNanoseconds.Of(new DateTimeOffset(File.GetLastWriteTimeUtc(handle)));
@@ -68,9 +72,10 @@ public sealed class LegacyPositions
         {
             positions.Damage = failed.Message;
         }
-        catch (UnauthorizedAccessException failed)
+        catch (UnauthorizedAccessException)
         {
-            positions.Damage = failed.Message;
+            // The framework throws this for a directory too, which holds no positions.
+            positions.IsDenied = NativeFile.IsDenied(file);
         }
 
         return positions;

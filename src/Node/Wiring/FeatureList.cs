@@ -59,7 +59,7 @@ internal static class FeatureList
         new KafkaFeature(ties.IsTrial),
         new StdinFeature(ties.Stop),
         new DockerFeature(ties.Alloy, ties.IsBuiltIn),
-        new KubernetesFeature(ties.Alloy),
+        new KubernetesFeature(ties.Alloy, ties.FileSystem),
         new DiscoveryFeature(),
         new ProcessingFeature(),
         new MetricsFeature(),

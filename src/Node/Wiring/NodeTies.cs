@@ -19,7 +19,7 @@ internal sealed record NodeTies
     /// <summary>Whether the node runs the built-in configuration. A reload can change that.</summary>
     public Func<bool> IsBuiltIn { get; init; } = () => false;
 
-    public LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
+    public LogFileSystem FileSystem { get; init; } = new();
 
     /// <summary>Null: the node does not check its host.</summary>
     public HostMachine? Machine { get; init; }

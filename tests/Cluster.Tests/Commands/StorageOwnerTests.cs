@@ -20,6 +20,49 @@ public sealed class StorageOwnerTests : SinkTrial
         await weir.SaidAsync($"chown -R 12345 {Data}");
     }
 
+    [Fact]
+    public async Task Positions_that_only_root_can_read_are_awaited_across_a_restart()
+    {
+        var (log, positions) = (Path.Combine(Folder, "a.log"), Path.Combine(Folder, "positions.yaml"));
+        var configuration = Path.Combine(Folder, "config.alloy");
+        await File.WriteAllTextAsync(log, "old\nnew\n");
+        await File.WriteAllTextAsync(positions, $"positions:\n  {log}: \"4\"\n");
+        await File.WriteAllTextAsync(configuration, $$"""
+            loki.source.file "a" {
+              targets               = [{__path__ = "{{log}}"}]
+              legacy_positions_file = "{{positions}}"
+              forward_to            = [loki.write.default.receiver]
+            }
+            loki.source.file "other" {
+              targets    = []
+              forward_to = []
+            }
+            loki.write "default" {
+              endpoint { url = "{{Sink.PushUrl}}" }
+            }
+            """);
+        File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
+        File.SetUnixFileMode(positions, UnixFileMode.UserRead);
+        Directory.CreateDirectory(Data);
+        await Process.Start("chown", ["12345", Data]).WaitForExitAsync();
+        await using (var first = StartAsUser())
+        {
+            await first.SaidAsync("file.positions_denied");
+            Assert.Equal(0, await first.StopAsync());
+        }
+
+        await using var weir = StartAsUser();
+        await weir.SaidAsync("file.positions_denied");
+        File.SetUnixFileMode(positions, UnixFileMode.UserRead | UnixFileMode.OtherRead);
+
+        await Sink.WaitAsync(arrivals => arrivals.Any(), Signals.Patience, "the new line");
+        Assert.Equal(["new"], Sink.Arrivals.Select(arrival => arrival.Line));
+
+        WeirProcess StartAsUser() => WeirProcess.RunAs(
+            "setpriv", "/", "--reuid=12345", "--clear-groups", WeirProcess.Binary, "run", configuration,
+            $"--storage.path={Data}", "--server.http.listen-addr=127.0.0.1:0");
+    }
+
     /// <summary>As Kubernetes prepares a volume for <c>fsGroup</c>.</summary>
     [Fact]
     public async Task A_storage_that_root_has_given_to_a_group_is_used_as_it_is()

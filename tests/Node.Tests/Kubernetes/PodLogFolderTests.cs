@@ -1,6 +1,8 @@
 using Weir.Node.Discovery;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Targets;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Tests.Configuration;
 using Weir.Protocol.Batches;
 using Weir.Support;
@@ -18,6 +20,8 @@ public sealed class PodLogFolderTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-pods-").FullName;
     private readonly RecordingHost _host = new("discovery.kubernetes.t");
     private readonly LedgerPositions _positions = new();
+    private readonly LogFileSystem _files = new();
+    private FileWatches _watches = null!;
     private FakeCluster _cluster = null!;
     private KubernetesTargets _discovery = null!;
 
@@ -25,6 +29,7 @@ public sealed class PodLogFolderTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        _watches = new FileWatches(_host.Log);
         _cluster = await FakeCluster.StartAsync();
         _cluster.Put(Pods, Pod("agent"));
         WriteLog("agent");
@@ -33,6 +38,7 @@ public sealed class PodLogFolderTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await _cluster.DisposeAsync();
+        _watches.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -54,6 +60,26 @@ public sealed class PodLogFolderTests : IAsyncLifetime
 
         Directory.Delete($"{_folder}/shop_job_uid-job", recursive: true);
         await UntilPodsAsync("agent starting");
+        Assert.Empty(Gaps);
+    }
+
+    [Fact]
+    public async Task The_log_of_a_pod_that_waits_for_its_address_outlasts_a_forced_deletion()
+    {
+        var build = Pod("build", "Pending").Replace("10.0.0.1", "", StringComparison.Ordinal);
+        _cluster.Put(Pods, build);
+        await using var running = await StartAsync();
+        await UntilPodsAsync("agent");
+        Assert.True(_files.Kept.IsEmpty);
+        var log = WriteLog("build");
+        await Signals.PollAsync("the kept log", () => !_files.Kept.IsEmpty);
+
+        Directory.Delete($"{_folder}/shop_build_uid-build", recursive: true);
+        _cluster.Delete(Pods, build);
+
+        await UntilPodsAsync("agent build");
+        using var opened = _files.TryOpen(log, isRotation: false, out _);
+        Assert.Equal("a line\n".Length, RandomAccess.GetLength(opened!));
         Assert.Empty(Gaps);
     }
 
@@ -127,7 +153,10 @@ public sealed class PodLogFolderTests : IAsyncLifetime
     private Task<RunningComponent> StartAsync(string arguments = "")
     {
         _discovery = new KubernetesTargets(_host, _positions, client =>
-            new KubernetesApi(KubernetesServer.Of(client, _ => null, _folder), TimeProvider.System));
+            new KubernetesApi(KubernetesServer.Of(client, _ => null, _folder), TimeProvider.System))
+        {
+            FileSystem = _files, Watches = _watches,
+        };
         return RunningComponent.StartAsync(_discovery, ComponentText.Read<KubernetesTargetsOptions>($$"""
             discovery.kubernetes "t" {
               role       = "pod"

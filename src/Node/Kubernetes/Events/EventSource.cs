@@ -20,17 +20,21 @@ internal sealed class EventSource(
     private const int NanosecondsPerMicrosecond = 1000;
 
     private readonly RunningArguments<EventSourceOptions> _arguments = new();
+    private readonly LegacyAccess _legacy = new(host, positions);
     private volatile IReadOnlyList<(string, TimestampBacklog)> _backlogs = [];
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
     public Func<AlloyStorage> Alloy { get; init; } = () => AlloyStorage.None;
 
-    public SourceProgress ReadProgress() => TimestampBacklog.Combine(_backlogs);
+    public SourceProgress ReadProgress() => TimestampBacklog.Combine(_backlogs) with { Faults = _legacy.FindFaults() };
 
     /// <inheritdoc/>
-    public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
-        KubernetesLoop.RunAsync(
+    public override async Task RunAsync(CancellationToken cancel)
+    {
+        await _legacy.WaitAsync(() => Alloy().PositionsOf(Id, configured: ""), cancel);
+        await _arguments.RunAsync((options, either) => KubernetesLoop.RunAsync(
             Host, () => open(options.Client), api => WatchAsync(api, options.Namespaces, either), either), cancel);
+    }
 
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(EventSourceOptions options, CancellationToken cancel)

@@ -1,6 +1,8 @@
 using Weir.Node.Discovery;
 using Weir.Node.Kubernetes.Api;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -27,6 +29,12 @@ internal sealed class KubernetesTargets(
     /// <inheritdoc/>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
 
+    /// <summary>That of the node's file sources.</summary>
+    public LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
+
+    /// <summary>Null: the folders of pod logs are only polled.</summary>
+    public FileWatches? Watches { get; init; }
+
     public SourceProgress ReadProgress() => new([], null) { Faults = _gaps.FindFaults() };
 
     /// <inheritdoc/>
@@ -44,15 +52,17 @@ internal sealed class KubernetesTargets(
         return _arguments.ReplaceAsync(options, goesOn: false);
     }
 
-    private Task FollowAsync(KubernetesApi api, KubernetesTargetsOptions options, CancellationToken cancel)
+    private async Task FollowAsync(KubernetesApi api, KubernetesTargetsOptions options, CancellationToken cancel)
     {
         var pods = _pods;
         var changed = new Signal();
         var objects = new ClusterObjects(new WatchPool(api, changed.Set, Time), options);
         var targets = new ObjectTargets(objects, options.AttachMetadata);
-        var folders = options.PodLogs is null ? null : new PodLogFolders(options.PodLogs, positions, _gaps, Time);
+        using var early = new EarlyPodLogs(FileSystem, Watches, changed.Set, Time);
+        var folders = options.PodLogs is null
+            ? null : new PodLogFolders(options.PodLogs, positions, _gaps, early, FileSystem, Time);
         folders?.Review([], targets, isCurrent: false);
-        return KubernetesLoop.FollowAsync(
+        await KubernetesLoop.FollowAsync(
             changed, Export, Time, cancel, folders is null ? [objects.RunAsync] : [objects.RunAsync, PollAsync]);
 
         async Task PollAsync(CancellationToken stop)

@@ -1,4 +1,4 @@
-using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
@@ -20,11 +20,11 @@ internal sealed record PodFolder(string FullName, string Namespace, string Name,
         Path.GetFileName(path).Split('_') is [var space, var name, var uid] ? new(path, space, name, uid) : null;
 
     /// <returns>Null if the folder cannot be listed. The components that read the logs report that.</returns>
-    public static string[]? TryList(string folder, string pattern = "*")
+    public static string[]? TryList(LogFileSystem files, string folder)
     {
         try
         {
-            return Directory.GetFileSystemEntries(folder, pattern);
+            return files.List(folder);
         }
         catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
         {
@@ -32,15 +32,18 @@ internal sealed record PodFolder(string FullName, string Namespace, string Name,
         }
     }
 
-    public List<UnreadLog> ListUnread(ISourcePositions positions)
+    public static IEnumerable<string> ListLogs(LogFileSystem files, string container) =>
+        (TryList(files, container) ?? []).Where(path => path.EndsWith(".log", StringComparison.Ordinal));
+
+    public List<UnreadLog> ListUnread(LogFileSystem files, ISourcePositions positions)
     {
         var unread = new List<UnreadLog>();
         var keys = positions.ListComponents().SelectMany(positions.List).Select(position => position.Source.Key);
-        foreach (var container in TryList(FullName) ?? [])
+        foreach (var container in TryList(files, FullName) ?? [])
         {
-            foreach (var log in (TryList(container, "*.log") ?? []).Except(_positioned).ToList())
+            foreach (var log in ListLogs(files, container).Except(_positioned).ToList())
             {
-                if (!FileFacts.TryRead(log, out var facts, out _) || facts.Size == 0) continue;
+                if (!files.TryStat(log, out var facts, out _) || facts.Size == 0) continue;
                 var createdAt = UnixNanoseconds.ToTime(facts.Born > 0 ? facts.Born : facts.Modified);
                 if (keys.Any(key => key.StartsWith(log, StringComparison.Ordinal))) _positioned.Add(log);
                 else unread.Add(new UnreadLog(Path.GetFileName(container), createdAt));

@@ -1,6 +1,7 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -9,7 +10,8 @@ namespace Weir.Node.Kubernetes.Targets;
 /// <summary>Finds the pods that have logs on this node, but that Prometheus' rules would not make targets: those
 /// without an address, and deleted ones. The kubelet keeps the logs of those for up to a minute.</summary>
 internal sealed class PodLogFolders(
-    PodLogFolderOptions options, ISourcePositions positions, SourceGaps gaps, TimeProvider time)
+    PodLogFolderOptions options, ISourcePositions positions, SourceGaps gaps, EarlyPodLogs early, LogFileSystem files,
+    TimeProvider time)
 {
     /// <summary>How often the folders are listed, and how long the API may lag behind a new one.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
@@ -46,11 +48,20 @@ internal sealed class PodLogFolders(
                 found.AddRange(targets.OfPod(folder.Pod));
         }
 
-        _isSettled = _folders.Values.All(folder => folder.Pod is null
-            ? folder.Targets is not null || (isCurrent && !IsNew(folder))
-            : ObjectTargets.HasAddress(folder.Pod) || !MayGetAddress(folder.Pod, folder));
+        var undecided = _folders.Values.Where(folder => IsUndecided(folder, isCurrent)).ToList();
+        // While the API is unreachable, no decision is in sight for an unknown pod.
+        var awaited = undecided.Where(folder => folder.Pod is not null || isCurrent);
+        early.Follow(options.Directory, [.. awaited.Select(folder => folder.Logs)]);
+        // A deleted folder leaves the listing when its logs are released.
+        _isSettled = undecided.Count == 0 && files.Kept.IsEmpty;
         return found;
     }
+
+    /// <summary>Whether the pod is no target, and may still become one.</summary>
+    private bool IsUndecided(Folder folder, bool isCurrent) => folder.Pod is null
+        ? folder.Targets is null && (!isCurrent || IsNew(folder))
+        : _listed.ContainsKey(folder.Logs.Uid) && !ObjectTargets.HasAddress(folder.Pod)
+            && MayGetAddress(folder.Pod, folder);
 
     /// <summary>The folder of a static pod has the hash of its manifest in place of the UID.</summary>
     private static string GetFolderUid(Pod pod) =>
@@ -67,7 +78,7 @@ internal sealed class PodLogFolders(
     private void Scan()
     {
         Volatile.Write(ref _scannedChange, ReadChangeTime());
-        var paths = PodFolder.TryList(options.Directory)?.ToHashSet();
+        var paths = PodFolder.TryList(files, options.Directory)?.ToHashSet();
         if (paths is null) return;
         foreach (var (path, folder) in _folders.Where(known => !paths.Contains(known.Key)).ToList())
         {
@@ -92,7 +103,7 @@ internal sealed class PodLogFolders(
         if (folder.Targets is not null) return folder.Targets;
         if (options.ExcludeNamespaces.Contains(folder.Logs.Namespace)) return [];
         // A file that has a position is finished by its source, with the labels that it had.
-        var unread = folder.Logs.ListUnread(positions);
+        var unread = folder.Logs.ListUnread(files, positions);
         if (unread.Count > 0) folder.Unread = unread;
         if (folder.Unread.Count == 0 || !isCurrent || time.GetElapsedTime(folder.FoundAt) < folder.Wait) return [];
 

@@ -40,14 +40,14 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         await JournalJobs.AddAsync(settings.SpoolPath, early);
         if (settings.Dialect == Dialect.Weir) return;
         var seen = SeenPositions.Read(settings.SpoolPath);
-        if (_positions is not null && seen.ContainsKey(_positions) && !File.Exists(_positions) && File.Exists(_backup))
-            await RestoreAsync(_positions);
+        if (_positions is not null && seen.ContainsKey(_positions) && FileFacts.IsMissing(_positions)
+            && File.Exists(_backup)) await RestoreAsync(_positions);
         if (StoppedSpool.Exists(settings.SpoolPath))
         {
             using var spool = StoppedSpool.Open(settings.SpoolPath);
             foreach (var (component, file) in Files())
             {
-                if (seen.TryGetValue(file, out var digest) && digest != SeenPositions.ComputeDigest(file))
+                if (seen.TryGetValue(file, out var digest) && SeenPositions.HasChanged(file, digest))
                     Forget(spool, component, file);
             }
         }
@@ -80,6 +80,14 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     {
         await JournalJobs.AddAsync(settings.SpoolPath, last);
         if (settings.Dialect == Dialect.Weir) return;
+        // Replacing the file would lose the positions that the node has not imported.
+        if (_positions is not null && NativeFile.IsDenied(_positions))
+        {
+            log.Write(LogSeverity.Warn, Part, "the positions file is not updated, because it cannot be read",
+                new LogField("file", _positions));
+            return;
+        }
+
         long waiting;
         using (var spool = StoppedSpool.Open(settings.SpoolPath))
         {
@@ -135,10 +143,15 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
 
     private async Task RememberAsync()
     {
+        if (_positions is null || !NativeFile.IsDenied(_positions)) await BackUpAsync();
+        await SeenPositions.WriteAsync(settings.SpoolPath, Files().Select(one => one.File));
+    }
+
+    private async Task BackUpAsync()
+    {
         if (File.Exists(_positions) && new PromtailStorage(Environment.GetEnvironmentVariable).IsTemporary(_positions))
             await WriteAsync(_backup, await File.ReadAllTextAsync(_positions));
         else File.Delete(_backup);
-        await SeenPositions.WriteAsync(settings.SpoolPath, Files().Select(one => one.File));
     }
 
     private async Task RestoreAsync(string positions)

@@ -10,6 +10,9 @@ internal static class SeenPositions
     /// <summary>The digest of a file that does not exist.</summary>
     public const string Missing = "-";
 
+    /// <summary>The digest of a file that denies access.</summary>
+    private const string Denied = "?";
+
     private const string FileName = "positions.sha256";
     private const string Separator = "  ";
 
@@ -25,6 +28,16 @@ internal static class SeenPositions
         Path.Combine(spool, FileName), string.Concat(files.Select(file => $"{ComputeDigest(file)}{Separator}{file}\n")),
         UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
-    public static string ComputeDigest(string file) =>
-        File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : Missing;
+    /// <summary>Whether the other program is known to have written a file since it had this digest.</summary>
+    public static bool HasChanged(string file, string digest)
+    {
+        var current = ComputeDigest(file);
+        return current != digest && current != Denied && digest != Denied;
+    }
+
+    public static string ComputeDigest(string file)
+    {
+        if (NativeFile.IsDenied(file)) return Denied;
+        return File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : Missing;
+    }
 }

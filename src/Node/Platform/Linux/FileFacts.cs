@@ -38,6 +38,10 @@ internal readonly record struct FileFacts(
         return false;
     }
 
+    /// <summary>Whether a path is known not to exist. <see cref="File.Exists"/> and <see cref="Directory.Exists"/> are
+    /// also false if a folder denies access, so they must not decide that data is absent.</summary>
+    public static bool IsMissing(string path) => !TryRead(path, out _, out var error) && FileErrors.IsMissing(error);
+
     public static unsafe FileFacts Of(SafeFileHandle handle)
     {
         StatxBuffer buffer;
@@ -66,6 +70,9 @@ internal static class FileErrors
     private const int ErrorStaleHandle = 116;
     private const int ErrorNoMemory = 12;
     private const int ErrorFilesOpenBySystem = 23;
+
+    /// <summary>Whether the error proves that a path does not exist.</summary>
+    public static bool IsMissing(int error) => error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
 
     /// <summary>Whether the error is a lack of resources, which says nothing about the file.</summary>
     public static bool IsShortage(int error) =>
@@ -123,6 +130,13 @@ internal static class NativeFile
                 flags &= ~LibC.OpenNoAccessTime; // only a file's owner may ask for that
             else if (error != LibC.ErrorInterrupted) return null;
         }
+    }
+
+    /// <summary>Whether the file, or a folder above it, denies reading it.</summary>
+    public static bool IsDenied(string path)
+    {
+        using var handle = TryOpen(path, out var error);
+        return error is LibC.ErrorAccess or LibC.ErrorNotPermitted;
     }
 
     /// <summary>Another host may change the file without this kernel's notice: inotify says nothing there.</summary>

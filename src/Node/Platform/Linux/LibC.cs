@@ -131,12 +131,14 @@ internal struct PollEntry
 internal struct StatxBuffer
 {
     [FieldOffset(0)] public uint Mask;
+    [FieldOffset(8)] public ulong Attributes;
     [FieldOffset(16)] public uint Links;
     [FieldOffset(20)] public uint User;
     [FieldOffset(24)] public uint Group;
     [FieldOffset(28)] public ushort Mode;
     [FieldOffset(32)] public ulong Inode;
     [FieldOffset(40)] public long Size;
+    [FieldOffset(56)] public ulong AttributesMask;
     [FieldOffset(80)] public long BirthSeconds;
     [FieldOffset(88)] public uint BirthNanoseconds;
     [FieldOffset(96)] public long ChangedSeconds;

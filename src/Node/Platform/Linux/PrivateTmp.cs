@@ -7,8 +7,6 @@ internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
     public const string Remedy = "run sudo install -Dm644 -t /etc/systemd/system/weir.service.d "
         + "/usr/share/weir/systemd/host-tmp.conf && sudo systemctl daemon-reload && sudo systemctl restart weir";
 
-    private const string MountInfoFile = "/proc/self/mountinfo";
-
     private readonly List<(string Point, bool IsPrivate)> _mounts =
     [
         .. mountInfo.Select(line => line.Split(' ')).Where(fields => fields.Length > 4)
@@ -20,22 +18,10 @@ internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
     ];
 
     /// <summary>Read once: the sandbox of a process does not change.</summary>
-    public static PrivateTmp OfProcess { get; } = new(ReadMountInfo());
+    public static PrivateTmp OfProcess { get; } = new(MountTable.ReadLines());
 
     /// <summary>Whether the host's file at this path or glob is invisible. The innermost mount decides.</summary>
     public bool Hides(string path) =>
         _mounts.FindLast(mount => path.StartsWith(mount.Point, StringComparison.Ordinal)).IsPrivate
         && !File.Exists(path);
-
-    private static string[] ReadMountInfo()
-    {
-        try
-        {
-            return File.ReadAllLines(MountInfoFile);
-        }
-        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
 }

@@ -31,7 +31,7 @@ internal sealed class FolderWatch(
         await using var stopping = cancel.Register(wake.Pulse);
         while (!cancel.IsCancellationRequested)
         {
-            changes.Follow(Files(), [folder]); // before they are read: what changes meanwhile is noticed
+            changes.Follow(TryList() ?? [], [folder]); // before they are read: what changes meanwhile is noticed
             await wake.WaitAsync(Look() ? LookEvery : QuietFor);
         }
     }
@@ -40,7 +40,8 @@ internal sealed class FolderWatch(
     /// <returns>False: a file is being written, and has to be looked at again soon.</returns>
     public bool Look()
     {
-        var (files, isWhole) = (Files(), true);
+        if (TryList() is not { } files) return true;
+        var isWhole = true;
         try
         {
             fleet.KeepOnly([.. files.Select(file => Path.GetFileName(file))]);
@@ -68,8 +69,20 @@ internal sealed class FolderWatch(
         return isWhole;
     }
 
-    private string[] Files() => Directory.Exists(folder)
-        ? Directory.GetFiles(folder, "*" + FileSelection.Extension) : [];
+    /// <returns>Null if the folder cannot be listed. That withdraws no file.</returns>
+    private string[]? TryList()
+    {
+        try
+        {
+            return FileFacts.IsMissing(folder) ? [] : Directory.GetFiles(folder, "*" + FileSelection.Extension);
+        }
+        catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+        {
+            log.Write(LogSeverity.Error, Part, "cannot list the folder: its last files are still served",
+                new LogField("error", unlisted.Message));
+            return null;
+        }
+    }
 
     private void Read(string path)
     {

@@ -34,6 +34,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private readonly ClosedFiles _closed;
     private readonly SourceGaps _gaps;
     private readonly GlobHealth _globHealth;
+    private readonly LegacyAccess _legacyAccess;
     private readonly Dictionary<(string Path, int Slot), FileTail> _tails = [];
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
@@ -59,6 +60,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         _closed = new ClosedFiles(watches, _owners, Time, _wake);
         _gaps = new SourceGaps(Id, positions, Time);
         _globHealth = new GlobHealth(Time, _timings.MissingPatience);
+        _legacyAccess = new LegacyAccess(host, positions);
     }
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -97,13 +99,14 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             Faults =
             [
                 .. tails.SelectMany(tail => tail.FindTimedFaults()), .. _discovery.FindFaults(),
-                .. _closed.FindFaults(), .. _gaps.FindFaults(),
+                .. _closed.FindFaults(), .. _gaps.FindFaults(), .. _legacyAccess.FindFaults(),
             ],
         };
     }
 
     public override async Task RunAsync(CancellationToken cancel)
     {
+        await _legacyAccess.WaitAsync(() => FindLegacyFile(Volatile.Read(ref _options)), cancel);
         await using var stopping = cancel.Register(_wake.Pulse);
         _horizon.Load();
         var deleted = new DeletedFiles(Id, _positions, FileSystem, Time, _targets.Contains);
@@ -236,7 +239,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         }
 
         var added = new List<(FileTail Tail, List<SourcePosition> Positions)>();
-        _legacy ??= ReadLegacy(options);
+        if (_legacy is null || _legacy.IsDenied) _legacy = LegacyPositions.Read(FindLegacyFile(options), Host);
         foreach (var (key, labels) in missing)
         {
             var positions = known[key].ToList();
@@ -277,8 +280,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         foreach (var one in added) _tails[one.Reader].Start();
     }
 
-    private LegacyPositions ReadLegacy(FileSourceOptions options) =>
-        LegacyPositions.Read(Alloy.PositionsOf(Id, options.LegacyPositionsFile), Host);
+    private string FindLegacyFile(FileSourceOptions options) => Alloy.PositionsOf(Id, options.LegacyPositionsFile);
 
     /// <summary>Where a path begins that has no position here; null: it is left alone, as its user asked.</summary>
     private StartAt? StartOf(string path, FileSourceOptions options)

@@ -8,7 +8,10 @@ internal sealed class FilesFeature(AlloyStorage alloy, Func<bool> isBuiltIn, Log
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()
     {
-        ["local.file_match"] = host => new LocalFileMatch(host, node.Watches) { IsDefault = isBuiltIn },
+        ["local.file_match"] = host => new LocalFileMatch(host, node.Watches)
+        {
+            IsDefault = isBuiltIn, FileSystem = files,
+        },
         ["loki.source.file"] = host => new FileSource(host, node.Positions, node.Watches)
         {
             Alloy = alloy, IsDefault = isBuiltIn, FileSystem = files,

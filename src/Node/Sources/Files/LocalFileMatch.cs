@@ -61,6 +61,8 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
     /// <summary>Whether the component is part of the built-in configuration.</summary>
     internal Func<bool> IsDefault { get; init; } = () => false;
 
+    internal LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
+
     /// <summary>The exported targets, with their globs.</summary>
     internal FileMatches? Matches => Volatile.Read(ref _exported);
 
@@ -74,7 +76,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
             cancel.ThrowIfCancellationRequested();
             var options = Volatile.Read(ref _options);
             var matches = await _discovery.ScanAsync(
-                options.PathTargets, options.IgnoreOlderThan, LogFileSystem.Default, cancel);
+                options.PathTargets, options.IgnoreOlderThan, FileSystem, cancel);
             Publish(matches, options);
             await _discovery.WaitAsync(options.SyncPeriod, cancel);
         }

@@ -9,9 +9,10 @@ namespace Weir.Node.Sources.Journal;
 /// <param name="Fault">Null if all of them can be.</param>
 internal sealed record JournalAccess(bool CanRead, Fault? Fault)
 {
+    public const string Persistent = "/var/log/journal";
+    public const string Runtime = "/run/log/journal";
+
     private const string MachineIdFile = "/etc/machine-id";
-    private const string Persistent = "/var/log/journal";
-    private const string Runtime = "/run/log/journal";
 
     /// <summary>All journal files, if all of them can be opened.</summary>
     public IReadOnlyList<string> Files { get; private init; } = [];
@@ -50,10 +51,10 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
     internal static JournalAccess OfHost(string persistent, string runtime, string machine)
     {
         var both = $"{persistent} or {runtime}";
-        if (!Directory.Exists(persistent) && !Directory.Exists(runtime))
+        if (FileFacts.IsMissing(persistent) && FileFacts.IsMissing(runtime))
             return new(false, JournalFaults.Missing.Create(both).With("host", true));
         var own = new[] { persistent, runtime }.Select(folder => Path.Combine(folder, machine))
-            .Where(folder => machine.Length > 0 && Directory.Exists(folder)).ToList();
+            .Where(folder => machine.Length > 0 && !FileFacts.IsMissing(folder)).ToList();
         var read = own.Union(ListMachines(runtime)).ToList();
         if (own.Count > 0 || (read.Count > 0 && ListMachines(persistent).Count == 0)) return OfDirectories(read, both);
         var unknown = JournalFaults.MachineUnknown.Create(persistent);
@@ -130,7 +131,8 @@ internal sealed record JournalAccess(bool CanRead, Fault? Fault)
         }
     }
 
-    private static string MachineId()
+    /// <returns>"": unknown.</returns>
+    public static string MachineId()
     {
         try
         {

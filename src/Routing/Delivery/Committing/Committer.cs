@@ -32,8 +32,13 @@ internal sealed class Committer : ISourcePositions
     private bool _isStopping;
 
     /// <param name="committed">Positions that are durable already.</param>
-    public Committer(IReadOnlyList<SourcePosition> committed) =>
+    public Committer(IReadOnlyList<SourcePosition> committed)
+    {
         Positions = new PositionLedger(committed, Work.Set) { Awaited = Hurry };
+        IsNew = committed.Count == 0;
+    }
+
+    public bool IsNew { get; }
 
     /// <summary>Set when there is something to commit.</summary>
     public Signal Work { get; } = new();

@@ -5,6 +5,8 @@ internal static class FileFaults
 {
     private const string Unread = "{count:file} cannot be read";
 
+    private const string GrantPositions = "let the user that runs weir read the file and enter the folders above it";
+
     public static readonly FaultKind Denied = new("file.denied", FaultLevel.Error)
     {
         Meaning = "Weir's user cannot open a file. The configuration names it, it was read before, or its glob matches "
@@ -79,6 +81,35 @@ internal static class FileFaults
         Cause = "PrivateTmp hides legacy_positions_file, so lines may be sent again",
         Remedy = "remove the argument",
         PromtailRemedy = "set filename under positions to a path outside /tmp and /var/tmp",
+    };
+
+    public static readonly FaultKind PositionsDenied = new("file.positions_denied", FaultLevel.Error)
+    {
+        Meaning = "On new storage, a source cannot read the positions file of Promtail or Alloy. It waits, because it "
+            + "would otherwise send all logs again.",
+        Cause = "the source waits for the previous agent's positions in {subject}: permission denied",
+        Remedy = GrantPositions + "; the source then starts by itself; to send all logs again instead, remove the file",
+        Summary = "{count:source waits|sources wait} for a positions file that cannot be read",
+        Effect = HealthEffect.Degraded,
+    };
+
+    public static readonly FaultKind PositionsIgnored = new("file.positions_ignored", FaultLevel.Warning)
+    {
+        Meaning = "On storage that has been in use, a source cannot read the positions file of Promtail or Alloy. It "
+            + "reads logs that have no position in Weir as if they were new.",
+        Cause = "the previous agent's positions in {subject} are ignored, so lines may be sent again: permission "
+            + "denied",
+        Remedy = GrantPositions + "; if the positions are no longer needed, remove the file",
+    };
+
+    public static readonly FaultKind MountRotated = new("file.mount_rotated", FaultLevel.Error)
+    {
+        Meaning = "A single file is mounted, and it has not grown for 30 seconds since it was renamed or deleted on "
+            + "the host. A mount stays with the old file, so Weir cannot see the new one.",
+        Cause = "[[{subject}: ]]the mounted file was renamed or deleted on the host, so its new lines cannot be read",
+        Remedy = "mount the log's folder instead of the file, and recreate the container",
+        Summary = Unread,
+        Effect = HealthEffect.Degraded,
     };
 
     public static readonly FaultKind IsDirectory = new("file.is_directory", FaultLevel.Error)

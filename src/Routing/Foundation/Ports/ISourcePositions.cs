@@ -6,6 +6,9 @@ namespace Weir.Routing.Foundation.Ports;
 /// lines, or after them.</summary>
 public interface ISourcePositions
 {
+    /// <summary>The storage had no position when this process opened it.</summary>
+    bool IsNew => false;
+
     /// <summary>Where a source starts. Each run of its loop begins with this call, also after a fault.</summary>
     /// <remarks>
     /// It first makes durable what earlier runs have sent, so that a restarted source reads nothing twice. Checkpoints

@@ -1,5 +1,8 @@
 using System.Runtime.InteropServices;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Sources;
 using Weir.Node.Sources.Files;
+using Weir.Node.Sources.Journal;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -41,22 +44,55 @@ public sealed class DeniedFolderTests : IDisposable
     {
         File.WriteAllText($"{_root.CreateSubdirectory("open")}/a.log", "");
         var target = FileSourceFixture.Target($"{_root}/{glob}", ("__path_exclude__", $"{_root}/{excluded}"));
-        var matches = FileMatcher.Match([target], youngerThan: 0); // loads the assemblies while they are readable
+
+        var matches = RunAsNobody(() => FileMatcher.Match([target], youngerThan: 0));
+
+        Assert.Equal(code, matches.Faults.SingleOrDefault()?.Code);
+        Assert.All(matches.Faults, fault => Assert.Equal(_guarded, fault.Subject));
+        Assert.Equal(HealthState.Healthy, Health.Create(matches.Faults, "", default).State); // for /-/healthy
+    }
+
+    [Theory]
+    [InlineData("guarded", true)]
+    [InlineData("absent", false)]
+    public void Positions_in_a_denied_folder_are_neither_absent_nor_damaged_nor_changed(string folder, bool isDenied)
+    {
+        var alloy = new AlloyStorage($"{_root}/{folder}");
+        var file = alloy.FileOf("app");
+
+        var positions = RunAsNobody(() => LegacyPositions.Read(file));
+
+        Assert.Equal((isDenied, null), (positions.IsDenied, positions.Damage));
+        Assert.Equal(isDenied, RunAsNobody(() => alloy.TryFind("app", out _)));
+        Assert.Equal(!isDenied, RunAsNobody(() => SeenPositions.HasChanged(file, "an earlier digest")));
+    }
+
+    [Fact]
+    public void A_denied_persistent_journal_is_reported_beside_a_readable_volatile_one()
+    {
+        var machine = new string('a', 32);
+        var runtime = _root.CreateSubdirectory($"run/{machine}");
+        File.WriteAllText($"{runtime}/system.journal", "");
+
+        var access = RunAsNobody(() => JournalAccess.OfHost(_guarded, runtime.Parent!.FullName, machine));
+
+        Assert.Equal("journal.denied", access.Fault?.Code);
+    }
+
+    private static T RunAsNobody<T>(Func<T> run)
+    {
+        run(); // loads the assemblies while they are readable
 
         // Root gives up its file permissions on this thread. For other users the call changes nothing.
         var user = SetFileSystemUser(Nobody);
         try
         {
-            matches = FileMatcher.Match([target], youngerThan: 0);
+            return run();
         }
         finally
         {
             _ = SetFileSystemUser(user);
         }
-
-        Assert.Equal(code, matches.Faults.SingleOrDefault()?.Code);
-        Assert.All(matches.Faults, fault => Assert.Equal(_guarded, fault.Subject));
-        Assert.Equal(HealthState.Healthy, Health.Create(matches.Faults, "", default).State); // for /-/healthy
     }
 
     [DllImport("libc", EntryPoint = "setfsuid")]

@@ -40,6 +40,11 @@ internal sealed class FaultyFileSystem : LogFileSystem
     /// <summary>Fails one of the next calls, of any kind, with an I/O error. 0 fails none.</summary>
     public void FailCall(int number) => Interlocked.Exchange(ref _callsUntilError, number);
 
+    /// <summary>The host's names of the paths that count as mounted files.</summary>
+    public ConcurrentDictionary<string, string> Mounts { get; } = [];
+
+    public override string? FindMountRoot(string path) => Mounts.GetValueOrDefault(path) ?? base.FindMountRoot(path);
+
     public override string[] List(string folder)
     {
         if (Errors.TryGetValue(folder, out var error)) throw new IOException("injected", error);

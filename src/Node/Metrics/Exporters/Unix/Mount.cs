@@ -24,12 +24,12 @@ internal sealed record Mount(
         var parentId = TextFields.TryParse(line.Take(), out var parent) ? (long)parent : 0;
         var number = new TextFields(line.Take());
         var (major, minor) = (files.ToText(number.TakeUntil((byte)':')), files.ToText(number.Rest));
-        var root = Unescape(files.ToText(line.Take()));
-        var point = Unescape(files.ToText(line.Take()));
+        var root = MountTable.Unescape(files.ToText(line.Take()));
+        var point = MountTable.Unescape(files.ToText(line.Take()));
         var isReadOnly = IsReadOnlyIn(line.Take());
         for (var field = line.Take(); !field.SequenceEqual("-"u8); field = line.Take())
             if (field.IsEmpty) throw new InvalidDataException($"mountinfo has an incomplete entry for {point}");
-        var (type, device) = (files.ToText(line.Take()), Unescape(files.ToText(line.Take())));
+        var (type, device) = (files.ToText(line.Take()), MountTable.Unescape(files.ToText(line.Take())));
         var isSuperblockReadOnly = IsReadOnlyIn(line.Take());
         return new Mount(device, point, type, major, minor, isReadOnly || isSuperblockReadOnly)
         {
@@ -44,9 +44,4 @@ internal sealed record Mount(
             if (rest.TakeUntil((byte)',').SequenceEqual("ro"u8)) return true;
         return false;
     }
-
-    /// <summary>The kernel writes blanks and backslashes as octal numbers.</summary>
-    private static string Unescape(string text) => !text.Contains('\\', StringComparison.Ordinal) ? text
-        : text.Replace(@"\040", " ", StringComparison.Ordinal).Replace(@"\011", "\t", StringComparison.Ordinal)
-            .Replace(@"\012", "\n", StringComparison.Ordinal).Replace(@"\134", @"\", StringComparison.Ordinal);
 }

@@ -144,6 +144,7 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
             Unreadable[folder] = FileErrors.ToFault(failed, folder);
         }
 
+        entries.AddRange([.. fileSystem.Kept.List(folder).Where(kept => !entries.Contains(kept))]);
         return entries;
     }
 }

@@ -11,28 +11,47 @@ internal class LogFileSystem
 
     public static LogFileSystem Default { get; } = new();
 
+    /// <summary>Deleted logs that listings, <see cref="TryStat"/> and <see cref="TryOpen"/> still find.</summary>
+    public KeptLogs Kept { get; } = new();
+
     protected virtual int DescriptorsMax => OpenFilesLimit.Read();
 
     /// <exception cref="IOException">The folder cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission is denied.</exception>
-    public virtual string[] List(string folder) => Directory.GetFileSystemEntries(folder);
+    public virtual string[] List(string folder)
+    {
+        var kept = Kept.List(folder).ConvertAll(entry => Path.Join(folder, entry.Name));
+        if (kept.Count == 0) return Directory.GetFileSystemEntries(folder);
+        return FileFacts.IsMissing(folder) ? [.. kept] : [.. Directory.GetFileSystemEntries(folder).Union(kept)];
+    }
 
     /// <inheritdoc cref="FileFacts.TryRead"/>
-    public virtual bool TryStat(string path, out FileFacts facts, out int error) =>
-        FileFacts.TryRead(path, out facts, out error);
+    public virtual bool TryStat(string path, out FileFacts facts, out int error)
+    {
+        if (FileFacts.TryRead(path, out facts, out error)) return true;
+        if (error != LibC.ErrorNotFound || !Kept.TryStat(path, out facts)) return false;
+        error = 0;
+        return true;
+    }
 
     /// <exception cref="IOException">The file cannot be examined.</exception>
     public virtual FileFacts Stat(SafeFileHandle handle) => FileFacts.Of(handle);
 
     /// <summary>Whether a path is known not to exist. Any other error proves nothing.</summary>
-    public bool IsMissing(string path) =>
-        !TryStat(path, out _, out var error) && error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
+    public bool IsMissing(string path) => !TryStat(path, out _, out var error) && FileErrors.IsMissing(error);
+
+    /// <inheritdoc cref="MountTable.FindRoot"/>
+    public virtual string? FindMountRoot(string path) => MountTable.FindRoot(path);
 
     /// <param name="isRotation">The path is being read already, so it may use half of the reserve.</param>
     /// <returns>Null with the error number.</returns>
     public virtual SafeFileHandle? TryOpen(string path, bool isRotation, out int error)
     {
-        if (NativeFile.TryOpen(path, out error) is not { } handle) return null;
+        var handle = NativeFile.TryOpen(path, out error);
+        if (handle is not null) Kept.Release(path);
+        else if (error == LibC.ErrorNotFound) handle = Kept.TryOpen(path);
+        if (handle is null) return null;
+        error = 0;
         var limit = DescriptorsMax;
         var reserved = Math.Min(ReservedMax, limit / 4) / (isRotation ? 2 : 1);
         // The kernel returns the lowest free descriptor, so all below it are in use.

@@ -7,6 +7,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class FileHints(TailedPath path, Generations files)
 {
     private readonly FileTimings _timings = path.Setting.Timings;
+    private readonly MountedFile _mount = new(path);
     private double _invalidBytes = path.Counters.InvalidBytes.Value;
     private double _zeroBytes = path.Counters.ZeroBytes.Value;
     private (Fault Hint, long At)? _encoding;
@@ -21,7 +22,7 @@ internal sealed class FileHints(TailedPath path, Generations files)
         var file = files.Current;
         var lineEnd = IsWaiting(file) ? FileFaults.LineIncomplete.Create() : null;
         var encoding = FindEncodingHint(file);
-        path.ShowHint(path.Doubt ?? encoding ?? lineEnd);
+        path.ShowHint(_mount.FindFault(file) ?? path.Doubt ?? encoding ?? lineEnd);
     }
 
     /// <summary>An archive that does not end as it should may still be written: it is an error when it stays

@@ -33,6 +33,9 @@ public sealed record FileTimings
     /// <summary>A copy is read as a log of its own if its original is not truncated within this time.</summary>
     internal TimeSpan TruncationPatience { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>A mounted file that the host has rotated is reported when it has not grown for this long.</summary>
+    internal TimeSpan MountQuiet { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long the hint that lines may be missing is shown.</summary>
     public TimeSpan DoubtHint { get; init; } = TimeSpan.FromHours(1);
 

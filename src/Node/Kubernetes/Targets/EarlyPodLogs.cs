@@ -1,0 +1,45 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary>Opens the logs of pods that are not targets yet, as soon as they appear. After a forced deletion, the
+/// kubelet removes a log within one to three seconds, which can be before a source has got its target.</summary>
+/// <param name="changed">Called from any thread when a name appears in a watched folder.</param>
+internal sealed class EarlyPodLogs(LogFileSystem files, FileWatches? watches, Action changed, TimeProvider time)
+    : IDisposable
+{
+    private Dictionary<string, IDisposable?> _watched = [];
+
+    /// <param name="root">The folder in which new pods appear.</param>
+    /// <param name="pods">Those that may still become targets.</param>
+    public void Follow(string root, List<PodFolder> pods)
+    {
+        var before = _watched;
+        _watched = [];
+        Watch(root);
+        foreach (var pod in pods)
+        {
+            // Each folder is watched before it is listed, so that no name appears in between.
+            Watch(pod.FullName);
+            foreach (var container in PodFolder.TryList(files, pod.FullName) ?? [])
+            {
+                Watch(container);
+                foreach (var log in PodFolder.ListLogs(files, container)) files.Kept.Keep(log, time);
+            }
+        }
+
+        foreach (var watch in before.Values) watch?.Dispose();
+
+        void Watch(string folder)
+        {
+            before.Remove(folder, out var watch);
+            _watched[folder] = watch ?? watches?.TryWatch(folder, name: null, _ => changed());
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var watch in _watched.Values) watch?.Dispose();
+    }
+}
