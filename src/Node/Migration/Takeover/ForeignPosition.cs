@@ -48,6 +48,7 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
             && source.Key.Length == ContainerIdLength)
             return new(source, source.Key, CursorPrefix + source.Key, Text(offset / UnixNanoseconds.PerSecond));
         if (!source.Component.StartsWith(JournalComponent, StringComparison.Ordinal)
+            || source.Key.EndsWith(JournalPositions.NamespaceMark, StringComparison.Ordinal)
             || !JournalPlace.TryParse(context, out var place)) return null;
         var job = jobs?.GetValueOrDefault(source.Component) ?? source.Component[JournalComponent.Length..];
         return new(source, "", CursorPrefix + job, place.Cursor);

@@ -100,13 +100,13 @@ internal sealed class DeniedEntries(JournalSetting setting, IJournal journal)
                 await pump.ReadAsync(to, cancel);
             }
 
-            await pump.Inlet.ReleaseAsync(ending: true, cancel);
+            await pump.ReleaseAsync(ending: true, cancel);
             await setting.Positions.ResumeAsync(key, cancel);
             return true;
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            await pump.Inlet.EndAsync(setting.Host.Time);
+            await pump.EndAsync();
             throw;
         }
         finally

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>Follows one open journal. It keeps a pump for each sequence, and reads the oldest entries first.</summary>
-internal sealed class JournalFollower(JournalSetting setting, IJournal journal, JournalPositions positions)
+internal sealed class JournalFollower(
+    JournalSetting setting, IJournal journal, JournalPositions positions, Action<IReadOnlyList<Fault>> report)
     : IDisposable
 {
     /// <summary>How far a sequence may get ahead of the unread entries of another, in microseconds. Hosts may share a
@@ -37,11 +38,11 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
         try
         {
             await FollowAsync(cancel);
-            foreach (var pump in _pumps) await pump.Inlet.ReleaseAsync(ending: true, cancel);
+            foreach (var pump in _pumps) await pump.ReleaseAsync(ending: true, cancel);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            foreach (var pump in _pumps) await pump.Inlet.EndAsync(_time);
+            foreach (var pump in _pumps) await pump.EndAsync();
             throw;
         }
     }
@@ -76,7 +77,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
             }
 
             await ReleaseAsync(_pumps, cancel);
-            var holdsLines = Array.Exists(_pumps, pump => pump.Inlet.HoldsLines);
+            var holdsLines = Array.Exists(_pumps, pump => pump.HoldsLines);
             await journal.WaitAsync(holdsLines ? ReleaseInterval : LookInterval, cancel);
             if (_time.GetElapsedTime(checkedAt) < LookInterval) continue;
             checkedAt = _time.GetTimestamp();
@@ -105,7 +106,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
     {
         _releasedAt = _time.GetTimestamp();
         foreach (var pump in caughtUp)
-            if (pump.Inlet.HoldsLines) await pump.Inlet.ReleaseAsync(ending: false, cancel);
+            if (pump.HoldsLines) await pump.ReleaseAsync(ending: false, cancel);
     }
 
     /// <summary>Gives each sequence a pump with its present files.</summary>
@@ -164,7 +165,7 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
 
     private async Task RetireAsync(JournalPump pump, CancellationToken cancel)
     {
-        await pump.Inlet.ReleaseAsync(ending: true, cancel);
+        await pump.ReleaseAsync(ending: true, cancel);
         pump.ReportGone();
         _gone.Remove(pump);
         _pumps = Array.FindAll(_pumps, other => other != pump);
@@ -177,6 +178,6 @@ internal sealed class JournalFollower(JournalSetting setting, IJournal journal, 
         _isAhead = Array.Exists(_pumps, pump => pump.IsAhead);
         _access = setting.Hangs.Watch(journal.CheckAccess);
         Fault?[] faults = [_access, _isAhead ? JournalFaults.ClockAhead.Create() : null];
-        setting.Host.Report([.. faults.OfType<Fault>()], "tailing the journal");
+        report([.. faults.OfType<Fault>()]);
     }
 }

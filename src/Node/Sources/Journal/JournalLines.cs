@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Unicode;
 using Weir.Protocol.Batches;
 
@@ -28,7 +29,9 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     /// <summary>Entries of one instant that are gone back over to find the first of them.</summary>
     private const int InstantEntriesMax = 10_000;
 
-    private readonly JournalJson _json = new();
+    private readonly PartMarks _marks = new();
+    private readonly PartialLines _partials = new();
+    private JournalJson _json = new();
     private EntryCounts _counts;
     private JournalGap? _gap;
     private JournalPlace? _awaited;
@@ -40,6 +43,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     private long _index;
     private long _lastRaw;
     private long _lastGiven;
+    private long _lastLineIndex;
 
     /// <summary>Where the next run has to go on; null: nothing was read.</summary>
     public JournalPlace? Place
@@ -59,6 +63,15 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
 
     /// <summary>When the last entry that was read was stored, in microseconds since the Unix epoch.</summary>
     public long LastTimestamp => _lastRaw / 1000;
+
+    /// <summary>Parts of a line wait for the rest.</summary>
+    public bool HoldsParts => !_partials.IsEmpty;
+
+    /// <summary>The offset of the position: the index, or less while parts are held.</summary>
+    public long Offset => Math.Min(_index, _partials.Resume);
+
+    /// <summary>A restart at <see cref="Offset"/> would repeat lines that were completed after a held part.</summary>
+    public bool ArePartsOvertaken => _lastLineIndex > _partials.Resume;
 
     /// <summary>Goes on behind what was read.</summary>
     /// <param name="offset">Of the position: less than the index where stages held lines back.</param>
@@ -121,6 +134,13 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         }
 
         return false;
+    }
+
+    /// <summary>Adds the held parts to the batch, without waiting for the rest of their lines.</summary>
+    /// <param name="now">Only those that are overdue at this time; in microseconds.</param>
+    public void ReleaseParts(LogBatch batch, long now = long.MaxValue)
+    {
+        while (_partials.FindOverdue(now) is { } line) AddJoined(batch, line);
     }
 
     /// <summary>For a reader that lags, and so never waits. Otherwise it holds removed files open, which keeps their
@@ -231,46 +251,94 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
 
         // Entries that are dropped take part in it: what follows them gets the same timestamp every time.
         var timestamp = Unique(microseconds * 1000);
+        if (HoldsParts) ReleaseParts(batch, microseconds);
         var (start, length) = Read(batch, labels, asJson);
+        if (length >= 0 && _marks.IsOfContainer && (_marks.IsPartial || HoldsParts)
+            && TryJoin(batch, labels, asJson, timestamp, start, length)) return;
+        if (asJson) (start, length) = journal.IsDamaged ? (0, -1) : _json.Append(batch);
         if (journal.IsDamaged && length < 0) _counts.Damaged++;
         else if (length < 0) _counts.WithoutMessage++;
-        else if (labels.Resolve() is not { } set) _counts.Unwanted++;
-        else if (set.Count == 0) _counts.WithoutLabels++;
-        else AddLine(batch, timestamp, set, start, length);
+        else AddLine(batch, timestamp, labels.Resolve(), start, length, _index - 1);
     }
 
-    /// <returns>Where the line lies in the arena; the length is negative where there is none.</returns>
+    /// <returns>False if the entry is a whole line.</returns>
+    private bool TryJoin(LogBatch batch, JournalLabels labels, bool asJson, long timestamp, int start, int length)
+    {
+        var (streamKey, lineKey) = (_marks.CreateStreamKey(), _marks.CreateLineKey());
+        var line = _partials.Find(streamKey);
+        var bytesMax = asJson ? JournalJson.MessageBytesMax : FieldBytesMax;
+        if (line is not null && (line.LineKey != lineKey || line.Message.WrittenCount + length > bytesMax))
+        {
+            AddJoined(batch, line);
+            line = null;
+        }
+
+        if (line is null)
+        {
+            if (!_marks.IsPartial) return false;
+            line = new PartialLine(streamKey, lineKey, _index - 1, timestamp, labels.Resolve());
+            _partials.Add(line);
+        }
+
+        line.Message.Write(batch.Bytes.Slice(start, length));
+        line.LastAt = LastTimestamp;
+        if (asJson) (line.Json, _json) = (_json, line.Json ?? new JournalJson());
+        if (!_marks.IsPartial) AddJoined(batch, line);
+        return true;
+    }
+
+    private void AddJoined(LogBatch batch, PartialLine line)
+    {
+        _partials.Remove(line);
+        using var json = line.Json;
+        var message = line.Message.WrittenSpan;
+        json?.Add([.. "MESSAGE="u8, .. message], "MESSAGE".Length, ref _counts);
+        var (start, length) = json?.Append(batch) ?? (batch.Append(message), message.Length);
+        AddLine(batch, line.Timestamp, line.Labels, start, length, line.Resume);
+    }
+
+    /// <returns>Where the message lies in the arena; the length is negative where there is none.</returns>
     private (int Start, int Length) Read(LogBatch batch, JournalLabels labels, bool asJson)
     {
         var (start, length) = (0, -1);
         labels.Begin();
+        _marks.Begin();
         if (asJson) _json.Begin();
         while (journal.TryField(out var field))
         {
             var name = field.IndexOf((byte)'=');
             if (name <= 0) continue;
             labels.Add(field, name);
+            _marks.Add(field[..name], field[(name + 1)..]);
             if (asJson) _json.Add(field, name, ref _counts);
-            else if (name == 7 && field.StartsWith("MESSAGE"u8))
+            if (name == 7 && field.StartsWith("MESSAGE"u8))
             {
-                if (field.Length >= FieldBytesMax) _counts.Cut++;
+                if (!asJson && field.Length >= FieldBytesMax) _counts.Cut++;
                 length = field.Length - name - 1;
                 start = batch.Append(field[(name + 1)..]);
             }
         }
 
-        if (!asJson || journal.IsDamaged) return (start, length);
-        return _json.Append(batch);
+        return (start, length);
     }
 
-    private void AddLine(LogBatch batch, long timestamp, LabelSet set, int start, int length)
+    /// <param name="set">Null if a rule drops the line.</param>
+    private void AddLine(LogBatch batch, long timestamp, LabelSet? set, int start, int length, long resume)
     {
+        if (set is null || set.Count == 0)
+        {
+            if (set is null) _counts.Unwanted++;
+            else _counts.WithoutLabels++;
+            return;
+        }
+
+        _lastLineIndex = _index;
         if (!Utf8.IsValid(batch.Bytes.Slice(start, length))) (start, length) = Clean(batch, start, length);
         if (length > LineBytesMax) _counts.Split++;
         for (; ; timestamp = ++_lastGiven)
         {
             var part = LineCut.At(batch.Bytes.Slice(start, length), LineBytesMax);
-            batch.Add(timestamp, set, start, part, _index - 1);
+            batch.Add(timestamp, set, start, part, resume);
             _counts.Lines++;
             start += part;
             length -= part;

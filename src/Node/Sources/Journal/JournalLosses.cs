@@ -81,6 +81,7 @@ internal sealed class JournalLosses(IComponentHost host, ISourcePositions positi
 
     private SourceKey GetKey(SourceKey source) => new("journal ends",
         source.Key.Contains(JournalPositions.SequenceMark, StringComparison.Ordinal)
+        || source.Key.EndsWith(JournalPositions.NamespaceMark, StringComparison.Ordinal)
             ? $"{host.Id} {source.Key}" : host.Id);
 
     private long FindEnd(SourceKey source) =>

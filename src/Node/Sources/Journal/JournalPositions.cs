@@ -5,9 +5,14 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>Decides where each sequence of a journal resumes or starts.</summary>
+/// <param name="since">If the component has waited for this journal, since when, in microseconds. Otherwise
+/// <see cref="long.MaxValue"/>.</param>
 /// <seealso href="docs/formats/journal-positions.md"/>
-internal sealed class JournalPositions(JournalSetting setting, AlloyStorage alloy)
+internal sealed class JournalPositions(JournalSetting setting, AlloyStorage alloy, long since, bool isNamespace)
 {
+    /// <summary>Follows the folder in the key of a namespace's journal.</summary>
+    public const string NamespaceMark = " namespace";
+
     /// <summary>Separates the folder from the sequence in a key.</summary>
     public const string SequenceMark = " sequence ";
 
@@ -17,8 +22,8 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
     private const string Version = "1";
 
     private readonly ISourcePositions _positions = setting.Positions;
-    private readonly SourceKey _plainKey =
-        new(setting.Host.Id, setting.Options.Path.Length > 0 ? setting.Options.Path : HostJournal);
+    private readonly SourceKey _plainKey = new(setting.Host.Id,
+        setting.Options.Path.Length == 0 ? HostJournal : setting.Options.Path + (isNamespace ? NamespaceMark : ""));
 
     private string _first = JournalSequence.Journald; // the sequence that has the plain key; empty if none has
     private long _since = long.MaxValue;
@@ -48,7 +53,7 @@ internal sealed class JournalPositions(JournalSetting setting, AlloyStorage allo
         }
 
         _first = sequences.Count == 1 ? sequences[0].Name : "";
-        _since = setting.Now;
+        _since = Math.Min(since, setting.Now);
         if (sequences.Count > 1 && (merged ?? FindLegacy()) is { } position
             && !await TrySplitAsync(journal, sequences, position, cancel)) return false;
         _positions.Begin(new SourcePosition(key, _since, $"{Version} {_first}")).Release();

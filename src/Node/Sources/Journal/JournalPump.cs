@@ -25,7 +25,10 @@ internal sealed class JournalPump(
 
     private readonly JournalLines _lines = new(journal, setting.Options.Matches);
     private readonly SkippedEntries _skipped = new(setting, whole, sequence.IsJournald);
+    private readonly FanOut _inlet = setting.OpenInlet();
     private IJournal _journal = journal;
+    private bool _isSending; // stays set if the batch is given up
+    private long _readAt;
     private bool _isQuiet = true;
     private long _saved;
     private long _start;
@@ -34,7 +37,8 @@ internal sealed class JournalPump(
 
     public JournalSequence Sequence { get; private set; } = sequence;
 
-    public FanOut Inlet { get; } = setting.OpenInlet();
+    /// <summary>Stages hold lines back, or parts of a line wait for the rest.</summary>
+    public bool HoldsLines => _lines.HoldsParts || _inlet.HoldsLines;
 
     public TimestampBacklog Backlog { get; } = new(setting.Host.Time);
 
@@ -116,7 +120,7 @@ internal sealed class JournalPump(
     public void Dispose()
     {
         Backlog.NoteWaiting();
-        Inlet.Dispose();
+        _inlet.Dispose();
         _lines.Dispose();
         if (!ReadsWhole) _journal.Dispose();
     }
@@ -125,11 +129,45 @@ internal sealed class JournalPump(
     /// <returns>True at the sequence's end. After a long wait for the pipeline, that end is out of date.</returns>
     public async ValueTask<bool> ReadAsync(long until, CancellationToken cancel)
     {
+        var (labels, asJson) = setting.Form();
+        var isEnd = false;
+        var sendTime = await SendAsync(
+            batch => isEnd = setting.Hangs.Watch(() => _lines.Fill(batch, labels, asJson, until)), cancel);
+        _readAt = setting.Host.Time.GetTimestamp();
+        return isEnd && sendTime < SendTimeMax;
+    }
+
+    /// <summary>Sends the held lines whose time is over. Call it when the sequence has no unread entry.</summary>
+    /// <param name="ending">Sends all of them.</param>
+    public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
+    {
+        if (_lines.HoldsParts)
+        {
+            // The journal's time goes on from its last entry, because the writer's clock may differ from this one.
+            var now = _lines.LastTimestamp + (long)setting.Host.Time.GetElapsedTime(_readAt).TotalMicroseconds;
+            await SendAsync(batch => _lines.ReleaseParts(batch, ending ? long.MaxValue : now), cancel);
+            Backlog.NoteWaiting();
+        }
+
+        await _inlet.ReleaseAsync(ending, cancel);
+    }
+
+    /// <summary>At a stop, held parts are left for the next start to join, unless that would repeat other lines.
+    /// </summary>
+    public async ValueTask EndAsync()
+    {
+        using var timeout = new CancellationTokenSource(FanOut.EndTimeout, setting.Host.Time);
+        if (_lines.ArePartsOvertaken && !_isSending) await ReleaseAsync(ending: true, timeout.Token);
+        else await _inlet.ReleaseAsync(ending: true, timeout.Token);
+    }
+
+    /// <returns>How long the pipeline took to accept the batch.</returns>
+    private async ValueTask<TimeSpan> SendAsync(Action<LogBatch> fill, CancellationToken cancel)
+    {
         LogBatch? batch = _isQuiet ? new(QuietBytes, QuietLines) : new();
         try
         {
-            var (labels, asJson) = setting.Form();
-            var isEnd = setting.Hangs.Watch(() => _lines.Fill(batch, labels, asJson, until));
+            fill(batch);
             _isQuiet = batch.BytesUsed <= QuietBytes;
             setting.Metrics.Add(_lines.TakeCounts());
             var first = batch.Count > 0 ? batch.Entries[0].Timestamp : _lines.LastTimestamp * 1000;
@@ -137,15 +175,18 @@ internal sealed class JournalPump(
             _skipped.Review(_lines);
             Backlog.NoteSending(first);
             var place = _lines.Place;
-            if (batch.Count == 0 && (place?.Index ?? 0) - _saved < DroppedMax) return isEnd;
-            if (place is not null) batch.Checkpoint = setting.Positions.Begin(place.ToPosition(source));
+            if (batch.Count == 0 && (place?.Index ?? 0) - _saved < DroppedMax) return TimeSpan.Zero;
+            _isSending = true;
+            if (place is not null)
+                batch.Checkpoint = setting.Positions.Begin(place.ToPosition(source) with { Offset = _lines.Offset });
             var filled = batch;
             batch = null;
             var sentAt = setting.Host.Time.GetTimestamp();
-            await Inlet.SendAsync(filled, cancel);
+            await _inlet.SendAsync(filled, cancel);
+            _isSending = false;
             _saved = place?.Index ?? 0;
             Position = DateTimeOffset.UnixEpoch.AddMicroseconds(_lines.LastTimestamp);
-            return isEnd && setting.Host.Time.GetElapsedTime(sentAt) < SendTimeMax;
+            return setting.Host.Time.GetElapsedTime(sentAt);
         }
         finally
         {

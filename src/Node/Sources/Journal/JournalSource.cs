@@ -11,73 +11,76 @@ public sealed record JournalStatus(string Path, DateTimeOffset? Position);
 
 /// <summary><c>loki.source.journal</c>: the entries of systemd's journal, each once, in the order of the journal.
 /// </summary>
-/// <remarks>One loop, from the last committed cursor on. Where the journal cannot be read (no library, no directory, no
-/// right) the component is unhealthy, says what to do, and tries again.</remarks>
-/// <param name="open">Opens the journal that the options name.</param>
-internal sealed class JournalSource(
-    IComponentHost host, ISourcePositions positions, Func<JournalSourceOptions, IJournal> open)
-    : Component<JournalSourceOptions>(host), IProgressSource
+/// <remarks>One reader follows the main journal, and one each selected namespace.</remarks>
+internal sealed class JournalSource : Component<JournalSourceOptions>, IProgressSource
 {
-    private static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+    private readonly RunningArguments<JournalSourceOptions> _arguments = new();
+    private readonly JournalContext _context;
+    private readonly LegacyAccess _legacy;
+    private readonly NamespaceReaders _namespaces;
+    private volatile JournalReader? _main;
 
-    private readonly JournalMetrics _metrics = new(host.Events, host.Id);
-    private readonly JournalLosses _losses = new(host, positions, new JournalMetrics(host.Events, host.Id));
-    private readonly RunningArguments<Arguments> _arguments = new();
-    private readonly HangWatch _hangs = new(host.Time);
-    private volatile JournalFollower? _follower;
+    /// <param name="open">Opens the journal that the options name.</param>
+    public JournalSource(IComponentHost host, ISourcePositions positions, Func<JournalSourceOptions, IJournal> open)
+        : base(host)
+    {
+        _context = new JournalContext(host, positions, open);
+        _legacy = new LegacyAccess(host, positions);
+        _namespaces = new NamespaceReaders(_context, () => Options);
+    }
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
     /// <summary>A <see cref="JournalStatus"/>.</summary>
-    public override object? Status => _arguments.Current is { } arguments
-        ? new JournalStatus(arguments.Options.Path, Pumps.Max(pump => pump.Position)) : null;
+    public override object? Status => _arguments.Current is { } options
+        ? new JournalStatus(options.Path, Pumps.Max(pump => pump.Position)) : null;
 
-    private IReadOnlyList<JournalPump> Pumps => _follower?.Pumps ?? [];
+    private JournalSourceOptions Options => _arguments.Current!;
+
+    private IEnumerable<JournalReader> Readers => _main is { } main ? _namespaces.Readers.Prepend(main) : [];
+
+    private IEnumerable<JournalPump> Pumps => Readers.SelectMany(reader => reader.Pumps);
 
     public SourceProgress ReadProgress() => TimestampBacklog.Combine(
         [.. Pumps.Select(one => (one.Name, one.Backlog))]) with
     {
-        Faults = [.. _hangs.FindFaults(_arguments.Current?.Options.Path ?? ""), .. _losses.FindFaults()],
+        Faults =
+        [
+            .. Readers.SelectMany(reader => reader.FindHangs()), .. _context.Losses.FindFaults(),
+            .. _main is null ? [] : _namespaces.FindFaults(), .. _legacy.FindFaults(),
+        ],
     };
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
     {
-        var failures = 0;
-        await _arguments.RunAsync(async (arguments, either) =>
-        {
-            try
-            {
-                await FollowAsync(arguments.Options, () => failures = 0, either);
-            }
-            catch (JournalException failed)
-            {
-                Host.Report([failed.Fault]);
-                await Task.Delay(Retries.Delay(++failures), Time, either);
-            }
-        }, cancel);
+        await _legacy.WaitAsync(() => Alloy.PositionsOf(Id, Options.LegacyPosition?.File ?? ""), cancel);
+        await _arguments.RunAsync(FollowAsync, cancel);
     }
 
     /// <inheritdoc/>
-    protected override ValueTask ApplyAsync(JournalSourceOptions options, CancellationToken cancel)
-    {
-        var form = new JournalForm(new JournalLabels(options, Id, Labels), options.FormatAsJson);
-        return _arguments.ReplaceAsync(
-            new Arguments(options, form), goesOn: _arguments.Current?.Options.ReadsLike(options) == true);
-    }
+    protected override ValueTask ApplyAsync(JournalSourceOptions options, CancellationToken cancel) =>
+        _arguments.ReplaceAsync(options, goesOn: _arguments.Current?.ReadsLike(options) == true);
 
-    private async Task FollowAsync(JournalSourceOptions options, Action opened, CancellationToken cancel)
+    private async Task FollowAsync(JournalSourceOptions options, CancellationToken cancel)
     {
-        using var journal = _hangs.Watch(() => open(options));
-        opened();
-        var setting = new JournalSetting(
-            Host, positions, options, _metrics, _losses, _hangs, () => _arguments.Current!.Form,
-            () => new FanOut(() => _arguments.Current!.Options.ForwardTo) { Source = Host }, () => open(options));
-        using var follower = new JournalFollower(setting, journal, new JournalPositions(setting, Alloy));
-        _follower = follower;
-        await follower.RunAsync(cancel);
+        var main = new JournalReader(_context, () => Options, faults => Host.Report(faults, "tailing the journal"))
+        {
+            Alloy = Alloy,
+        };
+        _main = main;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var namespaces = Host.Supervisor.CreateChild("namespaces", "scan").RunAsync(
+            either => _namespaces.RunAsync(options, either), RestartPolicy.Forever, stop.Token);
+        try
+        {
+            await main.RunAsync(options, since: long.MaxValue, cancel);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await namespaces.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
-
-    private sealed record Arguments(JournalSourceOptions Options, JournalForm Form);
 }

@@ -26,6 +26,11 @@ public sealed record JournalSourceOptions : IValidated
     [Argument("path")]
     public string Path { get; init; } = "";
 
+    /// <summary>Journal namespaces to read besides the main journal; <c>"*"</c> selects all. Their lines get the label
+    /// <c>journal_namespace</c>. The status notes the namespaces that are not read, unless the list is empty.</summary>
+    [Argument("namespaces")]
+    public IReadOnlyList<string>? Namespaces { get; init; }
+
     /// <summary>Space-separated <c>FIELD=value</c> conditions. An entry must match at least one condition for each
     /// field.</summary>
     [Argument("matches")]
@@ -49,13 +54,22 @@ public sealed record JournalSourceOptions : IValidated
         or "/var/run/log/journal" or "/rootfs/var/log/journal" or "/rootfs/run/log/journal";
 
     /// <summary>Whether both read the same entries.</summary>
-    internal bool ReadsLike(JournalSourceOptions other) => Path == other.Path && Matches == other.Matches;
+    internal bool ReadsLike(JournalSourceOptions other) =>
+        Path == other.Path && Matches == other.Matches && OptionEquality.AreEqual(Namespaces, other.Namespaces);
+
+    internal bool Selects(string space) => Namespaces?.Any(name => name == "*" || name == space) == true;
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
         if (Path.Length > 0 && !Path.StartsWith('/'))
             problems.Add("path", $"\"{Path}\" is not an absolute path", "specify a path that begins with /");
+        foreach (var name in Namespaces ?? [])
+        {
+            if (name != "*" && (name.Length == 0 || name.AsSpan().ContainsAny("*/, ")))
+                problems.Add("namespaces", $"\"{name}\" is not a namespace", "use a value of LogNamespace=, or \"*\"");
+        }
+
         if (JournalMatches.ProblemOf(Matches) is { } problem)
             problems.Add("matches", problem, "use FIELD=value pairs separated by spaces, as with journalctl");
     }

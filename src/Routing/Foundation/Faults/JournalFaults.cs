@@ -59,6 +59,24 @@ internal static class JournalFaults
         Summary = Unread,
     };
 
+    public static readonly FaultKind NamespaceUnread = new("journal.namespace_unread", FaultLevel.Note)
+    {
+        Meaning = "Units with LogNamespace= write to a journal of their own, and no component reads it.",
+        Cause = "the journal of the namespace {name} is not read, so the output of its units is not collected "
+            + "({subject})",
+        Remedy = "to collect it, set `namespaces = [\"*\"]` in the component; to end this note without collecting "
+            + "it, set `namespaces = []`",
+        PromtailRemedy = "to collect it, add a journal job whose path is {subject}",
+    };
+
+    public static readonly FaultKind TooManyNamespaces = new("journal.too_many_namespaces", FaultLevel.Warning)
+    {
+        Meaning = "A component selects more journals of namespaces than it can follow.",
+        Cause = "{subject} is not read, because the component already reads {limit} journals of namespaces",
+        Remedy = "name the namespaces in `namespaces`, and spread them over several components; or remove the "
+            + "folders of those that are no longer used",
+    };
+
     public static readonly FaultKind ClockAhead = new("journal.clock_ahead", FaultLevel.Warning)
     {
         Meaning = "The last entry read is more than a minute ahead of the clock.",

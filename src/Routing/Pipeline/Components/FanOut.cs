@@ -7,7 +7,7 @@ namespace Weir.Routing.Pipeline.Components;
 public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : IInlet<TBatch>
     where TBatch : IBatch<TBatch>
 {
-    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private IReadOnlyList<IReceiver<TBatch>> _receivers = [];
     private IInlet<TBatch>[] _inlets = [];

@@ -12,6 +12,7 @@ internal sealed class FakeFiles
     private readonly Signals _signals = new();
     private readonly List<FakeEntry> _entries = [];
     private long _number;
+    private long _wakes;
 
     /// <summary>Why it cannot be opened; null: it can.</summary>
     public string? Fault { get; set; }
@@ -46,9 +47,20 @@ internal sealed class FakeFiles
         lock (_entries) _entries.RemoveRange(0, entries);
     }
 
+    /// <summary>Ends the current waits, as their time limit does.</summary>
+    public void Wake()
+    {
+        Interlocked.Increment(ref _wakes);
+        _signals.Raise();
+    }
+
     /// <summary>Waits until there is more than this many entries were ever stored.</summary>
-    public Task ChangedAsync(long known, CancellationToken cancel) =>
-        _signals.UntilAsync(() => Volatile.Read(ref _number) > known ? this : null, cancel);
+    public Task ChangedAsync(long known, CancellationToken cancel)
+    {
+        var wakes = Volatile.Read(ref _wakes);
+        return _signals.UntilAsync(
+            () => Volatile.Read(ref _number) > known || Volatile.Read(ref _wakes) > wakes ? this : null, cancel);
+    }
 
     public FakeJournal Open()
     {
