@@ -88,7 +88,7 @@ public sealed class PlatformSettingTests : IDisposable
         var hash = SHA256.HashData(File.ReadAllBytes($"{Repository.Root}/deploy/ansible/configs/default.alloy.j2"));
 
         Assert.Contains(
-            $"weir_example_checksum: {Convert.ToHexStringLower(hash)}",
+            $"  - {Convert.ToHexStringLower(hash)}",
             File.ReadAllLines($"{Repository.Root}/deploy/ansible/roles/weir/vars/main.yml"));
     }
 }

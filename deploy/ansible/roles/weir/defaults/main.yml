@@ -18,4 +18,4 @@ weir_notify_url: ""
 weir_notify_type: ""
 weir_notify_on: []
 weir_alert_rule_files: []
-weir_evaluates_alerts: "{{ weir_writers | length == 0 or inventory_hostname in weir_writers }}"
+weir_evaluates_alerts: "{{ weir_writer_list | length == 0 or inventory_hostname in weir_writer_list }}"

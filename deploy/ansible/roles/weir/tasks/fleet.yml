@@ -9,8 +9,8 @@
   when: not weir_membership.stat.exists
   vars:
     weir_members: "{{ weir_asked.results | selectattr('stat', 'defined') | selectattr('stat.exists') | map(attribute='item') | list }}"
-    weir_is_writer: "{{ inventory_hostname in weir_writers }}"
-    weir_flags: "{{ (weir_options | join(' ')).split() | select('match', '--cluster[.](listen-addr|advertise-addr|actor-port|node-name|shards|proxy-url)=') | list
+    weir_is_writer: "{{ inventory_hostname in weir_writer_list }}"
+    weir_flags: "{{ (weir_option_list | join(' ')).split() | select('match', '--cluster[.](listen-addr|advertise-addr|actor-port|node-name|shards|proxy-url)=') | list
       + (['--cluster.advertise-addr=' ~ weir_advertise_address] if weir_advertise_address else []) }}"
   block:
     - name: Look for a writer that is a member
@@ -18,7 +18,7 @@
         path: /var/lib/weir/cluster/membership
         get_checksum: false
       delegate_to: "{{ item }}"
-      loop: "{{ weir_writers }}"
+      loop: "{{ weir_writer_list }}"
       ignore_unreachable: true
       register: weir_asked
 
@@ -39,7 +39,7 @@
 
     - name: Get a token from a writer
       ansible.builtin.command:
-        argv: "{{ ['weir', 'cluster', 'token', '--expires=1h'] + (['--writer'] if weir_is_writer else weir_tenants | map('regex_replace', '^', '--tenant=') | list) }}"
+        argv: "{{ ['weir', 'cluster', 'token', '--expires=1h'] + (['--writer'] if weir_is_writer else weir_tenant_list | map('regex_replace', '^', '--tenant=') | list) }}"
       delegate_to: "{{ weir_members | first | default(inventory_hostname) }}"
       when: weir_members | length > 0
       changed_when: false

@@ -1,4 +1,10 @@
 ---
+- name: Check the type of weir_environment
+  ansible.builtin.assert:
+    that: weir_environment is mapping
+    fail_msg: weir_environment must be a mapping of names to values. Write it in YAML, or pass it to -e as JSON.
+    quiet: true
+
 - name: See whether Weir is here, and whether it runs only in the place of another program
   ansible.builtin.shell: |
     ls /usr/bin/weir
@@ -26,7 +32,7 @@
 
 # A portable build has no such package, and needs none.
 - name: Add the build for writers
-  when: inventory_hostname in weir_writers and weir_writer_package != weir_package and weir_writer_package is file
+  when: inventory_hostname in weir_writer_list and weir_writer_package != weir_package and weir_writer_package is file
   block:
     - name: Copy the package for writers
       ansible.builtin.copy:
@@ -47,7 +53,7 @@
     group: weir
     mode: "0640"
     directory_mode: "0750"
-  loop: "{{ weir_alert_rule_files }}"
+  loop: "{{ weir_rule_file_list }}"
   when: weir_evaluates_alerts | bool
 
 - name: Configure it
@@ -73,7 +79,7 @@
 
 - name: Make it a member of the fleet
   ansible.builtin.include_tasks: fleet.yml
-  when: weir_writers | length > 0 and weir_start and 'weir.conf' not in weir_found.stdout
+  when: weir_writer_list | length > 0 and weir_start and 'weir.conf' not in weir_found.stdout
 
 # Last, so that the upgrade and all other settings are applied.
 - name: Report the settings that a takeover leaves unused

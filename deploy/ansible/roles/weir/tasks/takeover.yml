@@ -4,13 +4,13 @@
 
 - name: Check the settings of an unfinished takeover
   vars:
-    weir_unused: "{{ (['weir_options'] if weir_options else [])
+    weir_unused: "{{ (['weir_options'] if weir_option_list else [])
       + (['weir_notify_url'] if weir_notify_url and weir_evaluates_alerts | bool else [])
-      + (['weir_notify_on'] if weir_notify_on and weir_evaluates_alerts | bool else [])
+      + (['weir_notify_on'] if weir_topic_list and weir_evaluates_alerts | bool else [])
       + weir_environment | select('match', 'WEIR_') | list }}"
   ansible.builtin.fail:
     msg: >-
-      These settings have no effect: {{ weir_unused | join(', ') }}. Weir runs in the unit that it took over, which does not read /etc/weir/environment.
+      These settings have no effect: {{ weir_unused | join(', ') }}. Weir runs in the unit that it took over, to which this role does not apply them.
       Run `weir takeover {{ weir_found.stdout | regex_search('[^/]+(?=[.]service[.]d/weir[.]conf)') }} --finish` on this host and repeat the play, or unset them for this host.
   when: weir_is_in_old_unit | bool and weir_unused | length > 0
 
@@ -39,7 +39,7 @@
 - name: Check the configuration
   when: weir_manages_config | bool
   vars:
-    weir_is_example: "{{ lookup('ansible.builtin.file', weir_template, rstrip=false) | hash('sha256') == weir_example_checksum }}"
+    weir_is_example: "{{ lookup('ansible.builtin.file', weir_template, rstrip=false) | hash('sha256') in weir_example_checksums }}"
     weir_advice: >-
       {{ weir_template | basename }} is not used on this host, because Weir runs the configuration from its takeover of Promtail or Alloy.
       `weir validate` prints the path of that file. Make your changes there, and set weir_manages_config to false for this host.
@@ -51,7 +51,7 @@
         dest: /etc/weir/config.alloy
       check_mode: true
       diff: false
-      changed_when: weir_rendered is changed and (not weir_is_example | bool or weir_alert_rule_files | length > 0 and weir_evaluates_alerts | bool)
+      changed_when: weir_rendered is changed and (not weir_is_example | bool or weir_rule_file_list | length > 0 and weir_evaluates_alerts | bool)
       register: weir_rendered
 
     - name: Reject a new configuration that nothing would read
