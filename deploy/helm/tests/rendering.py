@@ -26,6 +26,15 @@ def render(options, release='weir', values=None, chart=CHART):
     return {(one['kind'], one['metadata']['name']): one for one in documents if one}
 
 
+def render_notes(options, chart):
+    """`helm template` omits the notes, and `helm install` needs a cluster. So a copy of the chart has them as a value."""
+    with tempfile.TemporaryDirectory() as folder:
+        copy = Path(shutil.copytree(chart, f'{folder}/weir'))
+        (copy / 'templates/notes.yaml').write_text(
+            'kind: Notes\nmetadata: {name: notes}\ntext: {{ include "weir/templates/NOTES.txt" . | toJson }}\n')
+        return render(options, chart=copy)['Notes', 'notes']['text']
+
+
 def pod_of(objects, kind):
     return next(one for (its, _), one in objects.items() if its == kind)['spec']['template']['spec']
 
@@ -187,6 +196,24 @@ class ChartTests(unittest.TestCase):
             self.assertEqual({'weir-agent-standalone', 'weir-events-standalone'}, list_names(render('', chart=reused), 'ConfigMap'))
             for options in '', ALL, f'{FLEET},agents.preset=promtail,store.copy=1d,validation.enabled=true,ingress.enabled=true,ingress.host=a':
                 self.assertEqual(render(f'{options} --set events.workloads.enabled=false'), render(options, chart=reused))
+
+    def test_the_notes_warn_of_settings_without_effect(self):
+        workloads = '--set events.alerting.notifyOn={workloads}'
+        of_writers = f'{FLEET},writers.alerting.notifyOn={{workloads}}'
+        with tempfile.TemporaryDirectory() as folder:
+            reused = shutil.copytree(CHART, f'{folder}/weir')
+            shutil.copy(TESTS / 'released-values.yaml', f'{reused}/values.yaml')
+            for chart, options, expected in [
+                (CHART, f'{workloads},store.maxBytes=1Gi', []),
+                (CHART, f'{workloads},events.workloads.enabled=false', ['events.alerting.notifyOn']),
+                (CHART, f'{workloads},image.tag=0.8.0', ['events.alerting.notifyOn']),
+                (CHART, f'{of_writers},events.enabled=false', ['writers.alerting.notifyOn']),
+                (reused, of_writers, ['writers.alerting.notifyOn']),
+                (CHART, '--set store.maxBytes=5GiB', ['store.maxBytes']),
+                (CHART, '--set store.maxBytes=5GiB,store.copy=3d', []),
+            ]:
+                notes = render_notes(options, chart)
+                self.assertEqual(expected, re.findall(r'WARNING: (\S+)', notes), options)
 
     def test_the_watcher_and_its_permissions_come_and_go_together(self):
         for value, is_on in ('image.tag=0.10.0', True), ('events.workloads.enabled=false', False), ('image.tag=0.8.0', False):

@@ -47,6 +47,9 @@ internal sealed record AlertsAnswer(
     /// <summary>Workloads are checked, but their findings are not sent.</summary>
     public bool WithholdsWorkloadFindings { get; init; }
 
+    /// <summary>Findings about workloads are requested, but no node watches them.</summary>
+    public bool LacksWorkloadWatcher { get; init; }
+
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 

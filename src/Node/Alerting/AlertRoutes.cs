@@ -82,6 +82,8 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             ChecksWorkloads = platforms.Contains(PlatformKind.Kubernetes),
             WithholdsWorkloadFindings = platforms.Contains(PlatformKind.Kubernetes)
                 && !settings.Receivers.Exists(receiver => receiver.TakesWorkloads),
+            LacksWorkloadWatcher = settings.SendsWorkloads && !platforms.Contains(PlatformKind.Kubernetes)
+                && !node.IsHost && tenants is null,
             SendsHostFindings = settings is { HostChecks: not null, Receivers.Count: > 0 } && !node.IsHost,
             Unchecked = [.. gaps.Take(UncheckedMax)],
             UncheckedCount = gaps.Count,

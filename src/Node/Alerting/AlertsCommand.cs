@@ -257,6 +257,13 @@ internal static class AlertsCommand
                 + ".alerting.notifyOn).");
         }
 
+        if (answer.LacksWorkloadWatcher)
+        {
+            screen.WriteWrapped(
+                "Notifications about workloads are requested, but no node watches Kubernetes workloads. Add a "
+                + "workloads block to loki.source.kubernetes_events (Helm: events.workloads.enabled=true).");
+        }
+
         var checksNothing = answer is { ChecksContainers: false, ChecksUnits: false, ChecksWorkloads: false };
         if (checksNothing && answer is { SendsHostFindings: true, Evaluator.Length: > 0 })
         {

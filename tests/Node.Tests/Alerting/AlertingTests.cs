@@ -26,6 +26,17 @@ public sealed class AlertingTests : FaultTrial
         _sink.Dispose();
     }
 
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task A_request_for_workloads_without_a_watcher_is_named(string workloads)
+    {
+        await StartAsync($"alerting {{\nhost_checks {{ workloads = {workloads} }}\n{Receiver()}\n}}");
+
+        Assert.Matches($"\"lacks_workload_watcher\": ?{workloads}", await AlertsAsync(0, "--json"));
+        Assert.Equal(workloads == "true", (await AlertsAsync(0)).Contains("events.workloads.enabled"));
+    }
+
     [Fact]
     public async Task The_short_form_counts_old_lines_across_restarts_and_fires_and_resolves_once()
     {

@@ -6,11 +6,6 @@
 {{- end -}}
 {{- end -}}
 {{- $watches := include "weir.watchesWorkloads" . -}}
-{{- range list .Values.events .Values.writers -}}
-{{- if and (has "workloads" ((.alerting).notifyOn | default list)) (not $.Values.events.workloads) -}}
-{{- fail "alerting.notifyOn has workloads, but the reused values do not turn on their watcher: set events.workloads.enabled=true" -}}
-{{- end -}}
-{{- end -}}
 {{- if .Values.events.enabled -}}
 {{- $values := .Values.events -}}
 {{- $rules := append ($values.extraRules | default list) (fromYaml "{apiGroups: [''], resources: [events], verbs: [list, watch]}") -}}
