@@ -15,6 +15,8 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     /// <summary>Their steps: two million are 48 MB.</summary>
     public const int ValuesMax = 2_000_000;
 
+    private const string UnwrappedCopy = "__unwrapped__";
+
     private static readonly Dictionary<string, string> NoLabels = [];
 
     private int _series;
@@ -26,10 +28,12 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     {
         RangeQuery { Function: "absent_over_time" } range => EvaluateAbsence(range, steps),
         RangeQuery range => EvaluateRange(range, steps),
-        // Counts are added up as they come: with | json each line may have labels of its own.
-        AggregateQuery { Function: "sum", Inner: RangeQuery { IsUnwrapped: false } range } sum
-            when range.Function != "absent_over_time" =>
-            EvaluateRange(range with { By = sum.By ?? [], IsWithout = sum.IsWithout }, steps),
+        // With | json, each line may have labels of its own. These two cases create no series for each such line.
+        AggregateQuery { Inner: RangeQuery range } outer when CanGroupLines(outer, range) =>
+            EvaluateRange(range with { By = outer.By ?? [], IsWithout = outer.IsWithout }, steps),
+        AggregateQuery { Inner: RangeQuery { IsUnwrapped: true } range } outer
+            when range.Function != "absent_over_time" && SeriesJoin.Supports(outer.Function) =>
+            EvaluateRange(range, steps, outer),
         AggregateQuery aggregate => SeriesAggregation.Apply(aggregate, Evaluate(aggregate.Inner, steps), steps.Count),
         LabelReplaceQuery replace => SeriesAggregation.Replace(replace, Evaluate(replace.Inner, steps)),
         VectorQuery vector => [Constant(vector.Value, steps.Count)],
@@ -42,15 +46,45 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     public static IReadOnlyList<long> Steps(long from, long to, long step) =>
         [.. Enumerable.Range(0, (int)((to - from) / step) + 1).Select(i => from + i * step)];
 
-    private List<StoreSeries> EvaluateRange(RangeQuery query, IReadOnlyList<long> steps)
+    /// <summary>A sum of sums is a sum, so the range function can take the grouping, as in Loki.</summary>
+    private static bool CanGroupLines(AggregateQuery outer, RangeQuery range) =>
+        outer.Function == "sum" && range.By is null
+        && range.Function is "count_over_time" or "rate" or "bytes_over_time" or "bytes_rate" or "sum_over_time";
+
+    /// <summary><c>unwrap</c> removes its label, but Loki keeps a label that the lines are grouped by.</summary>
+    private static LogQuery KeepGroupLabels(RangeQuery query)
+    {
+        if (query.By is null || query.IsWithout) return query.Lines;
+        var stages = new List<LogStage>();
+        foreach (var stage in query.Lines.Stages)
+        {
+            if (stage is UnwrapStage unwrap && query.By.Contains(unwrap.Label))
+            {
+                stages.Add(new LabelFormatStage([new(UnwrappedCopy, ["", unwrap.Label, ""], IsRename: false)]));
+                stages.Add(unwrap with { Label = UnwrappedCopy });
+            }
+            else
+            {
+                stages.Add(stage);
+            }
+        }
+
+        return query.Lines with { Stages = stages };
+    }
+
+    /// <param name="outer">Joins the series of an unwrapped query; null: each series is in the result.</param>
+    private List<StoreSeries> EvaluateRange(RangeQuery query, IReadOnlyList<long> steps, AggregateQuery? outer = null)
     {
         // The first instant that any step sees, and the one behind the last.
         var offset = UnixNanoseconds.Of(query.Offset);
         var (from, to) = (steps[0] - UnixNanoseconds.Of(query.Range) - offset + 1, steps[^1] - offset + 1);
-        var entries = new EntryQuery(query.Lines, from, to) { WantedLabels = query.IsWithout ? null : query.By };
+        var entries = new EntryQuery(KeepGroupLabels(query), from, to)
+        {
+            WantedLabels = query.IsWithout ? null : query.By,
+        };
         if (query.IsUnwrapped)
         {
-            var samples = new RangeSamples(query, steps, Reserve);
+            var samples = new RangeSamples(query, outer, steps, Reserve);
             read(entries, samples.Add);
             return samples.Sum();
         }

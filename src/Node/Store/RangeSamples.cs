@@ -1,16 +1,23 @@
+using System.Runtime.InteropServices;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
 /// <summary>Takes the numbers that a query unwraps from lines together, over the range behind each step.</summary>
-/// <param name="reserve">Asked before each new series, with the number of its values.</param>
-internal sealed class RangeSamples(RangeQuery query, IReadOnlyList<long> steps, Action<int> reserve)
+/// <param name="outer">Joins the series. Only its groups keep their labels and count towards the limits, so each line
+/// may be a series of its own. Null: each series is a group.</param>
+/// <param name="reserve">Asked before each new group, with the number of its values.</param>
+internal sealed class RangeSamples(
+    RangeQuery query, AggregateQuery? outer, IReadOnlyList<long> steps, Action<int> reserve)
 {
-    /// <summary>Numbers that one query may read: 32 MB.</summary>
+    /// <summary>Numbers that one query may read: 48 MB.</summary>
     public const int NumbersMax = 2_000_000;
 
-    private readonly Dictionary<string, Samples> _series = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SampleGroup> _groups = new(StringComparer.Ordinal);
+    private readonly long[] _ends = [.. steps.Select(step => step - UnixNanoseconds.Of(query.Offset))];
+    private readonly long _range = UnixNanoseconds.Of(query.Range);
 
     private int _numbers;
 
@@ -21,34 +28,54 @@ internal sealed class RangeSamples(RangeQuery query, IReadOnlyList<long> steps, 
         if (++_numbers > NumbersMax)
             throw new StoreLimitException($"the query reads more than {NumbersMax} numbers: use a shorter range");
         var labels = query.By is null ? entry.Labels : StoreSeries.Group(entry.Labels, query.By, query.IsWithout);
+        var series = 0UL;
+        if (outer is not null)
+        {
+            series = TableHash.Of(MemoryMarshal.AsBytes(StoreSeries.KeyOf(labels).AsSpan()), seed: 0);
+            labels = SeriesAggregation.Group(outer, labels);
+        }
+
         var key = StoreSeries.KeyOf(labels);
-        if (!_series.TryGetValue(key, out var series))
+        if (!_groups.TryGetValue(key, out var group))
         {
             reserve(steps.Count);
-            _series[key] = series = new Samples(labels, []);
+            _groups[key] = group = new SampleGroup(labels, []);
         }
 
-        series.Numbers.Add((entry.Timestamp, entry.Number));
+        group.Samples.Add(new Sample(series, entry.Timestamp, entry.Number));
     }
 
-    public List<StoreSeries> Sum() => [.. _series.Values.Select(SeriesOf).Where(series => series.HasValues)];
+    public List<StoreSeries> Sum() => [.. _groups.Values.Select(Join).Where(series => series.HasValues)];
 
-    private StoreSeries SeriesOf(Samples samples)
+    private StoreSeries Join(SampleGroup group)
     {
-        var series = StoreSeries.Empty(samples.Labels, steps.Count);
-        var inOrder = samples.Numbers.OrderBy(number => number.At).ToArray();
-        long[] times = [.. inOrder.Select(number => number.At)];
-        double[] values = [.. inOrder.Select(number => number.Value)];
-        var (first, end) = (0, 0);
-        for (var i = 0; i < steps.Count; i++)
+        // The sum of a single series is that series.
+        var join = new SeriesJoin(outer?.Function ?? "sum", steps.Count);
+        // A stable sort keeps the order of lines with the same time.
+        var samples = group.Samples.OrderBy(sample => (sample.Series, sample.At)).ToArray();
+        var values = Array.ConvertAll(samples, sample => sample.Value);
+        for (int start = 0, end = 0; start < samples.Length; start = end)
         {
-            var to = steps[i] - UnixNanoseconds.Of(query.Offset);
-            while (end < times.Length && times[end] <= to) end++;
-            while (first < end && times[first] <= to - UnixNanoseconds.Of(query.Range)) first++;
-            if (end > first) series.Values[i] = Evaluate(new ArraySegment<double>(values, first, end - first));
+            while (end < samples.Length && samples[end].Series == samples[start].Series) end++;
+            AddSeries(samples.AsSpan(start..end), new ArraySegment<double>(values, start, end - start), join);
         }
 
-        return series;
+        return join.Complete(group.Labels);
+    }
+
+    /// <summary>Evaluates one series, at the steps from its first sample until its last one has left the range.
+    /// </summary>
+    private void AddSeries(ReadOnlySpan<Sample> samples, ArraySegment<double> values, SeriesJoin join)
+    {
+        var found = Array.BinarySearch(_ends, samples[0].At);
+        var first = 0;
+        var end = 0;
+        for (var step = found < 0 ? ~found : found; step < _ends.Length && first < samples.Length; step++)
+        {
+            while (end < samples.Length && samples[end].At <= _ends[step]) end++;
+            while (first < end && samples[first].At <= _ends[step] - _range) first++;
+            if (end > first) join.Add(step, Evaluate(values[first..end]));
+        }
     }
 
     private double Evaluate(ArraySegment<double> values) => query.Function switch
@@ -81,5 +108,8 @@ internal sealed class RangeSamples(RangeQuery query, IReadOnlyList<long> steps, 
         return sorted[below] + (sorted[above] - sorted[below]) * (rank - below);
     }
 
-    private sealed record Samples(IReadOnlyDictionary<string, string> Labels, List<(long At, double Value)> Numbers);
+    /// <param name="Series">The hash of its labels, which is how Loki tells series apart too.</param>
+    private readonly record struct Sample(ulong Series, long At, double Value);
+
+    private sealed record SampleGroup(IReadOnlyDictionary<string, string> Labels, List<Sample> Samples);
 }

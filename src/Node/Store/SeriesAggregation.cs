@@ -35,27 +35,10 @@ internal static class SeriesAggregation
 
     private static StoreSeries Join(AggregateQuery query, StoreSeries[] group, int steps)
     {
-        var joined = StoreSeries.Empty(Group(query, group[0].Labels), steps);
-        var values = new List<double>(group.Length);
-        for (var step = 0; step < steps; step++)
-        {
-            values.Clear();
-            foreach (var series in group)
-                if (!double.IsNaN(series.Values[step])) values.Add(series.Values[step]);
-            if (values.Count == 0) continue;
-            joined.Values[step] = query.Function switch
-            {
-                "count" => values.Count,
-                "min" => values.Min(),
-                "max" => values.Max(),
-                "avg" => values.Average(),
-                "stdvar" => RangeSamples.Variance(values),
-                "stddev" => Math.Sqrt(RangeSamples.Variance(values)),
-                _ => values.Sum(),
-            };
-        }
-
-        return joined;
+        var join = new SeriesJoin(query.Function, steps);
+        foreach (var series in group)
+            for (var step = 0; step < steps; step++) join.Add(step, series.Values[step]);
+        return join.Complete(Group(query, group[0].Labels));
     }
 
     private static List<StoreSeries> Select(AggregateQuery query, IReadOnlyList<StoreSeries> inner, int steps)
@@ -78,6 +61,6 @@ internal static class SeriesAggregation
         return [.. selected.Where(series => series.HasValues)];
     }
 
-    private static Dictionary<string, string> Group(AggregateQuery query, IReadOnlyDictionary<string, string> labels) =>
+    public static Dictionary<string, string> Group(AggregateQuery query, IReadOnlyDictionary<string, string> labels) =>
         StoreSeries.Group(labels, query.By ?? [], query.IsWithout);
 }
