@@ -9,6 +9,7 @@ internal sealed record FilterAdvice(string Code, string Reason, IReadOnlyList<st
     public const string Name = "name";
     public const string RegularExpression = "regular_expression";
     public const string LogQl = "logql";
+    public const string HiddenField = "hidden_field";
 
     /// <summary>The node to search, if a term has named one.</summary>
     public string? Node { get; init; }

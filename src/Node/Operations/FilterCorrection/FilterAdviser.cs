@@ -43,7 +43,8 @@ internal sealed class FilterAdviser(IFilterEvidence evidence)
         }
 
         if (!FoundNothing) return advice;
-        return Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
+        advice = Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
+        return advice ?? await new HiddenFieldCorrection(evidence, queries).CorrectAsync(terms);
     }
 
     private static FilterAdvice? Combine(FilterAdvice? first, FilterAdvice? next)

@@ -51,7 +51,8 @@ internal static partial class RegexCorrection
         return $"{(term.IsNegated ? "-" : "")}{term.Name}{term.Sign[0]}~{LogFilter.Quote(term.Value)}";
     }
 
-    private static string CreateStage(TypedTerm term)
+    /// <summary>The line filter of LogQL for a word or a phrase.</summary>
+    public static string CreateStage(TypedTerm term)
     {
         var pattern = RegexLiteral.Of(term.Value);
         if (IsPattern(term)) pattern = GetPattern(term);

@@ -1,3 +1,4 @@
+using System.Text;
 using Weir.Node.Operations.FilterCorrection;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
@@ -31,6 +32,36 @@ public sealed class FilterAdviserTests
         var corrected = string.Join(' ', advice!.Terms);
         Assert.Equal(expected.Trim(), corrected);
         Assert.NotNull(await new OneLine().FindLineAsync(advice.IsQuery ? corrected : $"{within} {corrected}"));
+    }
+
+    [Theory]
+    [InlineData("""{"msg":"done","pod":235}""", "pod=235", "")]
+    [InlineData("""{"msg":"done","pod":"a b"}""", "done pod=\"a b\" namespace=shop", "")]
+    [InlineData("""{"service":"billing"}""", "service=billing", "")]
+    [InlineData("msg=done pod=235", "pod=23*", "service=app")]
+    [InlineData("msg=done pod=235", "pod>200", "")]
+    public async Task A_field_that_a_label_hides_gets_a_query_that_finds_it(string line, string typed, string within)
+    {
+        var evidence = new OneLine(line);
+
+        var advice = await new FilterAdviser(evidence) { FoundNothing = true, Within = within }.AdviseAsync(typed);
+
+        Assert.Null(await evidence.FindLineAsync(typed));
+        Assert.Equal(FilterAdvice.HiddenField, advice!.Code);
+        Assert.NotNull(await evidence.FindLineAsync(Assert.Single(advice.Terms)));
+    }
+
+    [Theory]
+    [InlineData("pod=23")]
+    [InlineData("pod>300")]
+    [InlineData("pod=235 failed")]
+    [InlineData("task=7 failed")]
+    [InlineData("container>1")]
+    public async Task A_hidden_field_that_does_not_match_either_gets_no_advice(string typed)
+    {
+        var adviser = new FilterAdviser(new OneLine("pod=235 task=7 container=x")) { FoundNothing = true };
+
+        Assert.Null(await adviser.AdviseAsync(typed));
     }
 
     [Theory]
@@ -77,7 +108,7 @@ public sealed class FilterAdviserTests
     private static Task<FilterAdvice?> AdviseAsync(string typed, string within, bool foundNothing = true) =>
         new FilterAdviser(new OneLine()) { FoundNothing = foundNothing, Within = within }.AdviseAsync(typed);
 
-    private sealed class OneLine : IFilterEvidence
+    private sealed class OneLine(string line = "ERROR GET /cart 500 user=ann took=7") : IFilterEvidence
     {
         private static readonly Dictionary<string, string> Labels =
             new() { ["namespace"] = "shop", ["pod"] = "web-0", ["container"] = "app" };
@@ -96,7 +127,7 @@ public sealed class FilterAdviserTests
         {
             var parsed = FilterTerms.TryParse(filter);
             var isMatch = parsed?.Selects(Stream) == true
-                && new FilterMatcher(parsed).IsMatch(Stream, [], "ERROR GET /cart 500 user=ann took=7"u8);
+                && new FilterMatcher(parsed).IsMatch(Stream, [], Encoding.UTF8.GetBytes(line));
             return Task.FromResult(isMatch ? new MatchingLine("app", Labels) : null);
         }
     }

@@ -41,7 +41,7 @@ export function SearchNotes({ found, counts, failure, advice }) {
   const { searched } = found;
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
   // Other advice is a guess, and retention may still be the reason.
-  const isMistaken = found.lines.length === 0 && ['regular_expression', 'logql'].includes(advice?.code);
+  const isMistaken = found.lines.length === 0 && ['regular_expression', 'logql', 'hidden_field'].includes(advice?.code);
   return html`
     <${Failure} failure=${found.failure ?? failure} />
     <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
