@@ -85,7 +85,7 @@ if [ "$arch" = "$host" ]; then
 fi
 install -m 644 "$source"/deploy/systemd/weir.{service,socket} "$root/lib/systemd/system"
 install -D -m 644 -t "$root/usr/share/weir/systemd" "$source"/deploy/systemd/opt-in/*.conf
-install -m 755 "$here/move-storage" "$root/usr/share/weir"
+install -m 755 "$here/move-storage" "$here/restart-takeover" "$root/usr/share/weir"
 cp -r "$source/docs/reference" "$root/usr/share/doc/weir/reference"
 rm "$root/usr/share/doc/weir/reference/generate.sh" # it needs the source tree
 install -d "$root/etc/weir"

@@ -49,7 +49,9 @@ if [ -d /run/systemd/system ]; then
   # Adds the links that an earlier version of the socket did not have.
   if [ "$(systemctl is-enabled weir.socket 2> /dev/null)" = enabled ]; then systemctl --quiet enable weir.socket || :; fi
   systemctl daemon-reload || :
+  touch /run/weir-upgrade # see restart-takeover
   systemctl try-restart weir.service || :
+  rm -f /run/weir-upgrade
   for taken in /etc/systemd/system/*.service.d/weir.conf; do
     if [ -e "$taken" ]; then systemctl try-restart "$(basename "$(dirname "$taken")" .d)" || :; fi
   done

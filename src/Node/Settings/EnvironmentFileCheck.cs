@@ -6,7 +6,12 @@ namespace Weir.Node.Settings;
 /// <summary>Reports the mistakes in an environment file of systemd. It shows no part of a line.</summary>
 internal static class EnvironmentFileCheck
 {
+    public const string UnusedCode = "unused-variable";
+
     private const string Code = "environment-file";
+
+    /// <summary>For a finding about a variable, which has no line.</summary>
+    public static SourcePlace Place { get; } = new(new SourceFile("environment", "") { IsSecret = true }, 0, 0);
 
     public static IEnumerable<Diagnostic> Examine(string path, string text)
     {
@@ -15,6 +20,9 @@ internal static class EnvironmentFileCheck
         return UnitText.FindSuspectLines(text)
             .Select(line => Describe(line, new SourcePlace(lines, line.Number - 1, 0)) with { Code = Code });
     }
+
+    public static Diagnostic Describe(IdleSetting setting) =>
+        new(DiagnosticSeverity.Warning, Place, setting.Cause, setting.Remedy) { Code = UnusedCode };
 
     private static Diagnostic Describe(SuspectLine line, SourcePlace place) => line.Mistake switch
     {

@@ -57,7 +57,9 @@ internal static class DoctorCommand
                     return ExitCodes.Undecided;
                 }
 
-                var code = await options.AskAsync(parsed, ExamineAsync, cancel, failure: ExitCodes.Undecided);
+                var code = await options.AskAsync(
+                    parsed, (client, token) => client.Others.CheckAllAsync(client, ExamineAsync, token), cancel,
+                    failure: ExitCodes.Undecided);
                 if (code == ExitCodes.Undecided)
                     streams.Error.WriteLine("`weir doctor PATH` checks a configuration without a node");
                 return code;

@@ -9,9 +9,9 @@ namespace Weir.Node.Checking.Doctor;
 /// <summary>The warnings of <c>weir validate</c> about unused and invalid variables.</summary>
 internal static class VariableFindings
 {
-    private const string Code = "unused-variable";
+    private const string Code = EnvironmentFileCheck.UnusedCode;
 
-    private static readonly SourcePlace Place = new(new SourceFile("environment", "") { IsSecret = true }, 0, 0);
+    private static readonly SourcePlace Place = EnvironmentFileCheck.Place;
 
     /// <summary>Finds the values of the notification variables that a node would report as invalid.</summary>
     public static IEnumerable<Diagnostic> CheckReceiver(Func<string, string?> environment)

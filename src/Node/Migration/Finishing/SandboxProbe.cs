@@ -21,6 +21,7 @@ internal static class SandboxProbe
         WatchdogSec=0
         TimeoutStartSec=120
         StateDirectory=
+        ExecCondition=
         ExecStartPre=
         ExecStartPost=
         ExecStop=

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Spool;
@@ -15,7 +16,7 @@ namespace Weir.Node.Migration.Finishing;
 internal sealed partial class TakeoverFinish
 {
     private const string PackagedConfiguration = "/etc/weir/config.alloy";
-    private const string PackagedEnvironment = "/etc/weir/environment";
+    private const string PackagedEnvironment = UnitEnvironment.PackagedFile;
 
     private readonly HostChanges _changes = new();
     private readonly ForeignService _service;
@@ -127,15 +128,23 @@ internal sealed partial class TakeoverFinish
 
     private void DefineService()
     {
+        var packaged = File.Exists(PackagedEnvironment) ? File.ReadAllText(PackagedEnvironment) : null;
         var variables = ServiceDefinition.SelectVariables(_old.Command, [.. _copy.Sources]);
+        // A copy in takeover.env would override every later change of the packaged file.
+        foreach (var (name, value) in UnitText.ReadEnvironment(packaged ?? ""))
+        {
+            var isOwn = name != WeirVariables.Options && WeirVariables.Find(name) is not null;
+            if (isOwn && variables.GetValueOrDefault(name) == value) variables.Remove(name);
+        }
+
         var definition = new ServiceDefinition(_old.Command, _old.Settings, _copy.NewConfiguration, variables)
         {
             HasPositionsFile = _old.Configuration.PositionsFile is not null,
         };
-        if (File.Exists(PackagedEnvironment))
+        if (packaged is not null)
         {
             // These options belong to the packaged configuration, like the store that --store.enabled opens.
-            var withoutOptions = OptionsLine().Replace(File.ReadAllText(PackagedEnvironment), "#$0\nWEIR_OPTIONS=");
+            var withoutOptions = OptionsLine().Replace(packaged, "#$0\nWEIR_OPTIONS=");
             _changes.Write(PackagedEnvironment, withoutOptions, WholeFile.Private);
         }
 

@@ -36,8 +36,13 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
     public TextWriter Errors => errors;
 
+    public Uri? Address => http.BaseAddress;
+
+    public OtherNodes Others { get; init; } = OtherNodes.None;
+
     /// <summary>The same node, asked for another screen.</summary>
-    public AdminClient For(Screen other) => new(http, other with { Caller = screen.Caller }, errors);
+    public AdminClient For(Screen other) =>
+        new(http, other with { Caller = screen.Caller }, errors) { Others = Others };
 
     public Problem CompleteRemedy(Problem problem) => problem with
     {
@@ -274,7 +279,10 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 if (!HasAddress(parsed)) asked = http.BaseAddress!.Authority;
                 var caller = new CallerOptions(
                     HasAddress(parsed) ? asked : null, parsed.GetValue(_token), FindTenant(parsed));
-                var client = new AdminClient(http, Screen.Of(streams.Output) with { Caller = caller }, streams.Error);
+                var others = HasAddress(parsed) ? OtherNodes.None
+                    : await OtherNodes.AnnounceAsync(http.BaseAddress!, streams.Error);
+                var screen = Screen.Of(streams.Output) with { Caller = caller };
+                var client = new AdminClient(http, screen, streams.Error) { Others = others };
                 return parsed.GetValue(_watch) ? await WatchAsync(client, ask, cancel) : await ask(client, cancel);
             }
             catch (AdminRefusalException refused)

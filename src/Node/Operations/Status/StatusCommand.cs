@@ -47,16 +47,26 @@ internal static class StatusCommand
         });
         command.SetAction((parsed, cancel) => parsed.GetResult(check) is not null
             ? options.AskAsync(
-                parsed, (client, token) => CheckAsync(client, parsed.GetValue(check) == "error", token), cancel,
+                parsed, (client, token) => CheckAllAsync(client, parsed.GetValue(check) == "error", token), cancel,
                 failure: ExitCodes.Undecided)
             : options.AskAsync(parsed, (client, token) => (parsed.GetValue(tree), parsed.GetValue(json)) switch
             {
                 (true, true) => client.PrintAsync("/api/v1/actors", token),
                 (true, false) => PrintTreeAsync(client, token),
                 (false, true) => client.PrintAsync("/api/v1/cluster", token),
-                _ => PrintAsync(client, token),
+                _ => PrintAllAsync(client, token),
             }, cancel));
         return command;
+    }
+
+    private static Task<int> CheckAllAsync(AdminClient client, bool errorsOnly, CancellationToken cancel) =>
+        client.Others.CheckAllAsync(client, (node, token) => CheckAsync(node, errorsOnly, token), cancel);
+
+    private static async Task<int> PrintAllAsync(AdminClient client, CancellationToken cancel)
+    {
+        var code = await PrintAsync(client, cancel);
+        await client.Others.CheckAsync(client, (node, token) => CheckAsync(node, errorsOnly: false, token), cancel);
+        return code;
     }
 
     private static async Task<int> CheckAsync(AdminClient client, bool errorsOnly, CancellationToken cancel)

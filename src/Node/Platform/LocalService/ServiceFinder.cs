@@ -5,7 +5,15 @@ namespace Weir.Node.Platform.LocalService;
 
 /// <summary>The unit that a command is about.</summary>
 /// <param name="HasSocket">systemd holds the port, so a connection would start the unit and wait for it.</param>
-internal sealed record FoundService(ServiceUnit Unit, bool HasSocket);
+/// <param name="Others">The other units that run Weir or have failed to. Stopped ones do not count.</param>
+internal sealed record FoundService(ServiceUnit Unit, bool HasSocket, IReadOnlyList<ServiceUnit> Others)
+{
+    /// <param name="role">What the command does with <see cref="Unit"/>, such as "answers".</param>
+    /// <param name="describe">Says how to reach another unit.</param>
+    public string DescribeOthers(string role, Func<ServiceUnit, string> describe) =>
+        $"{Unit.Name} {role}. This host also has a Weir in "
+        + $"{string.Join(", ", Others.Select(other => $"{other.Name} ({describe(other)})"))}.";
+}
 
 /// <summary>Finds the packaged service, or a unit that Weir has taken over.</summary>
 internal static class ServiceFinder
@@ -19,6 +27,9 @@ internal static class ServiceFinder
     public static readonly Uri DefaultAddress = new("http://127.0.0.1:12345");
 
     public static bool HasSystemd => Directory.Exists("/run/systemd/system");
+
+    /// <summary>Without a takeover, only the packaged unit runs Weir. This does not ask systemd.</summary>
+    public static bool HasTakeover() => HasSystemd && Directory.Exists(UnitFolder) && ListTakenOver().Any();
 
     /// <param name="given">The address from the command line; null if there is none.</param>
     /// <returns>Null if no unit is concerned, or if this user cannot ask systemd.</returns>
@@ -50,7 +61,9 @@ internal static class ServiceFinder
         if (given is null) unit = units.MinBy(candidate => candidate.Phase);
         else if (hasSocket) unit = packaged;
         else unit = units.Find(candidate => Serves(candidate, given));
-        return unit is null ? null : new FoundService(unit, hasSocket);
+        if (unit is null) return null;
+        var others = units.FindAll(other => other != unit && other.Phase != ServicePhase.Stopped);
+        return new FoundService(unit, hasSocket, others);
     }
 
     private static bool Serves(ServiceUnit unit, Uri url) => unit is { Phase: ServicePhase.Running, Address: { } own }
@@ -61,7 +74,8 @@ internal static class ServiceFinder
         listener.Split(' ') is [var address, "(Stream)"] && IPEndPoint.TryParse(address, out var bound)
         && TcpListeners.Accepts(bound, TcpListeners.GetEndpoint(url));
 
-    private static IEnumerable<string> ListTakenOver() => Directory.EnumerateDirectories(UnitFolder, "*.service.d")
+    private static IEnumerable<string> ListTakenOver() => Directory
+        .EnumerateDirectories(UnitFolder, "*.service.d", new EnumerationOptions { IgnoreInaccessible = true })
         .Where(folder => File.Exists(Path.Combine(folder, TakeoverDropIn)))
         .Select(folder => Path.GetFileNameWithoutExtension(folder)).Order(StringComparer.Ordinal);
 }

@@ -26,7 +26,8 @@ internal sealed class ServiceUnit(string shown)
     public const string PackagedSocket = "weir.socket";
 
     private const string Properties = "--property=Id,LoadState,ActiveState,SubState,Job,MainPID,NRestarts,StatusText,"
-        + "InvocationID,Listen,UnitFileState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory";
+        + "InvocationID,Listen,UnitFileState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,"
+        + "ExecMainStartTimestampMonotonic";
 
     private readonly ILookup<string, string> _values = shown.Split('\n').Select(line => line.Split('=', 2))
         .Where(parts => parts.Length == 2).ToLookup(parts => parts[0], parts => parts[1]);
@@ -73,6 +74,15 @@ internal sealed class ServiceUnit(string shown)
     public static async Task<ServiceUnit> ShowAsync(string name) => (await ShowAllAsync([name]))[0];
 
     public IEnumerable<string> List(string property) => _values[property];
+
+    /// <param name="time">Its timestamps count from the boot, as those of systemd do.</param>
+    /// <returns>When the main process started; null if it never did.</returns>
+    public DateTimeOffset? FindStartTime(TimeProvider time)
+    {
+        _ = long.TryParse(this["ExecMainStartTimestampMonotonic"], CultureInfo.InvariantCulture, out var microseconds);
+        if (microseconds == 0) return null;
+        return time.GetUtcNow() - time.GetElapsedTime(0) + TimeSpan.FromMicroseconds(microseconds);
+    }
 
     /// <returns>The folders below <c>/proc</c> of the main process and, as that may be a shell, of its children.
     /// </returns>

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.LocalService;
 
 namespace Weir.Node.Tests.Platform.LocalService;
@@ -27,6 +28,30 @@ public sealed class LocalServiceTests
 
         Assert.Equal(expected, found?.Unit.Name);
     }
+
+    [Theory]
+    [InlineData("active", "active", "promtail.service")]
+    [InlineData("active", "failed", "promtail.service")]
+    [InlineData("failed", "active", "weir.service")]
+    [InlineData("active", "inactive", "")]
+    [InlineData("inactive", "active", "")]
+    public void A_command_knows_the_other_units_unless_they_are_stopped(string packaged, string taken, string expected)
+    {
+        var found = ServiceFinder.Choose(
+            new("ActiveState=inactive"), new($"Id=weir.service\nActiveState={packaged}"),
+            [new($"Id=promtail.service\nActiveState={taken}")], given: null);
+
+        Assert.Equal(expected, string.Concat(found!.Others.Select(unit => unit.Name)));
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0)]
+    [InlineData(0, 1, 1)]
+    [InlineData(0, 2, 2)]
+    [InlineData(2, 1, 1)]
+    [InlineData(1, 2, 1)]
+    public void A_check_of_two_nodes_has_the_worse_result(int first, int other, int expected) =>
+        Assert.Equal(expected, OtherNodes.Combine(first, other));
 
     [Theory]
     [InlineData("auto-restart", "auto-restart", 1, true)]

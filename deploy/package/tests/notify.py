@@ -1,0 +1,113 @@
+"""Follows the guide for notifications after a takeover, and then runs a second Weir on purpose. See ../test.sh."""
+import http.server
+import shutil
+import threading
+
+from trial import attempt, check, check_refusal, end, run, wait, write
+
+ENVIRONMENT = "/etc/weir/environment"
+
+PROMTAIL = """
+server: {http_listen_port: 9080, grpc_listen_port: 0}
+positions: {filename: "/tmp/positions.yaml"}
+clients: [{url: "http://127.0.0.1:3100/loki/api/v1/push"}]
+scrape_configs: [{job_name: app, static_configs: [{labels: {job: "app", __path__: "/var/log/app.log"}}]}]
+"""
+
+
+class Receiver(http.server.BaseHTTPRequestHandler):
+    """Stands in for Loki and for a webhook."""
+    paths = []
+    push_status = 204
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.paths.append(self.path)
+        self.send_response(self.push_status if self.path.endswith("/push") else 200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+def is_active(unit):
+    return attempt("systemctl", "is-active", unit)[0] == 0
+
+
+def set_receiver(path):
+    write(ENVIRONMENT, f"WEIR_OPTIONS=--store.enabled\nWEIR_NOTIFY_URL=http://127.0.0.1:3100{path}\nWEIR_NOTIFY_TYPE=webhook\n")
+
+
+def notifies(name, path):
+    run("systemctl", "restart", "weir")
+    run("weir", "alerts", "test")
+    check(name, path in Receiver.paths)
+
+
+def check_warning(name, part, *command):
+    said = run(*command)
+    is_good = part in said and "plum" not in said
+    check(name, is_good, "" if is_good else said)
+
+
+def take_over():
+    run("adduser", "--system", "--group", "--no-create-home", "--quiet", "promtail")
+    shutil.copy("/root/promtail", "/usr/bin/promtail")
+    run("chmod", "755", "/usr/bin/promtail")
+    write("/var/log/app.log", "first\n")
+    write("/etc/promtail/config.yml", PROMTAIL)
+    write("/etc/systemd/system/promtail.service",
+          "[Service]\nUser=promtail\nExecStart=/usr/bin/promtail -config.file /etc/promtail/config.yml\n")
+    run("systemctl", "start", "promtail")
+    wait(lambda: Receiver.paths)
+    run("dpkg", "-i", "/root/weir.deb")
+    run("weir", "takeover", "promtail")
+
+
+def follow_the_guide():
+    set_receiver("/plum1")
+    check_warning("validate names a file that is not read yet", "systemctl restart weir", "weir", "validate")
+    notifies("the guide's steps notify", "/plum1")
+    check("they start no second Weir", not is_active("weir") and is_active("promtail"))
+    check("no setting is left unused", "warning" not in run("weir", "reload"))
+    set_receiver("/plum2")
+    check_warning("reload names a changed variable", "WEIR_NOTIFY_URL has changed", "weir", "reload")
+    check_warning("without root, validate names the file", f"{ENVIRONMENT} has changed",
+                  "runuser", "-u", "nobody", "--", "weir", "validate")
+    notifies("the steps can be repeated", "/plum2")
+
+
+def run_both():
+    run("systemctl", "enable", "--now", "weir")
+    check_warning("a command names the other Weir", "promtail.service (--addr 127.0.0.1:9080)", "weir", "status", "--check")
+    Receiver.push_status = 401
+    with open("/var/log/app.log", "a") as log:
+        log.write("second\n")
+    wait(lambda: attempt("weir", "status", "--check", "--addr", "127.0.0.1:9080")[0] == 1, every=2)
+    check_refusal("its problem fails the check", "endpoint.unauthorized", "weir", "status", "--check")
+    check("--addr checks one node", attempt("weir", "status", "--check", "--addr", "127.0.0.1:12345")[0] == 0)
+    Receiver.push_status = 204
+    run("systemctl", "disable", "weir")
+    run("systemctl", "stop", "weir.socket")
+    run("dpkg", "-i", "/root/weir-next.deb")
+    check("an upgrade keeps both running", is_active("weir") and is_active("promtail"))
+    run("systemctl", "restart", "weir")
+    check("a restart ends a second Weir that is not in use", not is_active("weir") and is_active("promtail"))
+
+
+def finish():
+    run("weir", "takeover", "promtail", "--finish")
+    set_receiver("/plum3")
+    notifies("after --finish, the file still applies", "/plum3")
+    write("/etc/systemd/system/weir.service.d/override.conf", "[Service]\nEnvironment=WEIR_NOTIFY_URL=http://plum/\n")
+    run("systemctl", "daemon-reload")
+    check_warning("validate names a drop-in that loses", "WEIR_NOTIFY_URL in the Environment=", "weir", "validate")
+
+
+threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", 3100), Receiver).serve_forever, daemon=True).start()
+take_over()
+follow_the_guide()
+run_both()
+finish()
+end()

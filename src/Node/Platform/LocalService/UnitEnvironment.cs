@@ -1,0 +1,177 @@
+using System.Text;
+
+namespace Weir.Node.Platform.LocalService;
+
+internal enum IdleReason
+{
+    /// <summary>An environment file has another value, which wins.</summary>
+    Overridden,
+
+    /// <summary>The process was started with another value.</summary>
+    NeedsRestart,
+
+    /// <summary>The unit was taken over, and does not read it.</summary>
+    NotRead,
+}
+
+/// <summary>A setting of a unit that has no effect. The texts have names, and never a value.</summary>
+internal sealed record IdleSetting(IdleReason Reason, string Cause, string Remedy);
+
+/// <summary>The variables with which a unit would start now, from its settings and its environment files.</summary>
+internal sealed class UnitEnvironment
+{
+    public const string PackagedFile = "/etc/weir/environment";
+
+    /// <summary>The value of <c>WEIR_OPTIONS</c> in the package.</summary>
+    private const string PackagedOptions = "--store.enabled";
+
+    private const string UnitSetting = "Environment=";
+
+    private readonly ServiceUnit _unit;
+    private readonly string _root;
+    private readonly Dictionary<string, string> _variables = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _sources = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _texts = new(StringComparer.Ordinal);
+    private readonly List<string> _denied = [];
+    private readonly List<IdleSetting> _overridden = [];
+
+    /// <param name="root">The root of the file system.</param>
+    public UnitEnvironment(ServiceUnit unit, string root = "")
+    {
+        _unit = unit;
+        _root = root;
+        foreach (var assignment in UnitText.SplitWords(unit["Environment"]))
+            if (assignment.Split('=', 2) is [var name, var value]) Set(name, value, UnitSetting);
+        foreach (var file in unit.List("EnvironmentFiles").Select(shown => shown.Split(" (ignore_errors=")[0]))
+        {
+            var text = ReadFile(file);
+            if (text is null)
+            {
+                _denied.Add(file);
+                continue;
+            }
+
+            _texts[file] = text;
+            foreach (var (name, value) in UnitText.ReadEnvironment(text)) Set(name, value, file);
+        }
+    }
+
+    public IReadOnlyDictionary<string, string> Variables => _variables;
+
+    /// <summary>The texts of the environment files, by path.</summary>
+    public IReadOnlyDictionary<string, string> Texts => _texts;
+
+    /// <summary>The environment files that this user cannot read.</summary>
+    public IReadOnlyList<string> DeniedFiles => _denied;
+
+    private string Restart => $"run `sudo systemctl restart {_unit.Name}`";
+
+    /// <param name="isAlone">No other unit runs Weir, so the packaged file is meant for this one.</param>
+    public List<IdleSetting> FindIdleSettings(bool isAlone)
+    {
+        var isTakenOver = _unit.Name != ServiceUnit.Packaged;
+        return [.. _overridden, .. FindStale(), .. isTakenOver && isAlone ? FindUnread() : []];
+    }
+
+    /// <summary>A line with only a secret in Base64 reads as a name, with its padding as the value.</summary>
+    private static bool HasValue(string value) => value.Trim('=').Length > 0;
+
+    private static string JoinNames(IEnumerable<string> names) =>
+        string.Join(", ", names.Distinct().Order(StringComparer.Ordinal));
+
+    private void Set(string name, string value, string source)
+    {
+        var former = _variables.GetValueOrDefault(name, "");
+        var formerSource = _sources.GetValueOrDefault(name, source);
+        _variables[name] = value;
+        _sources[name] = source;
+
+        // The units of other programs have defaults that their own files are meant to replace.
+        var concernsWeir = _unit.Name == ServiceUnit.Packaged || source == PackagedFile
+            || name.StartsWith(WeirVariables.Prefix, StringComparison.Ordinal);
+        if (!concernsWeir || formerSource == source || former == value || !HasValue(former)) return;
+        var place = formerSource == UnitSetting ? $"the {UnitSetting} of {_unit.Name} or of a drop-in" : formerSource;
+        _overridden.Add(new IdleSetting(
+            IdleReason.Overridden, $"{name} in {place} has no effect, because {source} has another value for it",
+            $"keep it in only one of the two places, and {Restart}"));
+    }
+
+    private IEnumerable<IdleSetting> FindStale()
+    {
+        if (_unit.Phase != ServicePhase.Running) return [];
+        var started = _denied.Count == 0 ? ReadFile($"/proc/{_unit["MainPID"]}/environ") : null;
+        var changed = started is null ? ListChangedFiles() : ListChangedVariables(started);
+        if (changed.Count == 0) return [];
+        var cause = $"{JoinNames(changed)} {(changed.Count == 1 ? "has" : "have")} changed since {_unit.Name} started, "
+            + "and a reload does not apply variables";
+        return [new IdleSetting(IdleReason.NeedsRestart, cause, Restart)];
+    }
+
+    /// <summary>A user who may not see the values can still see when a file was written.</summary>
+    private List<string> ListChangedFiles()
+    {
+        var startedAt = _unit.FindStartTime(TimeProvider.System);
+        return [.. _denied.Concat(_texts.Keys).Where(file => File.GetLastWriteTimeUtc(_root + file) > startedAt)];
+    }
+
+    /// <param name="started">The environment of the process; empty if the process has just ended.</param>
+    private List<string> ListChangedVariables(string started)
+    {
+        if (started.Length == 0) return [];
+        var running = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var variable in started.Split('\0'))
+            if (variable.Split('=', 2) is [var name, var value]) running[name] = value;
+
+        // The process also has systemd's variables, so a removal shows only for those of Weir.
+        var own = WeirVariables.All.Select(variable => variable.Name).Where(name => name != WeirVariables.HandedOver);
+        return [.. _variables.Keys.Union(own).Where(HasChanged)];
+
+        bool HasChanged(string name)
+        {
+            // The command sets it, as in `env NAME=value weir`.
+            if (_unit["ExecStart"].Contains($"{name}=", StringComparison.Ordinal)) return false;
+            var current = running.GetValueOrDefault(name, "");
+            var next = _variables.GetValueOrDefault(name, "");
+            return current != next && (HasValue(current) || HasValue(next));
+        }
+    }
+
+    private IEnumerable<IdleSetting> FindUnread()
+    {
+        var packaged = UnitText.ReadEnvironment(ReadFile(PackagedFile) ?? "")
+            .Where(variable => HasValue(variable.Value)).ToList();
+        var options = packaged.LastOrDefault(variable => variable.Key == WeirVariables.Options).Value;
+        var usesOptions = _unit["ExecStart"].Contains(WeirVariables.Options, StringComparison.Ordinal);
+        if (options is not (null or PackagedOptions) && !usesOptions)
+        {
+            yield return new IdleSetting(
+                IdleReason.NotRead, $"{WeirVariables.Options} has no effect, because {_unit.Name} has its own command",
+                $"add the flags to ExecStart in {ServiceFinder.UnitFolder}/{_unit.Name}.d/"
+                + $"{ServiceFinder.TakeoverDropIn}, or run `sudo weir takeover {_unit.Name} --finish`");
+        }
+
+        var names = packaged.Select(variable => variable.Key).Where(name => name != WeirVariables.Options).ToList();
+        if (names.Count == 0 || _texts.ContainsKey(PackagedFile)) yield break;
+        yield return new IdleSetting(
+            IdleReason.NotRead, $"{_unit.Name} does not read {PackagedFile}, which sets {JoinNames(names)}",
+            "run `sudo systemctl restart weir`");
+    }
+
+    /// <returns>"" if the file does not exist; null if this user cannot read it.</returns>
+    private string? ReadFile(string path)
+    {
+        try
+        {
+            // For systemd, a byte order mark is a part of the first name.
+            return Encoding.UTF8.GetString(File.ReadAllBytes(_root + path));
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return "";
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}
