@@ -56,6 +56,13 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
 
     internal ScrapeMark Scrape { get; set; }
 
+    /// <summary>A component that filters samples sends an empty batch on, so that the end of a scrape arrives.
+    /// </summary>
+    internal ScrapePosition Position { get; set; }
+
+    /// <summary>Null if the samples were not scraped.</summary>
+    internal ScrapeOrigin? Origin { get; set; }
+
     public int Count => _count;
 
     /// <inheritdoc/>
@@ -117,6 +124,8 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
         copy.Checkpoint = Checkpoint;
         copy.Losses = Losses;
         copy.Scrape = Scrape;
+        copy.Position = Position;
+        copy.Origin = Origin;
         copy.StartupPart = StartupPart;
         copy.Arrival = Arrival == LedgerOutcome.Read ? LedgerOutcome.Again : Arrival;
         Samples.CopyTo(copy._samples);

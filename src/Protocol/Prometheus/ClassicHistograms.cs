@@ -9,9 +9,6 @@ namespace Weir.Protocol.Prometheus;
 /// <param name="keepsClassic">It gets the samples of the buckets too.</param>
 public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISampleSink
 {
-    /// <summary>The schema of histograms that list their bounds.</summary>
-    private const int ListedBounds = -53;
-
     private readonly List<(double Bound, double Count)> _buckets = [];
     private readonly FieldBuffer _exemplars = new();
     private readonly FieldBuffer _message = new();
@@ -83,7 +80,7 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
         _part.Clear();
         _part.Number(1, (ulong)_buckets[^1].Count);
         _part.Double(3, _sum);
-        _part.Number(4, Varint.ZigZag(ListedBounds));
+        _part.Number(4, Varint.ZigZag(HistogramWriter.CustomBucketsSchema));
         _message.Clear();
         _message.Number(2, (ulong)_buckets.Count);
         _part.Bytes(11, _message.Written); // one span with all buckets

@@ -50,13 +50,17 @@ internal sealed class HistogramBuckets
         var fields = new FieldReader(histogram);
         while (fields.TryRead())
             if (fields.Field == 5) _schema = (int)Varint.FromZigZag(fields.Number);
-        Read(histogram, _negative, spans: 9);
-        Read(histogram, _positive, spans: 12);
+        Read(histogram, _negative, spans: 9, out var hasNegativeFloats);
+        Read(histogram, _positive, spans: 12, out var hasPositiveFloats);
+        _hasFloats = hasNegativeFloats || hasPositiveFloats;
     }
 
+    /// <summary>Reads the buckets of one sign, from the histogram of a target or of remote write.</summary>
     /// <param name="spans">Field of the spans; differences and counts follow it.</param>
-    private void Read(ReadOnlySpan<byte> histogram, List<(int Index, double Count)> buckets, int spans)
+    internal static void Read(
+        ReadOnlySpan<byte> histogram, List<(int Index, double Count)> buckets, int spans, out bool hasFloats)
     {
+        hasFloats = false;
         buckets.Clear();
         var counts = new List<double>();
         var count = 0.0;
@@ -65,13 +69,12 @@ internal sealed class HistogramBuckets
         {
             if (fields.Field == spans + 1)
             {
-                _hasFloats = false;
                 if (fields.Type == WireType.Varint) counts.Add(count += Varint.FromZigZag(fields.Number));
                 else ReadPacked(fields.Bytes, counts, ref count);
             }
             else if (fields.Field == spans + 2)
             {
-                _hasFloats = true;
+                hasFloats = true;
                 if (fields.Type == WireType.Fixed64) counts.Add(BitConverter.UInt64BitsToDouble(fields.Number));
                 for (var rest = fields.Bytes; rest.Length >= sizeof(double); rest = rest[sizeof(double)..])
                     counts.Add(BitConverter.ToDouble(rest));

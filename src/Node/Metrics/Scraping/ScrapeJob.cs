@@ -11,6 +11,9 @@ internal sealed record ScrapeJob(
     string Name, ScrapeOptions Options, ScrapeRules Rules, PageClient Client, IReadOnlyList<ScrapeTarget> Targets,
     IReadOnlyList<string> Unusable, string Refusal)
 {
+    /// <summary>Kept apart from the targets, because two targets that differ only in these are scraped once.</summary>
+    private Dictionary<ScrapeTarget, LabelSet> ResourceAttributes { get; init; } = [];
+
     /// <param name="started">When this node began to scrape.</param>
     public static ScrapeJob Create(
         string name, ScrapeOptions options, PageClient client, LabelSets sets, DateTimeOffset started)
@@ -25,11 +28,13 @@ internal sealed record ScrapeJob(
             Timeout = options.Timeout,
         };
         var (targets, unusable) = (new HashSet<ScrapeTarget>(), new List<string>());
+        var attributes = new Dictionary<ScrapeTarget, LabelSet>();
         foreach (var labels in options.Targets)
         {
             if (labels.ContainsKey(ScrapeTarget.StoppedLabel)) continue;
-            if (ScrapeTarget.Create(labels, defaults, sets, out var problem) is { } target) targets.Add(target);
-            else unusable.Add(problem);
+            if (ScrapeTarget.Create(labels, defaults, sets, out var problem) is not { } target) unusable.Add(problem);
+            else if (targets.Add(target) && options.PassesDiscovery)
+                attributes.Add(target, DiscoveredAttributes.Create(labels, sets));
         }
 
         var refusal = options.TargetLimit > 0 && targets.Count > options.TargetLimit
@@ -38,6 +43,12 @@ internal sealed record ScrapeJob(
         // Before this node began, or on another one of the cluster, newer samples may have been sent.
         if (options is { StartTimestampZeroIngestion: true, IsClustered: false })
             rules = rules with { StartsAfter = started.ToUnixTimeMilliseconds() };
-        return new ScrapeJob(name, options with { Targets = [] }, rules, client, [.. targets], unusable, refusal);
+        return new ScrapeJob(name, options with { Targets = [] }, rules, client, [.. targets], unusable, refusal)
+        {
+            ResourceAttributes = attributes,
+        };
     }
+
+    public ScrapeOrigin CreateOrigin(ScrapeTarget target) =>
+        new(target.Labels, target.Url.Scheme, ResourceAttributes.GetValueOrDefault(target));
 }

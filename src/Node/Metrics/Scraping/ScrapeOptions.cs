@@ -111,7 +111,19 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
 
     /// <summary>Whether types, help texts and units are sent with the samples.</summary>
     [Argument("honor_metadata")]
-    public bool HonorMetadata { get; init; } = true;
+    public bool HonorMetadata
+    {
+        get;
+        init
+        {
+            field = value;
+            PassesDiscovery = value;
+        }
+    } = true;
+
+    /// <summary>Whether <c>otelcol.receiver.prometheus</c> learns what service discovery knows of a target. As in
+    /// Alloy, that takes a <c>honor_metadata = true</c> in the configuration.</summary>
+    internal bool PassesDiscovery { get; private init; }
 
     /// <summary>Whether series with their own timestamps are marked stale when they end.</summary>
     [Argument("track_timestamps_staleness")]

@@ -300,6 +300,7 @@ internal sealed class TargetScraper(
         {
             var batches = samples.Take();
             var total = Math.Max(batches.Sum(batch => batch.Count), 1.0);
+            var origin = Job.CreateOrigin(Target);
             var sent = 0;
             foreach (var batch in batches)
             {
@@ -308,6 +309,7 @@ internal sealed class TargetScraper(
                 sent += count;
                 batch.Losses = metrics;
                 batch.Scrape = scrape;
+                batch.Origin = origin;
                 await _inlet.SendAsync(batch, grace.Token);
                 metrics.Latency.Observe(host.Time.GetElapsedTime(started).TotalSeconds);
                 metrics.Forwarded.Add(count);

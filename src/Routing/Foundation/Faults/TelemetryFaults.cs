@@ -1,6 +1,6 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Faults of OpenTelemetry endpoints, load balancing, tail sampling and delta metrics.</summary>
+/// <summary>Faults of OpenTelemetry endpoints, load balancing, tail sampling and metric conversions.</summary>
 internal static class TelemetryFaults
 {
     public static readonly FaultKind NoBackend = new("telemetry.no_backend", FaultLevel.Error)
@@ -30,6 +30,29 @@ internal static class TelemetryFaults
         Meaning = "Spans that wait for a tail sampling decision have reached their share of the spool.",
         Cause = "spans of undecided traces fill half of the spool, which causes backpressure",
         Remedy = "increase the spool size, or reduce decision_wait",
+    };
+
+    public static readonly FaultKind SamplesWithoutTarget = new("telemetry.samples_without_target", FaultLevel.Warning)
+    {
+        Meaning = "otelcol.receiver.prometheus drops samples that have no name, or that were not scraped and lack job "
+            + "or instance.",
+        Cause = "samples[[ of {metric}]] without a name, job or instance were dropped in the last 5 minutes",
+        Remedy = "add the missing label in a prometheus.relabel before this component",
+    };
+
+    public static readonly FaultKind SamplesDuplicated = new("telemetry.samples_duplicated", FaultLevel.Warning)
+    {
+        Meaning = "otelcol.receiver.prometheus gets several values for the same labels and time, and keeps the last.",
+        Cause = "samples[[ of {metric}]] with the same labels and time were dropped in the last 5 minutes",
+        Remedy = "keep the label that tells these series apart in prometheus.relabel, or drop the metric there",
+    };
+
+    public static readonly FaultKind HistogramInvalid = new("telemetry.histogram_invalid", FaultLevel.Warning)
+    {
+        Meaning = "A histogram cannot be converted between OTLP and Prometheus: its buckets do not match its bounds, "
+            + "or are too wide or too far apart.",
+        Cause = "histograms[[ of {metric}]] with unusable buckets were dropped in the last 5 minutes",
+        Remedy = "correct the buckets of this metric in the application",
     };
 
     public static readonly FaultKind DeltaDropped = new("telemetry.delta_dropped", FaultLevel.Note)

@@ -1,4 +1,4 @@
-using System.Text;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
@@ -36,31 +36,33 @@ internal static class MetricNaming
         return Begin(string.Join('_', words));
     }
 
-    /// <summary>An underscore in place of each run of characters that Prometheus does not take.</summary>
-    public static string Plain(string name)
-    {
-        var plain = new StringBuilder(name.Length);
-        var isReplaced = false;
-        foreach (var letter in name)
-        {
-            var isTaken = char.IsAsciiLetterOrDigit(letter) || letter is '_' or ':';
-            if (isTaken) plain.Append(letter);
-            else if (!isReplaced) plain.Append('_');
-            isReplaced = !isTaken;
-        }
+    /// <summary>An underscore in place of each inner run of characters that Prometheus does not accept.</summary>
+    public static string Plain(string name) => Begin(string.Join('_', WordsOf(name, keepsUnderscores: true)));
 
-        return Begin(plain.ToString());
+    /// <summary>Converts a unit of OpenMetrics: <c>bytes_per_second</c> becomes <c>By/s</c>.</summary>
+    public static string ToOtlpUnit(string unit)
+    {
+        var words = unit.Split("_per_", 2);
+        var main = words[0] == Ratio ? "1" : FindSymbol(Units, words[0]);
+        return words is [_, not ""] ? $"{main}/{FindSymbol(Periods, words[1])}" : main;
     }
+
+    /// <summary>The value of the label <c>le</c> or <c>quantile</c>, which never has an exponent.</summary>
+    public static string FormatBound(double bound) => GoNumber.Shortest(bound, int.MaxValue, int.MinValue);
+
+    private static string FindSymbol(Dictionary<string, string> symbols, string word) =>
+        symbols.FirstOrDefault(pair => pair.Value == word && word.Length > 0).Key ?? word;
 
     private static string Begin(string name) => name.Length > 0 && char.IsAsciiDigit(name[0]) ? $"_{name}" : name;
 
-    private static List<string> WordsOf(string name)
+    private static List<string> WordsOf(string name, bool keepsUnderscores = false)
     {
         var words = new List<string>();
         var start = 0;
         for (var at = 0; at <= name.Length; at++)
         {
             if (at < name.Length && (char.IsAsciiLetterOrDigit(name[at]) || name[at] == ':')) continue;
+            if (at < name.Length && keepsUnderscores && name[at] == '_') continue;
             if (at > start) words.Add(name[start..at]);
             start = at + 1;
         }

@@ -5,7 +5,6 @@ using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
-using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;
@@ -13,7 +12,7 @@ namespace Weir.Routing.Pipeline.Bridges;
 /// <summary>Makes samples of the data points of one request, as <c>otelcol.exporter.prometheus</c> does.</summary>
 /// <param name="samples">Takes them.</param>
 /// <param name="now">Nanoseconds since the Unix epoch: the time of <c>target_info</c>.</param>
-/// <seealso href="docs/reference/opentelemetry.md"/>
+/// <seealso href="docs/reference/components/otelcol.exporter.prometheus.md"/>
 internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions options, SampleBatch samples, long now)
 {
     private const int Delta = 1;
@@ -21,22 +20,18 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
     private const string Quantile = "quantile";
     private const string Bound = "le";
 
-    // Fields of a metric.
-    private const int Gauge = 5;
-    private const int Sum = 7;
-    private const int Histogram = 9;
-    private const int ExponentialHistogram = 10;
-    private const int Summary = 11;
-
     private static readonly string[] Identifying = ["service.name", "service.namespace", "service.instance.id"];
 
-    private readonly ExponentialSamples _exponential = new();
+    private readonly NativeSamples _native = new();
 
     /// <summary>Points that have no form in Prometheus.</summary>
     public int Dropped { get; private set; }
 
     /// <summary>The name of a metric whose points were dropped for their delta temporality.</summary>
     public string? DeltaMetric { get; private set; }
+
+    /// <summary>The name of a histogram that has no native form.</summary>
+    public string? InvalidHistogram { get; private set; }
 
     /// <summary>The metrics that are checked against <see cref="Totals"/>; null for none.</summary>
     public IReadOnlySet<string>? SummedMetrics { get; init; }
@@ -64,66 +59,73 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
 
     private void AddTargetInfo(Dictionary<string, object?> resource, Dictionary<string, string> target)
     {
-        if (target.Count == 0) return;
-        var labels = new Dictionary<string, string>(StringComparer.Ordinal);
+        var labels = new Dictionary<string, string>(target, StringComparer.Ordinal);
         AddTo(labels, resource.Where(pair => options.KeepsIdentifying || !Identifying.Contains(pair.Key)));
-        foreach (var (name, value) in target) labels[name] = value;
-        Add("target_info", labels, now, 1);
+        AddInfo("target_info", labels);
+    }
+
+    /// <summary>Without labels, the series says nothing, and the samples of all senders would collide in it.</summary>
+    private void AddInfo(string name, Dictionary<string, string> labels)
+    {
+        if (labels.Count > 0) Add(name, labels, now, 1);
     }
 
     private void Convert(
         OtlpMessage group, Dictionary<string, object?> resource, Dictionary<string, string> target)
     {
         var scope = group.GetOrAdd(1);
-        var labels = new Dictionary<string, string>(StringComparer.Ordinal);
+        var labels = new Dictionary<string, string>(target, StringComparer.Ordinal);
         if (scope.Text(1) is { Length: > 0 } name) labels["otel_scope_name"] = name;
         if (scope.Text(2) is { Length: > 0 } version) labels["otel_scope_version"] = version;
-        if (options.IncludesScopeInfo && labels.Count > 0)
+        if (options.IncludesScopeInfo)
         {
             var info = new Dictionary<string, string>(labels, StringComparer.Ordinal);
             AddTo(info, new OtlpAttributes(scope, 3).All);
-            foreach (var (key, value) in target) info[key] = value;
-            Add("otel_scope_info", info, now, 1);
+            AddInfo("otel_scope_info", info);
         }
 
-        if (!options.IncludesScopeLabels) labels.Clear();
-        foreach (var (key, value) in target) labels[key] = value;
-        foreach (var metric in group.Messages(2)) ConvertMetric(metric, resource, labels);
+        var common = options.IncludesScopeLabels ? labels : target;
+        foreach (var metric in group.Messages(2)) ConvertMetric(metric, resource, common);
     }
 
     private void ConvertMetric(
         OtlpMessage metric, Dictionary<string, object?> resource, Dictionary<string, string> common)
     {
-        var kind = OttlField.PointsFieldOf(metric);
-        if (metric.Message(kind) is not { } data) return;
-        var isCounter = kind == Sum && data.Number(3) != 0;
-        var isGauge = kind == Gauge || (kind == Sum && !isCounter);
+        var kind = (PointKind)OttlField.PointsFieldOf(metric);
+        if (metric.Message((int)kind) is not { } data) return;
+        var type = kind switch
+        {
+            PointKind.Sum when data.Number(3) != 0 => MetricType.Counter,
+            PointKind.Sum or PointKind.Gauge => MetricType.Gauge,
+            PointKind.Summary => MetricType.Summary,
+            _ => MetricType.Histogram,
+        };
         var unit = metric.Text(3);
         var name = options.AddsSuffixes
-            ? MetricNaming.WithSuffixes(metric.Text(1), unit, isCounter, kind == Gauge)
+            ? MetricNaming.WithSuffixes(metric.Text(1), unit, type == MetricType.Counter, kind == PointKind.Gauge)
             : MetricNaming.Plain(metric.Text(1));
-        if (name.Length == 0 || (kind is Sum or Histogram or ExponentialHistogram && data.Number(2) != Cumulative))
+        var hasTemporality = kind is not (PointKind.Gauge or PointKind.Summary);
+        if (name.Length == 0 || (hasTemporality && data.Number(2) != Cumulative))
         {
             Dropped += data.Messages(1).Count();
             if (data.Number(2) == Delta && data.Has(1)) DeltaMetric ??= metric.Text(1);
             return;
         }
 
-        Describe(name, metric.Text(2), unit, isCounter ? MetricKindOf.Counter : isGauge ? MetricKindOf.Gauge
-            : kind == Summary ? MetricKindOf.Summary : MetricKindOf.Histogram);
-        var needsCheck = !isGauge && SummedMetrics?.Contains(metric.Text(1)) == true;
+        Describe(name, metric.Text(2), unit, type);
+        var needsCheck = type != MetricType.Gauge && SummedMetrics?.Contains(metric.Text(1)) == true;
         foreach (var point in data.Messages(1))
         {
             var labels = new Dictionary<string, string>(common, StringComparer.Ordinal);
-            AddTo(labels, new OtlpAttributes(point, OttlField.PointAttributesField(kind)).All);
+            AddTo(labels, new OtlpAttributes(point, OttlField.PointAttributesField((int)kind)).All);
             if (options.ConvertsResources) AddTo(labels, resource);
-            if (needsCheck) CheckTotal(name, labels, kind == Sum ? GetNumber(point) : point.Number(4), resource);
+            if (needsCheck)
+                CheckTotal(name, labels, kind == PointKind.Sum ? GetNumber(point) : point.Number(4), resource);
             needsCheck = false; // one point of each metric is enough
-            if (kind is Gauge or Sum) AddNumber(name, labels, point);
-            else if (kind == Histogram) AddHistogram(name, labels, point);
-            else if (kind == Summary) AddSummary(name, labels, point);
-            else if (_exponential.TryWrite(point, out var wire)) AddWire(name, labels, (long)point.Number(3), wire);
-            else Dropped++;
+            if (kind is PointKind.Gauge or PointKind.Sum) AddNumber(name, labels, point);
+            else if (kind == PointKind.Summary) AddSummary(name, labels, point);
+            else if (kind == PointKind.Histogram && !options.ConvertsHistograms) AddHistogram(name, labels, point);
+            else AddNative(name, labels, point, kind);
         }
     }
 
@@ -140,7 +142,7 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
     {
         var value = GetNumber(point);
         Add(name, labels, (long)point.Number(3), IsStale(point, 8) ? SampleNumber.Stale : value);
-        foreach (var exemplar in point.Messages(5)) AttachExemplar(exemplar);
+        if (point.Has(5)) ExemplarConversion.Attach(samples, point.Messages(5));
     }
 
     private void AddHistogram(string name, Dictionary<string, string> labels, OtlpMessage point)
@@ -152,21 +154,48 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         var bounds = point.Numbers(7, WireType.Fixed64).ConvertAll(BitConverter.UInt64BitsToDouble);
         var counts = point.Numbers(6, WireType.Fixed64);
         var exemplars = point.Messages(8).ToList();
-        var (sum, before) = (0UL, double.NegativeInfinity);
-        for (var i = 0; i < bounds.Count && i < counts.Count; i++)
+        var cumulative = 0UL;
+        var buckets = bounds.Zip(counts).Where(bucket => bucket.First < double.PositiveInfinity)
+            .OrderBy(bucket => bucket.First).ToList();
+        for (var i = 0; i < buckets.Count; i++)
         {
-            sum += counts[i];
-            AddBucket(GoNumber.Shortest(bounds[i], int.MaxValue, int.MinValue), isStale ? SampleNumber.Stale : sum);
-            AttachBetween(exemplars, before, bounds[i]);
-            before = bounds[i];
+            var (bound, own) = buckets[i];
+            cumulative += own;
+            if (i + 1 < buckets.Count && buckets[i + 1].First.Equals(bound)) continue; // a bound is one series
+            AddBucket(bound, isStale ? SampleNumber.Stale : cumulative);
         }
 
-        AddBucket("+Inf", count);
-        AttachBetween(exemplars, before, double.PositiveInfinity);
+        AddBucket(double.PositiveInfinity, count);
 
-        void AddBucket(string bound, double value) => Add(
-            $"{name}_bucket", new Dictionary<string, string>(labels, StringComparer.Ordinal) { [Bound] = bound }, time,
-            value);
+        void AddBucket(double bound, double value)
+        {
+            var series = new Dictionary<string, string>(labels, StringComparer.Ordinal)
+            {
+                [Bound] = MetricNaming.FormatBound(bound),
+            };
+            Add($"{name}_bucket", series, time, value);
+            if (exemplars.Count == 0) return;
+            var byIsAbove = exemplars.ToLookup(exemplar => ExemplarConversion.GetValue(exemplar) > bound);
+            ExemplarConversion.Attach(samples, byIsAbove[false]);
+            exemplars = [.. byIsAbove[true]];
+        }
+    }
+
+    private void AddNative(string name, Dictionary<string, string> labels, OtlpMessage point, PointKind kind)
+    {
+        var isStale = IsStale(point, 10);
+        var histogram = kind == PointKind.Histogram
+            ? _native.ConvertExplicit(point, isStale) : _native.ConvertExponential(point, isStale);
+        if (histogram is null)
+        {
+            Dropped++;
+            InvalidHistogram = name;
+            return;
+        }
+
+        Add(name, labels, (long)point.Number(3), 0);
+        samples.Attach(histogram, isHistogram: true);
+        ExemplarConversion.Attach(samples, point.Messages(ExemplarConversion.GetField(kind)!.Value));
     }
 
     private void AddSummary(string name, Dictionary<string, string> labels, OtlpMessage point)
@@ -178,7 +207,7 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         {
             Add(name, new Dictionary<string, string>(labels, StringComparer.Ordinal)
             {
-                [Quantile] = GoNumber.Shortest(quantile.Double(1), int.MaxValue, int.MinValue),
+                [Quantile] = MetricNaming.FormatBound(quantile.Double(1)),
             }, time, isStale ? SampleNumber.Stale : quantile.Double(2));
         }
     }
@@ -192,59 +221,15 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         samples.Add(sets.Of(all), time / UnixNanoseconds.PerMillisecond, value);
     }
 
-    private void AddWire(string name, Dictionary<string, string> labels, long time, byte[] histogram)
-    {
-        Add(name, labels, time, 0);
-        samples.Attach(histogram, isHistogram: true);
-    }
-
-    private void AttachBetween(List<OtlpMessage> exemplars, double after, double upTo)
-    {
-        foreach (var exemplar in exemplars)
-        {
-            var value = exemplar.Has(6) ? (long)exemplar.Number(6) : exemplar.Double(3);
-            if (value > after && value <= upTo) AttachExemplar(exemplar);
-        }
-    }
-
-    /// <summary>Only what leads to a trace: labels of an exemplar have little room.</summary>
-    private void AttachExemplar(OtlpMessage exemplar)
-    {
-        var wire = new FieldBuffer();
-        foreach (var (name, field) in ((string, int)[])[("span_id", 4), ("trace_id", 5)])
-        {
-            if (exemplar.Bytes(field).IsEmpty) continue;
-            var label = new FieldBuffer();
-            label.Bytes(1, Encoding.ASCII.GetBytes(name));
-            label.Bytes(2, Encoding.ASCII.GetBytes(System.Convert.ToHexStringLower(exemplar.Bytes(field).Span)));
-            wire.Bytes(1, label.Written);
-        }
-
-        wire.Double(2, exemplar.Has(6) ? (long)exemplar.Number(6) : exemplar.Double(3));
-        wire.Number(3, exemplar.Number(2) / (ulong)UnixNanoseconds.PerMillisecond);
-        var field3 = new FieldBuffer();
-        field3.Bytes(3, wire.Written);
-        samples.Attach(field3.Written, isHistogram: false);
-    }
-
-    private void Describe(string name, string help, string unit, ulong kind)
+    private void Describe(string name, string help, string unit, MetricType type)
     {
         var metadata = new FieldBuffer();
-        metadata.Number(1, kind);
+        metadata.Number(1, (ulong)type);
         metadata.Bytes(2, Encoding.UTF8.GetBytes(name));
         if (help.Length > 0) metadata.Bytes(4, Encoding.UTF8.GetBytes(help));
         if (unit.Length > 0) metadata.Bytes(5, Encoding.UTF8.GetBytes(unit));
         var field = new FieldBuffer();
         field.Bytes(3, metadata.Written);
         samples.Describe(field.Written);
-    }
-
-    /// <summary>Types of metrics as remote write numbers them.</summary>
-    private static class MetricKindOf
-    {
-        public const ulong Counter = 1;
-        public const ulong Gauge = 2;
-        public const ulong Histogram = 3;
-        public const ulong Summary = 5;
     }
 }

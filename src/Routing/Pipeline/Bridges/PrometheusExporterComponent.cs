@@ -52,6 +52,8 @@ public sealed class PrometheusExporterComponent(IComponentHost host)
             owner.Events.Ledger.Dropped(batch, owner.Id, "", "delta or unknown points", points.Dropped, 0);
             if (points.DeltaMetric is { } metric)
                 owner._faults.Add(TelemetryFaults.DeltaDropped.Create().With("metric", metric));
+            if (points.InvalidHistogram is { } histogram)
+                owner._faults.Add(TelemetryFaults.HistogramInvalid.Create().With("metric", histogram));
             ((IBatch)batch).HandOver(samples);
             await _next.SendAsync(samples, cancel);
         }

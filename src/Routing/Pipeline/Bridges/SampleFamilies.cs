@@ -1,75 +1,102 @@
 using System.Text;
+using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>What samples of a metric are, as remote write numbers it.</summary>
-internal enum SampleFamilyType : byte
-{
-    Unknown = 0,
-    Counter = 1,
-    Gauge = 2,
-    Histogram = 3,
-    GaugeHistogram = 4,
-    Summary = 5,
-}
+/// <summary>The metadata of a metric.</summary>
+internal sealed record SampleFamily(
+    string Name, MetricType Type = MetricType.Unknown, string Help = "", string Unit = "");
 
-/// <summary>What a page says of a metric.</summary>
-internal sealed record SampleFamily(string Name, SampleFamilyType Type, string Help, string Unit);
-
-/// <summary>Types, help texts and units of one source's metrics, as its batches tell them.</summary>
+/// <summary>The metadata of one source: of the current scrape, and of the last one that had any.</summary>
 internal sealed class SampleFamilies
 {
-    private const int FamiliesMax = 20_000;
+    private const string Total = "_total";
 
-    private static readonly string[] Suffixes = ["_bucket", "_count", "_sum", "_total"];
+    private static readonly Dictionary<string, SampleFamily> Reports = new SampleFamily[]
+    {
+        new("up", MetricType.Gauge, "1 if the scrape succeeded, and 0 if it failed."),
+        new("scrape_duration_seconds", MetricType.Gauge, "How long the scrape took.", "seconds"),
+        new("scrape_samples_scraped", MetricType.Gauge, "Samples in the target's response."),
+        new("scrape_samples_post_metric_relabeling", MetricType.Gauge, "Samples that metric relabeling kept."),
+        new("scrape_series_added", MetricType.Gauge, "Series that the previous scrape did not have."),
+    }.ToDictionary(family => family.Name);
 
-    private readonly Dictionary<string, SampleFamily> _families = new(StringComparer.Ordinal);
+    private Dictionary<string, SampleFamily> _current = [];
+    private Dictionary<string, SampleFamily> _previous = [];
 
     /// <param name="metadata">Fields 3 of a <c>WriteRequest</c>.</param>
     public void Add(ReadOnlySpan<byte> metadata)
     {
-        var fields = new FieldReader(metadata);
-        while (fields.TryRead())
+        var entries = new FieldReader(metadata);
+        while (entries.TryRead())
         {
-            var (name, type, help, unit) = ("", SampleFamilyType.Unknown, "", "");
-            var one = new FieldReader(fields.Bytes);
-            while (one.TryRead())
-            {
-                switch (one.Field)
-                {
-                    case 1: type = (SampleFamilyType)one.Number; break;
-                    case 2: name = Encoding.UTF8.GetString(one.Bytes); break;
-                    case 4: help = Encoding.UTF8.GetString(one.Bytes); break;
-                    case 5: unit = Encoding.UTF8.GetString(one.Bytes); break;
-                }
-            }
-
-            if (_families.Count >= FamiliesMax) _families.Clear();
-            _families[name] = new SampleFamily(name, type, help, unit);
+            var family = Read(entries.Bytes);
+            _current[family.Name] = family;
         }
     }
 
-    /// <summary>The family that a sample's name belongs to.</summary>
-    /// <param name="part">What the sample is in it: <c>_bucket</c>, <c>_sum</c>, <c>_count</c> or "".</param>
-    public SampleFamily Find(string name, out string part)
+    public void EndScrape()
     {
-        part = "";
-        if (_families.TryGetValue(name, out var known)) return known;
-        foreach (var suffix in Suffixes)
-        {
-            if (!name.EndsWith(suffix, StringComparison.Ordinal)
-                || !_families.TryGetValue(name[..^suffix.Length], out var family)) continue;
-            if (family.Type is SampleFamilyType.Histogram or SampleFamilyType.Summary)
-            {
-                part = suffix;
-                return family;
-            }
+        if (_current.Count == 0) return;
+        _previous = _current;
+        _current = [];
+    }
 
-            // OpenMetrics leaves the suffix of counters out of their family's name.
-            if (suffix == "_total" && family.Type == SampleFamilyType.Counter) return family with { Name = name };
+    /// <summary>Finds the metric that a sample belongs to, under its name in OTLP.</summary>
+    /// <param name="isStale">A stale marker ends a series of an earlier scrape, which has its metadata.</param>
+    public (SampleFamily Family, SampleRole Role) Find(string name, bool isStale)
+    {
+        if (Reports.TryGetValue(name, out var report)) return (report, SampleRole.Value);
+        var earlier = isStale ? Find(_previous, name) : null;
+        return earlier ?? Find(_current, name) ?? (new SampleFamily(name), SampleRole.Value);
+    }
+
+    private static (SampleFamily, SampleRole)? Find(Dictionary<string, SampleFamily> families, string name)
+    {
+        if (families.TryGetValue(name, out var family))
+        {
+            return family.Type switch
+            {
+                MetricType.Summary => (family, SampleRole.Bound),
+                MetricType.Histogram => (family, SampleRole.Native),
+                _ => (family, SampleRole.Value),
+            };
         }
 
-        return new SampleFamily(name, SampleFamilyType.Unknown, "", "");
+        var suffix = name.LastIndexOf('_');
+        if (suffix < 0 || !families.TryGetValue(name[..suffix], out family)) return null;
+        return (family.Type, name[suffix..]) switch
+        {
+            (MetricType.Histogram, "_bucket") => (family, SampleRole.Bound),
+            (MetricType.Histogram or MetricType.Summary, "_sum") => (family, SampleRole.Sum),
+            (MetricType.Histogram or MetricType.Summary, "_count") => (family, SampleRole.Count),
+            (MetricType.Histogram or MetricType.Summary, "_created") => (family, SampleRole.Created),
+            // OpenMetrics names these families without the suffix that their samples have.
+            (MetricType.Counter, Total) or (MetricType.Info, "_info") =>
+                (family with { Name = name }, SampleRole.Value),
+            (MetricType.Counter, "_created") => (family with { Name = family.Name + Total }, SampleRole.Created),
+            _ => null,
+        };
+    }
+
+    private static SampleFamily Read(ReadOnlySpan<byte> metadata)
+    {
+        var family = new SampleFamily("");
+        var fields = new FieldReader(metadata);
+        while (fields.TryRead())
+        {
+            var text = Encoding.UTF8.GetString(fields.Bytes);
+            family = fields.Field switch
+            {
+                MetricMetadata.TypeField => family with { Type = (MetricType)fields.Number },
+                MetricMetadata.NameField => family with { Name = text },
+                MetricMetadata.HelpField => family with { Help = text },
+                MetricMetadata.UnitField => family with { Unit = text },
+                _ => family,
+            };
+        }
+
+        return family;
     }
 }

@@ -1,193 +1,162 @@
-using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Prometheus;
-using Weir.Protocol.Time;
+using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Makes metrics of the samples of one batch, as <c>otelcol.receiver.prometheus</c> does. Buckets, sums and
-/// counts become histograms and summaries again.</summary>
-/// <seealso href="docs/reference/opentelemetry.md"/>
-internal sealed class SampleMetrics(SampleFamilies families)
+internal enum SampleDrop
 {
-    private const int Cumulative = 2;
-    private const ulong NoValue = 1;
-    private const string Job = "job";
-    private const string Instance = "instance";
+    NoTarget,
+    Duplicate,
+    InvalidHistogram,
+    ExemplarWithoutSample,
+}
 
-    private static readonly string[] OwnLabels = [SeriesLabels.Name, Job, Instance, "le", "quantile"];
+/// <summary>Converts one scrape to OTLP, as <c>otelcol.receiver.prometheus</c> does. It collects all batches first,
+/// because the samples of a point, and the info series of its resource, can be anywhere in a scrape.</summary>
+/// <remarks>It holds about 150 bytes for each series, of which a scrape has at most
+/// <see cref="TargetSamples.SamplesMax"/>, and as many stale markers.</remarks>
+/// <seealso href="docs/reference/components/otelcol.receiver.prometheus.md"/>
+internal sealed class SampleMetrics(SampleFamilies families, ScrapeOrigin? origin, LabelSets sets)
+{
+    /// <summary>A request ends with the point that reaches this size. While it is built, it takes about 30 times as
+    /// much memory.</summary>
+    internal const int RequestBytesMax = 128 * 1024;
 
-    private readonly OtlpMessage _request = new();
-    private readonly Dictionary<(string Job, string Instance), OtlpMessage> _resources = [];
-    private readonly Dictionary<(OtlpMessage Resource, string Name), OtlpMessage> _points = [];
-    private readonly Dictionary<(OtlpMessage Points, string Labels, long Time), PointParts> _parts = [];
+    private readonly ScrapeResources _resources = new(origin);
+    private readonly Dictionary<PointKey, List<PointPart>> _points = [];
 
-    /// <summary>Samples that have no form in OTLP, or no target.</summary>
-    public int Dropped { get; private set; }
+    /// <summary>Remote write sends exemplars apart from their samples.</summary>
+    private readonly Dictionary<LabelSet, List<byte[]>> _exemplars = [];
+
+    /// <summary>Samples that are in no request yet.</summary>
+    public int Held { get; private set; }
+
+    /// <summary>Complete after the last request, with the name of one metric for each reason.</summary>
+    public Dictionary<SampleDrop, (int Samples, string Metric)> Drops { get; } = [];
 
     public void Add(SampleBatch batch)
     {
         families.Add(batch.Metadata);
-        foreach (ref readonly var sample in batch.Samples) Add(sample);
-    }
-
-    /// <returns>An <c>ExportMetricsServiceRequest</c>.</returns>
-    public OtlpMessage Finish()
-    {
-        foreach (var parts in _parts.Values) parts.Finish();
-        return _request;
-    }
-
-    private void Add(in Sample sample)
-    {
-        var labels = sample.Labels;
-        if (!sample.HasValue || !labels.TryGet(SeriesLabels.Name, out var name) || !labels.TryGet(Job, out var job)
-            || !labels.TryGet(Instance, out var instance))
+        foreach (ref readonly var sample in batch.Samples)
         {
-            Dropped++;
+            var name = GetName(sample.Labels);
+            if (name.Length == 0 || _resources.FindResource(sample.Labels) is null)
+                Drop(SampleDrop.NoTarget, sample.Labels, 1);
+            else if (sample.IsExemplar) Append(_exemplars, sample.Labels, batch.Wire(sample).ToArray());
+            else if (sample.IsHistogram) AddNative(name, sample, batch.Wire(sample).ToArray());
+            else if (!_resources.TryAddInfo(name, sample)) AddValue(name, sample, batch.Wire(sample).ToArray());
+        }
+    }
+
+    /// <summary>Builds one <c>ExportMetricsServiceRequest</c> at a time. No point is split between two.</summary>
+    public IEnumerable<OtlpMessage> CreateRequests()
+    {
+        var request = new PointRequest(_resources);
+        foreach (var (key, parts) in _points)
+        {
+            AddPoint(request, key, parts);
+            Held -= parts.Count;
+            if (request.Bytes < RequestBytesMax) continue;
+            yield return request.Message;
+            request = new PointRequest(_resources);
+        }
+
+        foreach (var (series, exemplars) in _exemplars) Drop(SampleDrop.ExemplarWithoutSample, series, exemplars.Count);
+        if (request.Bytes > 0) yield return request.Message;
+    }
+
+    private static string GetName(LabelSet series) => series.TryGet(SeriesLabels.Name, out var name) ? name : "";
+
+    private static void Append<TKey, TItem>(Dictionary<TKey, List<TItem>> lists, TKey key, TItem item)
+        where TKey : notnull =>
+        (CollectionsMarshal.GetValueRefOrAddDefault(lists, key, out _) ??= new List<TItem>(1)).Add(item);
+
+    private static PointKind GetKind(MetricType type, SampleRole role) => type switch
+    {
+        MetricType.Counter or MetricType.Info or MetricType.StateSet => PointKind.Sum,
+        MetricType.Histogram => role == SampleRole.Native ? PointKind.ExponentialHistogram : PointKind.Histogram,
+        MetricType.Summary => PointKind.Summary,
+        _ => PointKind.Gauge,
+    };
+
+    private static bool TryReadBound(PointKey key, out double bound)
+    {
+        bound = 0;
+        return key.Labels.TryGet(key.BoundLabel!, out var text)
+            && SampleNumber.TryParse(Encoding.UTF8.GetBytes(text), out bound) && !double.IsNaN(bound);
+    }
+
+    /// <summary>A sample that fits into no point of its family is sent as a gauge, with its name and all labels.
+    /// </summary>
+    private static PointKey CreateGaugeKey(LabelSet series, long timestamp) =>
+        new(new SampleFamily(GetName(series)), PointKind.Gauge, series, timestamp);
+
+    private void AddValue(string name, in Sample sample, byte[] wire)
+    {
+        var isStale = SampleNumber.IsStale(sample.Value);
+        var (family, role) = families.Find(name, isStale);
+        var key = new PointKey(family, GetKind(family.Type, role), sample.Labels, sample.Timestamp);
+        var bound = 0.0;
+        var fits = role switch
+        {
+            SampleRole.Bound => TryReadBound(key, out bound),
+            SampleRole.Native => isStale, // the stale marker of a native histogram is a plain sample
+            _ => true,
+        };
+        var value = new PointPart(SampleRole.Value, 0, sample.Value, sample.Labels, wire);
+        if (fits) Hold(key, value with { Role = role, Bound = bound });
+        else Hold(CreateGaugeKey(sample.Labels, sample.Timestamp), value);
+    }
+
+    private void AddNative(string name, in Sample sample, byte[] wire)
+    {
+        if (NativePoint.Read(wire) is not { } native)
+        {
+            Drop(SampleDrop.InvalidHistogram, sample.Labels, 1);
             return;
         }
 
-        var resource = ResourceOf(job, instance);
-        if (name == "target_info")
+        var family = families.Find(name, isStale: false).Family with { Name = name, Type = MetricType.Histogram };
+        Hold(new PointKey(family, native.Kind, sample.Labels, sample.Timestamp),
+            new PointPart(SampleRole.Native, 0, native.Sum, sample.Labels, wire));
+    }
+
+    private void Hold(PointKey key, PointPart part)
+    {
+        Append(_points, key, part);
+        Held++;
+    }
+
+    private void AddPoint(PointRequest request, PointKey key, List<PointPart> samples)
+    {
+        var parts = new PointParts(key.Kind, samples);
+        if (parts.Duplicates > 0) Drop(SampleDrop.Duplicate, key.Labels, parts.Duplicates);
+        if (!parts.IsComplete)
         {
-            var attributes = new OtlpAttributes(resource.GetOrAdd(1), 1);
-            foreach (var (key, value) in labels.Labels)
-                if (!OwnLabels.Contains(key)) attributes.Set(key, value);
+            foreach (var part in parts.All) AddGauge(request, part, key.Timestamp);
             return;
         }
 
-        var family = families.Find(name, out var part);
-        var points = PointsOf(resource, family);
-        var time = sample.Timestamp * UnixNanoseconds.PerMillisecond;
-        if (family.Type is SampleFamilyType.Histogram or SampleFamilyType.Summary)
-            PartsOf(points, family, labels, time).Add(part, labels, sample.Value);
-        else AddNumber(points, labels, time, sample.Value);
-    }
-
-    private static void AddNumber(OtlpMessage points, LabelSet labels, long time, double value)
-    {
-        var point = points.Add(1);
-        point.SetFixed64(3, (ulong)time);
-        if (SampleNumber.IsStale(value)) point.SetVarint(8, NoValue);
-        else point.SetDouble(4, value);
-        AddLabels(new OtlpAttributes(point, 7), labels);
-    }
-
-    private static void AddLabels(OtlpAttributes attributes, LabelSet labels)
-    {
-        foreach (var (name, value) in labels.Labels)
-            if (!OwnLabels.Contains(name)) attributes.Set(name, value);
-    }
-
-    private OtlpMessage ResourceOf(string job, string instance)
-    {
-        if (_resources.TryGetValue((job, instance), out var known)) return known;
-        var resource = _resources[(job, instance)] = _request.Add(1);
-        var attributes = new OtlpAttributes(resource.GetOrAdd(1), 1);
-        attributes.Set("service.name", job);
-        attributes.Set("service.instance.id", instance);
-        if (Uri.TryCreate($"tcp://{instance}", UriKind.Absolute, out var address))
+        var point = new OtlpMessage();
+        parts.WriteTo(point);
+        if (_exemplars.Remove(key.Labels, out var exemplars))
+            foreach (var wire in exemplars) ExemplarConversion.AddTo(point, key.Kind, wire);
+        request.Add(key, point);
+        foreach (var ended in parts.EndedBounds)
         {
-            if (!address.IsLoopback) attributes.Set("server.address", address.Host);
-            if (address.Port > 0) attributes.Set("server.port", address.Port.ToString(CultureInfo.InvariantCulture));
-        }
-
-        attributes.Set("url.scheme", "http");
-        resource.Add(2); // the scope that holds all metrics
-        return resource;
-    }
-
-    /// <returns>The message that holds the points of a metric.</returns>
-    private OtlpMessage PointsOf(OtlpMessage resource, SampleFamily family)
-    {
-        if (_points.TryGetValue((resource, family.Name), out var known)) return known;
-        var metric = resource.GetOrAdd(2).Add(2);
-        metric.SetText(1, family.Name);
-        if (family.Help.Length > 0) metric.SetText(2, family.Help);
-        if (family.Unit.Length > 0) metric.SetText(3, family.Unit);
-        var points = metric.Add(family.Type switch
-        {
-            SampleFamilyType.Counter => 7,
-            SampleFamilyType.Histogram => 9,
-            SampleFamilyType.Summary => 11,
-            _ => 5,
-        });
-        if (family.Type is SampleFamilyType.Counter or SampleFamilyType.Histogram) points.SetVarint(2, Cumulative);
-        if (family.Type == SampleFamilyType.Counter) points.SetVarint(3, 1);
-        return _points[(resource, family.Name)] = points;
-    }
-
-    private PointParts PartsOf(OtlpMessage points, SampleFamily family, LabelSet labels, long time)
-    {
-        var own = labels.Labels.ToArray().Where(label => !OwnLabels.Contains(label.Name))
-            .Select(label => $"{label.Name}\u0001{label.Value}");
-        var key = (points, string.Join('\u0002', own), time);
-        if (_parts.TryGetValue(key, out var known)) return known;
-        var point = points.Add(1);
-        point.SetFixed64(3, (ulong)time);
-        var isHistogram = family.Type == SampleFamilyType.Histogram;
-        AddLabels(new OtlpAttributes(point, isHistogram ? 9 : 7), labels);
-        return _parts[key] = new PointParts(point, isHistogram);
-    }
-
-    /// <summary>Samples that are one point together.</summary>
-    private sealed class PointParts(OtlpMessage point, bool isHistogram)
-    {
-        private readonly SortedDictionary<double, double> _values = []; // by bound or quantile
-        private double? _sum;
-        private double? _count;
-
-        public void Add(string part, LabelSet labels, double value)
-        {
-            if (part == "_sum") _sum = value;
-            else if (part == "_count") _count = value;
-            else if (labels.TryGet(isHistogram ? "le" : "quantile", out var text)
-                && SampleNumber.TryParse(System.Text.Encoding.ASCII.GetBytes(text), out var place))
-                _values[place] = value;
-        }
-
-        public void Finish()
-        {
-            var total = _count ?? _values.GetValueOrDefault(double.PositiveInfinity);
-            if (SampleNumber.IsStale(total))
-            {
-                point.SetVarint(isHistogram ? 10 : 8, NoValue);
-                return;
-            }
-
-            point.SetFixed64(4, (ulong)total);
-            if (_sum is { } sum) point.SetDouble(5, sum);
-            if (isHistogram) AddBuckets(total);
-            else
-            {
-                foreach (var (quantile, value) in _values)
-                {
-                    var one = point.Add(6);
-                    one.SetDouble(1, quantile);
-                    one.SetDouble(2, value);
-                }
-            }
-        }
-
-        /// <summary>Buckets of Prometheus count all below them, those of OTLP only what is in them.</summary>
-        private void AddBuckets(double total)
-        {
-            var before = 0.0;
-            var bounds = _values.Where(pair => !double.IsPositiveInfinity(pair.Key)).ToList();
-            var counts = new byte[(bounds.Count + 1) * sizeof(ulong)];
-            var limits = new byte[bounds.Count * sizeof(double)];
-            for (var i = 0; i <= bounds.Count; i++)
-            {
-                var upTo = i < bounds.Count ? bounds[i].Value : total;
-                BitConverter.TryWriteBytes(counts.AsSpan(i * sizeof(ulong)), (ulong)Math.Max(upTo - before, 0));
-                if (i < bounds.Count) BitConverter.TryWriteBytes(limits.AsSpan(i * sizeof(double)), bounds[i].Key);
-                before = upTo;
-            }
-
-            point.SetBytes(6, counts);
-            if (limits.Length > 0) point.SetBytes(7, limits);
+            // The marker must name the series as otelcol.exporter.prometheus did: le="1", not le="1.0".
+            var series = sets.With(ended.Labels, key.BoundLabel!, MetricNaming.FormatBound(ended.Bound));
+            AddGauge(request, ended with { Labels = series }, key.Timestamp);
         }
     }
+
+    private void AddGauge(PointRequest request, PointPart part, long timestamp) =>
+        AddPoint(request, CreateGaugeKey(part.Labels, timestamp), [part with { Role = SampleRole.Value, Bound = 0 }]);
+
+    private void Drop(SampleDrop reason, LabelSet series, int samples) =>
+        Drops[reason] = (Drops.GetValueOrDefault(reason).Samples + samples, GetName(series));
 }

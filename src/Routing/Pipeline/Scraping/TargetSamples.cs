@@ -185,6 +185,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     {
         var batches = _batches;
         _batches = [];
+        for (var i = 0; i < batches.Count; i++) batches[i].Position = new ScrapePosition(i, batches.Count - 1 - i);
         return batches;
     }
 

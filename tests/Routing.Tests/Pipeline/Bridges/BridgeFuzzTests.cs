@@ -16,6 +16,8 @@ public sealed class BridgeFuzzTests
     {
         var taken = 0;
         var options = new PrometheusExporterOptions { ConvertsResources = true, IncludesScopeInfo = true };
+        Label[] target = [new("job", "j"), new("instance", "i")];
+        var origin = new ScrapeOrigin(new LabelSets().Of(target), "http");
         Fuzz.Run(5000, random =>
         {
             var signal = random.Next(2) == 0 ? OtlpSignal.Logs : OtlpSignal.Metrics;
@@ -32,7 +34,15 @@ public sealed class BridgeFuzzTests
             }
 
             using var samples = new SampleBatch();
-            new PointSamples(new LabelSets(), options, samples, now: 1).Convert(new OtlpMessage(request));
+            var settings = options with { ConvertsHistograms = random.Next(2) == 0 };
+            new PointSamples(new LabelSets(), settings, samples, now: 1).Convert(new OtlpMessage(request));
+            var back = new SampleMetrics(new SampleFamilies(), origin, new LabelSets());
+            back.Add(samples);
+            foreach (var message in back.CreateRequests())
+            {
+                using var converted = new TelemetryBatch(signal, message);
+                Assert.True(ExportRequest.TryInspect(signal, converted.Request, out _, out var fault), fault);
+            }
         });
         Assert.True(taken > 1000, $"only {taken} requests were taken");
     }

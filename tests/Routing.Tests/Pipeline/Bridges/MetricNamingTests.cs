@@ -75,6 +75,7 @@ public sealed class MetricNamingTests
     [InlineData("http.server.duration", "http_server_duration")]
     [InlineData("a..b", "a_b")]
     [InlineData("a__b", "a__b")]
+    [InlineData(".a._b%", "a__b")]
     [InlineData("_a", "_a")]
     [InlineData("5xx", "_5xx")]
     [InlineData("größe", "gr_e")]

@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
+using Weir.Protocol.Prometheus;
 using Weir.Routing.Pipeline.Bridges;
 using Weir.Support;
 using Weir.Support.Otlp;
@@ -41,6 +42,17 @@ public sealed class PointSampleCaseTests
         "m_count 1", "m_bucket{le='0.0000001'} 0", "m_bucket{le='1000000000'} 1", "m_bucket{le='+Inf'} 1")]
     [InlineData("'histogram':{'aggregationTemporality':2,'dataPoints':[{'count':'3','flags':1}]}",
         "m_sum NaN", "m_count NaN", "m_bucket{le='+Inf'} NaN")]
+    [InlineData("'histogram':{'aggregationTemporality':2,'dataPoints':[{'flags':1,"
+        + "'bucketCounts':['0','0'],'explicitBounds':[1]}]}",
+        "m_sum NaN", "m_count NaN", "m_bucket{le='1'} NaN", "m_bucket{le='+Inf'} NaN")]
+    [InlineData("'histogram':{'aggregationTemporality':2,'dataPoints':[{'count':'15',"
+        + "'bucketCounts':['1','2','4','8','0'],'explicitBounds':[5,1,5,'Infinity']}]}",
+        "m_count 15", "m_bucket{le='1'} 2", "m_bucket{le='5'} 7", "m_bucket{le='+Inf'} 15")]
+    [InlineData("'histogram':{'aggregationTemporality':2,'dataPoints':[{'count':'1','attributes':[@le=x]}]}",
+        "m_count{le='x'} 1", "m_bucket{le='+Inf'} 1")]
+    [InlineData("'histogram':{'aggregationTemporality':2,'dataPoints':[{'count':'2','bucketCounts':['1','0','1'],"
+        + "'explicitBounds':[1,2],'exemplars':[{'asInt':'3'},{'asDouble':1}]}]}",
+        "m_count 2", "m_bucket{le='1'} 1+wire", "m_bucket{le='2'} 1", "m_bucket{le='+Inf'} 2+wire")]
     [InlineData("'histogram':{'aggregationTemporality':1,'dataPoints':[{'count':'3'}]}")]
     [InlineData("'summary':{'dataPoints':[{'count':'2','sum':3,'quantileValues':[{'quantile':0.5,'value':1},"
         + "{'quantile':0.99,'value':2}]}]}",
@@ -86,20 +98,88 @@ public sealed class PointSampleCaseTests
             Convert(new() { KeepsIdentifying = true }, Metric));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("@region=eu", "target_info{region='eu'} 1")]
+    [InlineData("@service.name=a,@service.namespace=n,@service.instance.id=i",
+        "target_info{instance='i', job='n/a'} 1", "otel_scope_info{instance='i', job='n/a'} 1")]
+    [InlineData("@service.name=a,@job=b", "target_info{job='b'} 1", "otel_scope_info{job='a'} 1")]
+    public void A_resource_and_an_unnamed_scope_become_info_series(string resource, params string[] samples) =>
+        Assert.Equal(samples, Convert(new() { IncludesScopeInfo = true }, "'unit':''", resource: resource));
+
+    [Fact]
+    public void An_exponential_point_becomes_a_native_histogram_with_these_fields()
+    {
+        var writer = new HistogramWriter();
+
+        Assert.Equal(
+            writer.Write(7, 2, 1, 1e-128, 1, [(3, 2), (5, 1)], [(0, 3)], 0).ToArray(),
+            ConvertExponential("'count':'7','sum':2,'scale':1,'zeroCount':'1',"
+                + "'positive':{'offset':2,'bucketCounts':['2','0','1']},"
+                + "'negative':{'offset':-1,'bucketCounts':['3']}"));
+        Assert.Equal(
+            writer.Write(6, 0, 8, 0.5, 0, [(1, 1), (2, 5)], [], 0).ToArray(),
+            ConvertExponential(
+                "'count':'6','scale':9,'zeroThreshold':0.5,'positive':{'offset':1,'bucketCounts':['1','2','3']}"));
+        Assert.Equal(
+            writer.Write(0, SampleNumber.Stale, 0, 1e-128, 0, [], [], 0).ToArray(),
+            ConvertExponential("'count':'1','flags':1,'positive':{'bucketCounts':['1']}"));
+    }
+
+    [Fact]
+    public void Exemplars_follow_their_native_histogram_oldest_first_and_with_only_their_ids()
+    {
+        var series = new OtlpMessage(ConvertExponential(
+            "'exemplars':[{'timeUnixNano':'2000000','asInt':'4','spanId':'0000000000000000'},"
+            + "{'timeUnixNano':'1000000','asDouble':5,'spanId':'00000000000000ab','filteredAttributes':[@a=b]}]"));
+
+        Assert.Equal(
+            ["1 5 span_id=00000000000000ab", "2 4 "],
+            series.Messages(3).Select(exemplar => $"{exemplar.Number(3)} {exemplar.Double(2)} "
+                + string.Concat(exemplar.Messages(1).Select(label => $"{label.Text(1)}={label.Text(2)}"))));
+    }
+
+    [Theory]
+    [InlineData("'count':'3','bucketCounts':['1','2'],'explicitBounds':[1]", "m histogram+wire")]
+    [InlineData("'count':'3'", "m histogram+wire")]
+    [InlineData("'flags':1,'explicitBounds':[1]", "m histogram+wire")]
+    [InlineData("'count':'3','bucketCounts':['3'],'explicitBounds':[1]")]
+    public void Custom_buckets_need_a_count_for_each_bound(string point, params string[] samples) => Assert.Equal(
+        samples,
+        Convert(
+            Plain with { ConvertsHistograms = true },
+            $"'histogram':{{'aggregationTemporality':2,'dataPoints':[{{{point}}}]}}"));
+
+    private static byte[] ConvertExponential(string point)
+    {
+        using var samples = CreateSamples(
+            Plain, $"'exponentialHistogram':{{'aggregationTemporality':2,'dataPoints':[{{{point}}}]}}", "", "");
+        return samples.Wire(samples[0]).ToArray();
+    }
+
     /// <returns>Samples without time and job, which all have.</returns>
-    private static List<string> Convert(PrometheusExporterOptions options, string metric, bool hasScope = false)
+    private static List<string> Convert(
+        PrometheusExporterOptions options, string metric, bool hasScope = false,
+        string resource = "@service.name=shop,@region=eu")
     {
         var scope = hasScope ? "'scope':{'name':'lib','version':'2'}," : "";
-        var request = ShortJson.Parse(OtlpSignal.Metrics, $$"""
-            {'resourceMetrics':[{'resource':{'attributes':[@service.name=shop,@region=eu]},
-            'scopeMetrics':[{ {{scope}} 'metrics':[{'name':'m',{{metric}}}]}]}]}
-            """);
-        using var samples = new SampleBatch();
-        new PointSamples(new LabelSets(), options, samples, now: 0).Convert(new OtlpMessage(request));
+        using var samples = CreateSamples(options, metric, scope, resource);
         var found = new List<string>();
         foreach (ref readonly var sample in samples.Samples)
             found.Add(Shorten(CollectingSamples.Describe(samples, sample)));
         return found;
+    }
+
+    private static SampleBatch CreateSamples(
+        PrometheusExporterOptions options, string metric, string scope, string resource)
+    {
+        var request = ShortJson.Parse(OtlpSignal.Metrics, $$"""
+            {'resourceMetrics':[{'resource':{'attributes':[{{resource}}]},
+            'scopeMetrics':[{ {{scope}} 'metrics':[{'name':'m',{{metric}}}]}]}]}
+            """);
+        var samples = new SampleBatch();
+        new PointSamples(new LabelSets(), options, samples, now: 0).Convert(new OtlpMessage(request));
+        return samples;
     }
 
     /// <summary><c>{__name__="m", a="1", job="shop"} 5 0</c> becomes <c>m{a='1'} 5</c>.</summary>

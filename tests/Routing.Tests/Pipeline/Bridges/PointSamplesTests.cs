@@ -5,8 +5,7 @@ using Weir.Support.Otlp;
 
 namespace Weir.Routing.Tests.Pipeline.Bridges;
 
-/// <summary>What <c>otelcol.exporter.prometheus</c> makes of data points, and <c>otelcol.receiver.prometheus</c> of
-/// samples.</summary>
+/// <summary>What <c>otelcol.exporter.prometheus</c> makes of data points.</summary>
 public sealed class PointSamplesTests
 {
     private const ulong Time = 2_000_000_000;
@@ -102,39 +101,6 @@ public sealed class PointSamplesTests
         {
             Name = "up", Gauge = new Gauge { DataPoints = { new NumberPoint { TimeUnixNano = Time, Flags = 1 } } },
         }));
-
-    [Fact]
-    public void Samples_become_metrics_and_the_same_samples_again()
-    {
-        var sets = new LabelSets();
-        using var samples = new SampleBatch();
-        samples.Describe([0x1a, 5, 0x08, 3, 0x12, 1, (byte)'t']);
-        samples.Describe([0x1a, 11, 0x08, 1, 0x12, 7, .. "c_total"u8]);
-        Add("t_bucket", 1, ("le", "0.5"));
-        Add("t_bucket", 3, ("le", "+Inf"));
-        Add("t_sum", 2.5);
-        Add("t_count", 3);
-        Add("c_total", 7);
-        Add("g", 0.25);
-        var metrics = new SampleMetrics(new SampleFamilies());
-
-        metrics.Add(samples);
-        var batch = new TelemetryBatch(OtlpSignal.Metrics, metrics.Finish());
-
-        var request = MetricsRequest.Parser.ParseFrom(batch.Request);
-        var found = request.ResourceMetrics.Single().ScopeMetrics.Single().Metrics;
-        Assert.Equal(["t", "c_total", "g"], found.Select(metric => metric.Name));
-        Assert.Equal([1UL, 2UL], found[0].Histogram.DataPoints.Single().BucketCounts);
-        Assert.True(found[1].Sum.IsMonotonic);
-        Assert.Equal(0.25, found[2].Gauge.DataPoints.Single().AsDouble);
-        Assert.Equal(6, Convert(Plain, batch.Open()).Count);
-
-        void Add(string name, double value, params (string, string)[] more) => samples.Add(sets.Of(
-        [
-            new Label("__name__", name), new Label("job", "j"), new Label("instance", "h:1"),
-            .. more.Select(one => new Label(one.Item1, one.Item2)),
-        ]), 2000, value);
-    }
 
     private static Sum SumOf(NumberPoint point, bool isMonotonic) =>
         new() { IsMonotonic = isMonotonic, AggregationTemporality = 2, DataPoints = { point } };

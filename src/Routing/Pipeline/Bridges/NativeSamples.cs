@@ -1,0 +1,69 @@
+using Weir.Protocol.Otlp;
+using Weir.Protocol.Prometheus;
+using Weir.Protocol.Protobuf;
+using Weir.Protocol.Time;
+
+namespace Weir.Routing.Pipeline.Bridges;
+
+/// <summary>Converts exponential and explicit OTLP histograms to native ones, as field 4 of a series.</summary>
+internal sealed class NativeSamples
+{
+    private const int SchemaMin = -4;
+    private const int SchemaMax = 8;
+    private const int IndexBits = 31; // merged so often, all are one
+
+    /// <summary>Alloy and Prometheus write this for a point that has none.</summary>
+    private const double DefaultZeroThreshold = 1e-128;
+
+    private readonly HistogramWriter _writer = new();
+
+    /// <returns>Null if its buckets are wider than any of Prometheus.</returns>
+    public byte[]? ConvertExponential(OtlpMessage point, bool isStale)
+    {
+        var scale = Varint.FromZigZag(point.Number(6));
+        if (scale < SchemaMin) return null;
+        var schema = (int)Math.Min(scale, SchemaMax);
+        var threshold = point.Double(14) > 0 ? point.Double(14) : DefaultZeroThreshold;
+        if (isStale)
+            return _writer.Write(0, SampleNumber.Stale, schema, threshold, 0, [], [], GetTime(point)).ToArray();
+
+        var narrower = (int)Math.Clamp(scale - SchemaMax, 0, IndexBits);
+        return _writer.Write(
+            point.Number(4), point.Double(5), schema, threshold, point.Number(7),
+            BucketsOf(point.Message(8), narrower), BucketsOf(point.Message(9), narrower), GetTime(point)).ToArray();
+    }
+
+    /// <returns>Null if its buckets do not fit its bounds.</returns>
+    public byte[]? ConvertExplicit(OtlpMessage point, bool isStale)
+    {
+        var bounds = point.Numbers(7, WireType.Fixed64).ConvertAll(BitConverter.UInt64BitsToDouble);
+        if (isStale) return _writer.WriteCustom(0, SampleNumber.Stale, bounds, [], GetTime(point)).ToArray();
+
+        var counts = point.Numbers(6, WireType.Fixed64);
+        if (counts.Count == 0 && bounds.Count == 0) counts.Add(point.Number(4)); // OTLP allows a point without buckets
+        if (counts.Count != bounds.Count + 1) return null;
+        var buckets = counts.Select((count, index) => (Index: index, Count: (long)count))
+            .Where(bucket => bucket.Count != 0).ToList();
+        return _writer.WriteCustom(point.Number(4), point.Double(5), bounds, buckets, GetTime(point)).ToArray();
+    }
+
+    private static long GetTime(OtlpMessage point) => (long)point.Number(3) / UnixNanoseconds.PerMillisecond;
+
+    /// <summary>Prometheus numbers a bucket by its upper bound, and OpenTelemetry by its lower bound.</summary>
+    /// <param name="narrower">How often two neighbours become one.</param>
+    private static List<(int Index, long Count)> BucketsOf(OtlpMessage? buckets, int narrower)
+    {
+        var all = new List<(int Index, long Count)>();
+        if (buckets is null) return all;
+        var index = (int)Varint.FromZigZag(buckets.Number(1));
+        foreach (var count in buckets.Numbers(2, WireType.Varint))
+        {
+            var merged = (index++ >> narrower) + 1;
+            if (count == 0) continue;
+            if (all.Count > 0 && all[^1].Index == merged) all[^1] = (merged, all[^1].Count + (long)count);
+            else all.Add((merged, (long)count));
+        }
+
+        return all;
+    }
+}
