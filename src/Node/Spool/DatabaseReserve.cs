@@ -19,6 +19,10 @@ internal sealed class DatabaseReserve : IDisposable
     /// <summary>Each reserve takes at most this share of the free disk space. The rest is for data.</summary>
     private const int FreeShare = 8;
 
+    /// <summary>More than the reserve and one step of shrinking, so that the database ends within the last chunk.
+    /// </summary>
+    private const long ChunkBytesMin = FileBytes * 3 / 2;
+
     private const int LogHeaderBytes = 32;
     private const long PagesMax = 0xfffffffe; // SQLite's own limit
     private const int LogPagesMin = 16;
@@ -37,6 +41,10 @@ internal sealed class DatabaseReserve : IDisposable
     private long _logTo;
     private long _pagesMax;
     private long _logPages;
+    private bool _isLengthKept;
+
+    // After an open with an empty log, SQLite counts the whole file as the database until it shrinks.
+    private long _openedLength;
 
     /// <summary>Opens both files and reserves as much space as the disk has.</summary>
     /// <param name="sqlite">The database, which has a log. Its files must not be closed before it: that would
@@ -60,7 +68,8 @@ internal sealed class DatabaseReserve : IDisposable
         }
 
         // What the previous process reserved.
-        _databaseTo = Math.Min(LinuxFile.AllocatedBytes(_database), RandomAccess.GetLength(_database));
+        _openedLength = RandomAccess.GetLength(_database);
+        _databaseTo = Math.Min(LinuxFile.AllocatedBytes(_database), _openedLength);
         _logTo = LinuxFile.AllocatedBytes(_log);
         Keep();
     }
@@ -77,13 +86,12 @@ internal sealed class DatabaseReserve : IDisposable
         try
         {
             Volatile.Write(ref _needed, Measure());
-            if (_logTo >= FileBytes && IsAmple) return;
+            if (_isLengthKept && _logTo >= FileBytes && IsAmple) return;
             var share = (new DriveInfo(_path).AvailableFreeSpace + Bytes) / FreeShare;
             var bytes = Math.Min(FileBytes, share);
             Volatile.Write(ref _databaseTo, Extend(_database, _databaseTo, _needed + bytes));
             _logTo = Extend(_log, _logTo, bytes);
-            // Without this, SQLite cuts the file to the size that it needs each time it has copied the log.
-            _sqlite.KeepLength(_databaseTo);
+            KeepLength();
             Limit(IsAmple ? PagesMax : _databaseTo / _pageBytes,
                 Math.Clamp(_logTo * 4 / 5 / _pageBytes, LogPagesMin, LogPagesMax));
         }
@@ -97,8 +105,18 @@ internal sealed class DatabaseReserve : IDisposable
     /// <exception cref="IOException">The disk failed.</exception>
     public void Release()
     {
+        _openedLength = 0;
         Volatile.Write(ref _databaseTo, Math.Min(_databaseTo, Measure() + FileBytes));
-        _sqlite.KeepLength(_databaseTo);
+        KeepLength();
+    }
+
+    /// <summary>A checkpoint cuts the file to whole chunks, so the length has to be a multiple of the chunk size. The
+    /// chunks are small, because a transaction that outgrows the reserve extends the file by a whole one.</summary>
+    public static int ChooseChunkSize(long length, long pageBytes)
+    {
+        var pages = (length + pageBytes - 1) / pageBytes;
+        var chunks = Math.Max(1, length / ChunkBytesMin);
+        return (int)((pages * pageBytes + chunks - 1) / chunks);
     }
 
     /// <summary>Marks the log as empty. The database is closed and contains all of it: a copy of the database that
@@ -124,6 +142,13 @@ internal sealed class DatabaseReserve : IDisposable
         var pages = _pages.Long(0);
         _pages.Reset();
         return pages * _pageBytes;
+    }
+
+    /// <summary>Without this, SQLite cuts the file to the size that it needs each time it has copied the log.</summary>
+    private void KeepLength()
+    {
+        _sqlite.SetChunkSize(ChooseChunkSize(Math.Max(_databaseTo, _openedLength), _pageBytes));
+        _isLengthKept = true;
     }
 
     private void Limit(long pages, long logPages)

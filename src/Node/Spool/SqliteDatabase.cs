@@ -47,9 +47,9 @@ internal sealed class SqliteDatabase : IDisposable
         return _reserve = new DatabaseReserve(this, path);
     }
 
-    /// <summary>Keeps the file at this length, even when the database is shorter.</summary>
+    /// <inheritdoc cref="SqliteNative.SetChunkSize" path="/summary"/>
     /// <exception cref="DatabaseException">SQLite refuses.</exception>
-    internal void KeepLength(long bytes) => Check(SqliteNative.KeepLength(_handle, bytes));
+    internal void SetChunkSize(int bytes) => Check(SqliteNative.SetChunkSize(_handle, bytes));
 
     /// <summary>Copies the whole log into the database. The next transaction then starts the log from its beginning
     /// and needs no space.</summary>

@@ -26,14 +26,11 @@ public static partial class SqliteNative
         return FileControl(database.DangerousGetHandle(), "main", PersistLog, ref isOn);
     }
 
-    /// <summary>Makes the file's length a multiple of this number. When it is more than the database needs, the file
-    /// gets exactly this length.</summary>
+    /// <summary>Makes each checkpoint round the file's length up to a multiple of this size, both when the database has
+    /// grown and when it has shrunk.</summary>
     /// <returns>SQLite's result code.</returns>
-    internal static int KeepLength(sqlite3 database, long bytes)
-    {
-        var chunk = bytes <= int.MaxValue ? (int)bytes : 0; // 0: SQLite chooses the length
-        return FileControl(database.DangerousGetHandle(), "main", ChunkSize, ref chunk);
-    }
+    internal static int SetChunkSize(sqlite3 database, int bytes) =>
+        FileControl(database.DangerousGetHandle(), "main", ChunkSize, ref bytes);
 
     private static string LoadOnce()
     {

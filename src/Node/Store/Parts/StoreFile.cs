@@ -87,7 +87,7 @@ internal sealed class StoreFile : IDisposable
     public void Shrink(long bytes)
     {
         Change(() => _database.Execute($"PRAGMA incremental_vacuum({Math.Max(1, bytes / _pageBytes)})"));
-        _reserve.Release();
+        _reserve.KeepLength();
         _database.Execute("PRAGMA wal_checkpoint(PASSIVE)"); // only a checkpoint shortens the file
     }
 
