@@ -16,6 +16,14 @@ public sealed class DatabaseException(int code, string message) : IOException(me
     /// <summary>No space was left: what was being written is not in the database, not even after a crash.</summary>
     public bool IsDiskFull => (Code & 0xff) == raw.SQLITE_FULL || Code == raw.SQLITE_IOERR_SHMSIZE;
 
+    /// <summary>Another connection holds a lock.</summary>
+    public bool IsBusy => (Code & 0xff) == raw.SQLITE_BUSY;
+
     /// <summary>The disk cannot give back what it was given.</summary>
     public bool IsUnreadable => Code is raw.SQLITE_IOERR_READ or CorruptFileSystem;
+
+    /// <summary>For damage that SQLite itself does not notice.</summary>
+    internal static DatabaseException CreateDamage(string message) => new(raw.SQLITE_CORRUPT, message);
+
+    internal static DatabaseException CreateBusy(string message) => new(raw.SQLITE_BUSY, message);
 }

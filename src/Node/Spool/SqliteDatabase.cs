@@ -20,10 +20,27 @@ internal sealed class SqliteDatabase : IDisposable
     /// <exception cref="IOException">It cannot be opened.</exception>
     public static SqliteDatabase Open(string path)
     {
-        SqliteNative.Load();
         if (!File.Exists(path)) MakeEmpty(path);
-        const int flags = raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_CREATE | raw.SQLITE_OPEN_NOMUTEX;
-        var code = raw.sqlite3_open_v2(path, out var handle, flags, null);
+        return Open(path, raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_CREATE);
+    }
+
+    /// <summary>Opens a file that may be damaged, and changes neither the file nor its log.</summary>
+    /// <param name="readsLog">False reads the file as its last checkpoint has left it.</param>
+    /// <exception cref="IOException">It cannot be opened.</exception>
+    public static SqliteDatabase OpenToInspect(string path, bool readsLog)
+    {
+        var escaped = string.Join('/', Path.GetFullPath(path).Split('/').Select(Uri.EscapeDataString));
+        var database = Open(
+            $"file:{escaped}?immutable={(readsLog ? 0 : 1)}", raw.SQLITE_OPEN_READONLY | raw.SQLITE_OPEN_URI);
+        // Otherwise SQLite rejects a file that is shorter than its header says.
+        database.Execute("PRAGMA writable_schema = ON");
+        return database;
+    }
+
+    private static SqliteDatabase Open(string path, int flags)
+    {
+        SqliteNative.Load();
+        var code = raw.sqlite3_open_v2(path, out var handle, flags | raw.SQLITE_OPEN_NOMUTEX, null);
         var database = new SqliteDatabase(handle);
         try
         {
@@ -56,6 +73,20 @@ internal sealed class SqliteDatabase : IDisposable
     /// <returns>False when a reader still needs part of the log.</returns>
     /// <exception cref="DatabaseException">The disk failed or is full.</exception>
     public bool RestartLog() => Number("PRAGMA wal_checkpoint(RESTART)") == 0;
+
+    /// <summary>Like <see cref="RestartLog"/>, but it does not wait for a reader.</summary>
+    public bool RestartLogAtOnce()
+    {
+        Check(raw.sqlite3_busy_timeout(_handle, 0));
+        try
+        {
+            return RestartLog();
+        }
+        finally
+        {
+            _ = raw.sqlite3_busy_timeout(_handle, BusyMilliseconds);
+        }
+    }
 
     /// <summary>Runs statements and ignores their results.</summary>
     /// <exception cref="DatabaseException">SQLite failed.</exception>
@@ -92,14 +123,26 @@ internal sealed class SqliteDatabase : IDisposable
     /// <summary>False when SQLite rolled back by itself, as it does on a full disk.</summary>
     public bool IsInTransaction => raw.sqlite3_get_autocommit(_handle) == 0;
 
+    /// <summary>SQLite opens a file for reading if it may not write to it.</summary>
+    public bool IsReadOnly => raw.sqlite3_db_readonly(_handle, "main") == 1;
+
     /// <summary>The row id of the last insert.</summary>
     public long InsertedId => raw.sqlite3_last_insert_rowid(_handle);
 
+    public void Dispose() => Close(endsLog: _reserve is not null);
+
+    /// <summary>Closes without a checkpoint, because the log may not belong to the file.</summary>
+    public void Abandon()
+    {
+        _ = raw.sqlite3_db_config(_handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+        Close(endsLog: false);
+    }
+
     /// <summary>Close the connection with the reserve last.</summary>
-    public void Dispose()
+    private void Close(bool endsLog)
     {
         foreach (var statement in _statements) statement.Dispose();
-        var isCopied = _reserve is not null && TryEndLog();
+        var isCopied = endsLog && TryEndLog();
         _handle.manual_close_v2();
         if (isCopied) EmptyLog();
         _reserve?.Dispose();

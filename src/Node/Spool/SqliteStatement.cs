@@ -55,6 +55,8 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt stat
 
     public int Int(int column) => raw.sqlite3_column_int(statement, column);
 
+    public bool IsNull(int column) => raw.sqlite3_column_type(statement, column) == raw.SQLITE_NULL;
+
     public string Text(int column) => raw.sqlite3_column_text(statement, column).utf8_to_string() ?? "";
 
     public byte[] Blob(int column) => raw.sqlite3_column_blob(statement, column).ToArray();

@@ -20,6 +20,7 @@ internal static partial class StorageFolder
     private const uint OthersBits = 0x3f; // octal 077
     private const uint Root = 0;
     private const int ReadWriteSearch = 7; // R_OK, W_OK and X_OK of access(2)
+    private const int Write = 2; // W_OK
 
     private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OwnersFolder = OwnersFile | UnixFileMode.UserExecute;
@@ -46,6 +47,7 @@ internal static partial class StorageFolder
     [
         Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
         "store.db-index-shm", "store.db-new", "store.db-gaps",
+        "store.db-damaged", "store.db-damaged-wal", "store.db-damaged-shm",
         CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog,
         Cluster.Enrolment.Membership.FolderName,
     ];
@@ -65,7 +67,7 @@ internal static partial class StorageFolder
             CloseFolder(path, IsShared(path), log);
         }
 
-        foreach (var name in Kept) CloseContent(Path.Combine(path, name));
+        foreach (var kept in ListUsed(path)) CloseContent(kept);
     }
 
     private static void Create(string path)
@@ -82,6 +84,13 @@ internal static partial class StorageFolder
         }
     }
 
+    /// <summary>The store is optional, so a file of it that Weir cannot write to must not stop the start.</summary>
+    private static IEnumerable<string> ListUsed(string path) => Kept.Select(name => Path.Combine(path, name))
+        .Where(kept => Path.Exists(kept) && !(IsOfStore(kept) && Access(kept, Write) != 0));
+
+    private static bool IsOfStore(string path) =>
+        Path.GetFileName(path).StartsWith("store.db", StringComparison.Ordinal);
+
     /// <summary>Whether it holds more than weir's files.</summary>
     private static bool IsShared(string path) => Directory.EnumerateFileSystemEntries(path)
         .Any(entry => Path.GetFileName(entry) is var name && name != VolumesOwn && !Kept.Contains(name));
@@ -94,7 +103,7 @@ internal static partial class StorageFolder
     {
         var mode = File.GetUnixFileMode(path);
         if (mode.HasFlag(UnixFileMode.OtherWrite) && IsShared(path)) throw WritableByOthers(path, mode);
-        foreach (var kept in Kept.Select(name => Path.Combine(path, name)).Where(Path.Exists))
+        foreach (var kept in ListUsed(path))
         {
             if (OwnerOf(kept, LibC.AtNoFollow) is not Root and var owner && owner != LibC.EffectiveUser())
                 throw OfAnotherUser(kept, owner, $"chown -R {LibC.EffectiveUser()} {kept}");

@@ -19,24 +19,28 @@ internal sealed class LogStore : IDisposable
     /// <summary>Parts that one push merges or removes on a full disk, besides those for its own size.</summary>
     private const int RoomAttemptsMin = 16;
 
-    /// <exception cref="SpoolException">A newer build made the file.</exception>
-    /// <exception cref="IOException">The file cannot be opened or is none of ours.</exception>
+    /// <summary>A file that cannot be opened is no error here: the store stays closed, and has a note.</summary>
     public LogStore(string path, LabelSets labelSets, long bytesMax = BytesMaxDefault)
         : this(path, labelSets, new StoreLimits(bytesMax))
     {
     }
 
-    public LogStore(string path, LabelSets labelSets, StoreLimits limits)
+    public LogStore(string path, LabelSets labelSets, StoreLimits limits, TimeProvider? time = null)
     {
+        Time = time ?? TimeProvider.System;
         Catalog = new PartCatalog(Path.GetFullPath(path), labelSets, limits, GetNow);
-        Maintenance = new StoreMaintenance(Catalog, ShortHistory, GetNow);
+        Recovery = new StoreRecovery(Catalog, GetNow);
+        Maintenance = new StoreMaintenance(Catalog, Recovery, ShortHistory, GetNow, () => GetKeptFrom());
+        Maintenance.Open();
 
         long GetNow() => UnixNanoseconds.Of(Time.GetUtcNow());
     }
 
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    public TimeProvider Time { get; }
 
     public PartCatalog Catalog { get; }
+
+    public StoreRecovery Recovery { get; }
 
     public StoreMaintenance Maintenance { get; }
 
@@ -47,8 +51,8 @@ internal sealed class LogStore : IDisposable
     /// <summary>Older lines are in no answer, even if their block is still stored. In ns since the epoch.</summary>
     public Func<long> GetKeptFrom { get; set; } = () => long.MinValue;
 
-    /// <summary>It does not block.</summary>
-    public bool IsEmpty => Catalog.Bytes == 0;
+    /// <summary>It has no line, and has lost none. It does not block.</summary>
+    public bool IsEmpty => Catalog.Bytes == 0 && Recovery.Loss.Describe(long.MinValue, long.MaxValue) is null;
 
     public IReadOnlyList<string> Tenants => [.. Catalog.List().Select(part => part.Tenant).Distinct()];
 
@@ -65,10 +69,12 @@ internal sealed class LogStore : IDisposable
 
     /// <summary>Stores a push that <see cref="PushDecoder"/> has checked.</summary>
     /// <remarks>On a full disk the newest are kept too: the oldest make room.</remarks>
-    /// <exception cref="IOException">The disk is full or failed; nothing of it is stored.</exception>
+    /// <exception cref="IOException">The store is closed, or the disk is full or failed. Nothing is stored.
+    /// </exception>
     /// <returns>The id of the push. Later pushes have higher ids.</returns>
     public long Add(string tenant, DecodedPush push)
     {
+        var isReplaced = false;
         for (var attempts = RoomAttemptsMin + push.Unpacked / Catalog.Limits.BlockBytes; ; attempts--)
         {
             try
@@ -79,6 +85,11 @@ internal sealed class LogStore : IDisposable
             catch (DatabaseException failure) when (failure.IsDiskFull && attempts > 0)
             {
                 if (!Maintenance.TryFreePages(push.Body.Length)) throw;
+            }
+            catch (DatabaseException failure) when (failure.IsDamage && !isReplaced)
+            {
+                isReplaced = true;
+                Maintenance.Open();
             }
         }
     }
@@ -124,6 +135,7 @@ internal sealed class LogStore : IDisposable
     {
         if (ShortHistory.FindNote(now) is { } evicted) yield return evicted;
         if (Maintenance.Note is { } paused) yield return paused;
+        if (Recovery.FindNote(UnixNanoseconds.Of(now)) is { } replaced) yield return replaced;
         if (Catalog.DamagedParts == 0) yield break;
         var isRecent = UnixNanoseconds.Of(now) - Catalog.DamageFoundAt < StoreLimits.Hour;
         var kind = isRecent ? NodeFaults.StoreDamaged : NodeFaults.StoreDamagedEarlier;
@@ -142,8 +154,9 @@ internal sealed class LogStore : IDisposable
             .Where(part => !part.IsReserved).Sum(part => part.Bytes);
         var file = new FileInfo(Catalog.Path);
         var diskBytes = file.Directory!.EnumerateFiles($"{file.Name}*").Sum(other => other.Exists ? other.Length : 0);
+        var freeBytes = new DriveInfo(file.DirectoryName!).AvailableFreeSpace;
         return new StoreUsage(
-            diskBytes, new DriveInfo(Catalog.Path).AvailableFreeSpace, Catalog.Bytes, Catalog.Limits.BytesMax, began,
+            diskBytes, freeBytes, Catalog.Bytes, Catalog.Limits.BytesMax, began,
             days * 24 >= 1 ? (long)(recentBytes / days) : null) { Conversion = Maintenance.MeasureConversion() };
     }
 

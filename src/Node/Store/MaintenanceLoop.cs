@@ -5,11 +5,11 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Store;
 
-/// <summary>Runs the <see cref="StoreMaintenance"/> whenever the store asks for it. It has no timer unless the work
-/// has paused.</summary>
+/// <summary>Runs the <see cref="StoreMaintenance"/> whenever the store asks for it. It has no timer unless some work
+/// is waiting.</summary>
 internal sealed class MaintenanceLoop : IAsyncDisposable
 {
-    private static readonly TimeSpan RetryEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan TotalEvery = TimeSpan.FromHours(1);
     private static readonly TimeSpan TotalTimeMax = TimeSpan.FromSeconds(5);
 
@@ -44,8 +44,8 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
             // On a thread of its own: those of the pool are for delivery.
             await Task.Factory.StartNew(
                 () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            if (_store.Maintenance.Note is null) await _needsWork.WaitAsync(cancel);
-            else await Task.Delay(RetryEvery, _time, cancel);
+            var longest = _store.Maintenance.IsWaiting ? LookEvery : Timeout.InfiniteTimeSpan;
+            await _needsWork.WaitAsync(longest, _time, cancel);
         }
     }
 

@@ -12,6 +12,7 @@ internal sealed class PartSelection : IDisposable
     private readonly Func<StreamRow, bool> _selects;
     private readonly Dictionary<StreamRow, bool> _isSelected = [];
     private readonly HashSet<ulong> _sources;
+    private readonly StoreLoss _loss;
 
     /// <param name="tenant">Null: all.</param>
     /// <param name="from">Inclusive, ns since the epoch.</param>
@@ -20,6 +21,7 @@ internal sealed class PartSelection : IDisposable
     {
         _store = store;
         _selects = selects;
+        _loss = store.Recovery.Loss;
         Reader = new PartReader(store.Catalog);
         Parts = store.List(tenant, from, to);
         Streams =
@@ -85,9 +87,13 @@ internal sealed class PartSelection : IDisposable
     }
 
     /// <summary>Call it after all parts were read.</summary>
-    public void ThrowIfDamaged()
+    /// <returns>Null if no line of the period can be missing because of damage.</returns>
+    public string? DescribeDamage(long from, long to) => _store.Recovery.Loss.Generation != _loss.Generation
+        ? "the store has replaced its file during this query" : _loss.Describe(from, to) ?? Reader.DescribeDamage();
+
+    public void ThrowIfDamaged(LineQuery query)
     {
-        if (Reader.DescribeDamage() is { } damage) throw new StoreDamageException(damage);
+        if (DescribeDamage(query.From, query.To) is { } damage) throw new StoreDamageException(damage);
     }
 
     public void Dispose() => Reader.Dispose();

@@ -5,9 +5,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Store;
 
-/// <summary>Merges, evicts, expires and shrinks the store, in steps of one block. Any thread; one step runs at a time.
-/// </summary>
-/// <remarks>A push takes this lock only if the store is over its limit, or the disk is full.</remarks>
+/// <summary>Opens, merges, evicts, expires and shrinks the store, in steps of one block. Any thread; one step runs at a
+/// time.</summary>
+/// <remarks>A push takes this lock only if the store is over its limit or damaged, or the disk is full.</remarks>
 internal sealed class StoreMaintenance : IDisposable
 {
     /// <summary>Moving lines to the reserve frees nothing, so one push could have to fill the whole reserve. It takes
@@ -19,30 +19,80 @@ internal sealed class StoreMaintenance : IDisposable
     /// <summary>Returned to the file system in one step.</summary>
     private const int ShrunkBytesMax = 2 << 20;
 
+    /// <summary>Only a reader in another program, or one very large push, makes the log longer.</summary>
+    private const long LogBytesMax = 16 << 20;
+
+    /// <summary>The reserves of the file and its log can take so much beyond the size limit.</summary>
+    private const long ExcessBytesMax = 11 << 20;
+
     private readonly Lock _gate = new();
     private readonly PartCatalog _catalog;
+    private readonly StoreRecovery _recovery;
     private readonly StoreEviction _eviction;
     private readonly FileCompaction _compaction;
     private readonly Func<long> _getNow;
+    private readonly Func<long> _getKeptFrom;
+    private readonly MaintenanceStep _opening;
+    private readonly MaintenanceStep _expiry;
+    private readonly MaintenanceStep _merging;
+    private readonly MaintenanceStep[] _steps;
     private PartRewriter? _rewriter;
     private long _expiredBefore = long.MinValue;
     private long _expiringPush;
+    private Fault? _pause;
     private volatile Fault? _note;
 
     /// <param name="getNow">In ns since the epoch.</param>
-    public StoreMaintenance(PartCatalog catalog, ShortHistory shortHistory, Func<long> getNow)
+    /// <param name="getKeptFrom">See <see cref="LogStore.GetKeptFrom"/>.</param>
+    public StoreMaintenance(
+        PartCatalog catalog, StoreRecovery recovery, ShortHistory shortHistory, Func<long> getNow,
+        Func<long> getKeptFrom)
     {
         _catalog = catalog;
+        _recovery = recovery;
         _getNow = getNow;
+        _getKeptFrom = getKeptFrom;
         _eviction = new StoreEviction(catalog, shortHistory);
         _compaction = new FileCompaction(catalog);
-        _compaction.Discard();
+        _opening = new("open its file", TryOpen, getNow) { DelayMax = MaintenanceStep.DelayMin };
+        _expiry = new("delete expired lines", TryExpire, getNow);
+        _merging = new("merge lines", TryMerge, getNow);
+        // Shrinking comes first, because SQLite searches the whole list of free pages for each one that it returns.
+        // Merging comes before eviction, so no line is evicted for space that a merge would free.
+        _steps =
+        [
+            new("shrink its file", TryShrink, getNow),
+            new("shorten its log", ShortenLog, getNow),
+            _expiry,
+            _merging,
+            new("evict lines", TryEvict, getNow),
+            new("delete its damaged file", TryExpireDamage, getNow),
+            new("recover lines", TryRecover, getNow) { CleanUp = recovery.Dispose },
+            new("rebuild a summary", TryRebuildSummary, getNow),
+            new("convert its file", TryCompact, getNow) { CleanUp = _compaction.Dispose },
+        ];
     }
 
-    /// <summary>Why the work has paused; null if it has not.</summary>
+    /// <summary>Why the store is closed, or some work has failed or paused; null if all is well.</summary>
     public Fault? Note => _note;
 
-    /// <summary>Takes steps until nothing is left to do. A failure becomes the <see cref="Note"/>.</summary>
+    /// <summary>Whether a later run can have work without a request.</summary>
+    public bool IsWaiting => _note is not null || _recovery.HasDamagedFile;
+
+    /// <summary>Opens the file unless it is open and can be written. A failure becomes the <see cref="Note"/>.
+    /// </summary>
+    public void Open()
+    {
+        lock (_gate)
+        {
+            _opening.TryRun();
+            _note = FindNote();
+        }
+
+        _catalog.RequestWork();
+    }
+
+    /// <summary>Takes steps until nothing is left to do.</summary>
     public void Run(CancellationToken cancel = default)
     {
         try
@@ -53,26 +103,25 @@ internal sealed class StoreMaintenance : IDisposable
                 Thread.Yield();
             }
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            _note = NodeFaults.StoreMaintenanceFailed.Create().With("error", failure.Message);
-        }
         finally
         {
             Dispose();
         }
     }
 
+    /// <summary>Takes the first step that has work and does not fail. A failure becomes the <see cref="Note"/>.
+    /// </summary>
     /// <returns>False if there was nothing to do.</returns>
-    /// <exception cref="IOException">The disk is full or failed. No line was lost.</exception>
     public bool TryStep()
     {
         lock (_gate)
         {
-            var parts = _catalog.List();
-            if (TryShrink() || TryFreeSpace(parts) || TryRebuildSummary(parts)) return true;
-            return TryCompact(parts);
+            var hasWorked = _opening.TryRun() || Array.Exists(_steps, TryRun);
+            _note = FindNote();
+            return hasWorked;
         }
+
+        bool TryRun(MaintenanceStep step) => _catalog.IsOpen && (step.TryRun() || _catalog.IsUnwritable);
     }
 
     /// <summary>If the background has fallen behind the limit, frees as much as a push is about to add.</summary>
@@ -85,7 +134,7 @@ internal sealed class StoreMaintenance : IDisposable
         for (; steps > 0 && _catalog.Measure().Excess > wanted; steps--)
         {
             lock (_gate)
-                if (_catalog.Measure().Excess <= wanted || !TryFreeSpace(_catalog.List())) return;
+                if (_catalog.Measure().Excess <= wanted || !TryFreeSpace()) return;
         }
     }
 
@@ -100,17 +149,16 @@ internal sealed class StoreMaintenance : IDisposable
             if (_compaction.Discard()) return true;
             // With enough free pages, it is the log that has no room for the push.
             if (_catalog.Measure().FreeBytes > 2L * bytes + PushOverheadBytes || _catalog.Bytes < bytes) return false;
-            var parts = _catalog.List();
             try
             {
-                if (TryMerge(parts)) return true;
+                if (TryMerge()) return true;
             }
-            catch (DatabaseException failure) when (failure.IsDiskFull)
+            catch (DatabaseException)
             {
                 // A small segment shares its pages with others, so its block can need new ones.
             }
 
-            var oldest = parts.MinBy(part => part.LastPush);
+            var oldest = _catalog.List().MinBy(part => part.LastPush);
             if (oldest is not null) _catalog.Replace(oldest, null, StoreEviction.GetEnd(oldest, _getNow()));
             return oldest is not null;
         }
@@ -122,7 +170,8 @@ internal sealed class StoreMaintenance : IDisposable
         var parts = _catalog.List();
         Volatile.Write(ref _expiredBefore, before);
         // Old lines that arrive later wait for the next call, or each of their pushes would become a block.
-        Volatile.Write(ref _expiringPush, parts.Count == 0 ? 0 : parts[^1].FirstPush);
+        var lastPart = parts.Count == 0 ? 0 : parts[^1].FirstPush;
+        Volatile.Write(ref _expiringPush, Math.Max(lastPart, _expiringPush));
         if (parts.Exists(part => part.Oldest < before)) _catalog.RequestWork();
     }
 
@@ -144,6 +193,7 @@ internal sealed class StoreMaintenance : IDisposable
             _rewriter?.Dispose();
             _rewriter = null;
             _compaction.Dispose();
+            _recovery.Dispose();
         }
     }
 
@@ -154,61 +204,144 @@ internal sealed class StoreMaintenance : IDisposable
 
     private PartRewriter GetRewriter() => _rewriter ??= new PartRewriter(_catalog);
 
-    /// <summary>It comes first, because SQLite searches the whole list of free pages for each one that it returns.
-    /// </summary>
+    private bool TryOpen()
+    {
+        if (_catalog.IsOpen && !_catalog.IsUnwritable) return false;
+        Dispose();
+        _recovery.Open();
+        _pause = null;
+        foreach (var step in _steps) step.Reset();
+        return true;
+    }
+
     private bool TryShrink()
     {
         var space = _catalog.Measure();
         if (!space.CanShrink || space.FreeBytes <= _catalog.Limits.SlackBytes) return false;
-        _catalog.Shrink(Math.Min(space.FreeBytes, ShrunkBytesMax));
+        _catalog.UseFile(file => file.Shrink(Math.Min(space.FreeBytes, ShrunkBytesMax)));
         return true;
     }
 
-    /// <summary>Merging comes before eviction, so no line is evicted for space that a merge would free.</summary>
-    private bool TryFreeSpace(List<StorePart> parts) =>
-        TryExpire(parts) || TryMerge(parts) || _eviction.TryStep(parts, GetRewriter, _getNow());
-
-    private bool TryMerge(List<StorePart> parts)
+    /// <returns>Always false, because it is the next write that cuts the log.</returns>
+    private bool ShortenLog()
     {
-        var segment = parts.Find(IsSealed);
+        if (MeasureFile("-wal") > LogBytesMax) _catalog.UseFile(file => file.Checkpoint());
+        return false;
+    }
+
+    /// <summary>For a push, which fails if eviction does.</summary>
+    private bool TryFreeSpace() => _expiry.TryRun() || _merging.TryRun() || TryEvict();
+
+    private bool TryMerge()
+    {
+        var segment = _catalog.List().Find(IsSealed);
         if (segment is not null) GetRewriter().Rebuild(segment);
         return segment is not null;
     }
 
-    private bool TryExpire(List<StorePart> parts)
+    private bool TryEvict()
     {
-        var reservedFrom = _getNow() - StoreLimits.ReservedAgeMax;
-        foreach (var part in parts)
+        try
         {
-            var keptFrom = part.FirstPush <= _expiringPush ? _expiredBefore : long.MinValue;
-            if (part.IsReserved) keptFrom = Math.Max(keptFrom, reservedFrom);
-            if (part.Oldest >= keptFrom) continue;
-            _catalog.Seal(part);
-            // Most blocks expire as a whole within an hour. Only one with late lines is worth rewriting.
-            var hasLateLines = part.Oldest < keptFrom - StoreLimits.Hour;
-            if (part.Newest < keptFrom) _catalog.Replace(part, null, part.Newest + 1);
-            else if (hasLateLines && CanRebuild(part)) GetRewriter().Rebuild(part, keptFrom);
-            else continue;
-            return true;
+            return _eviction.TryStep(_catalog.List(), GetRewriter, _getNow());
         }
-
-        return false;
+        catch (DatabaseException failure) when (failure.IsDamage)
+        {
+            // Without eviction, the store could accept no more pushes.
+            _catalog.UseFile(file => file.IsUnwritable = true);
+            throw;
+        }
     }
 
-    private bool TryRebuildSummary(List<StorePart> parts)
+    /// <summary>Whole parts go first, because deleting works even if no block can be written.</summary>
+    private bool TryExpire()
     {
-        var block = parts.FindLast(part => part is StoreBlock { HasSummary: false, IsUnreadable: false });
+        var reservedFrom = _getNow() - StoreLimits.ReservedAgeMax;
+        StorePart? late = null;
+        foreach (var part in _catalog.List())
+        {
+            var keptFrom = GetKeptFrom(part);
+            if (part.Oldest >= keptFrom) continue;
+            _catalog.Seal(part);
+            if (part.Newest < keptFrom)
+            {
+                _catalog.Replace(part, null, part.Newest + 1);
+                return true;
+            }
+
+            // Most blocks expire as a whole within an hour. Only one with late lines is worth rewriting.
+            if (part.Oldest < keptFrom - StoreLimits.Hour && CanRebuild(part)) late ??= part;
+        }
+
+        if (late is not null) GetRewriter().Rebuild(late, GetKeptFrom(late));
+        return late is not null;
+
+        long GetKeptFrom(StorePart part)
+        {
+            var keptFrom = part.FirstPush <= _expiringPush ? _expiredBefore : long.MinValue;
+            return part.IsReserved ? Math.Max(keptFrom, reservedFrom) : keptFrom;
+        }
+    }
+
+    /// <summary>A store without an age limit keeps its damaged file as long as a reserved line.</summary>
+    private bool TryExpireDamage()
+    {
+        var keptFrom = _getKeptFrom();
+        return _recovery.TryExpire(keptFrom == long.MinValue ? _getNow() - StoreLimits.ReservedAgeMax : keptFrom);
+    }
+
+    private bool TryRecover()
+    {
+        // Recovered lines are no late arrivals, so they expire at once.
+        Volatile.Write(ref _expiringPush, Math.Max(_expiringPush, _recovery.Loss.RecoversBefore));
+        return _recovery.TryRecover();
+    }
+
+    private bool TryRebuildSummary()
+    {
+        var block = _catalog.List().FindLast(part => part is StoreBlock { HasSummary: false, IsUnreadable: false });
         if (block is not null) GetRewriter().Rebuild(block);
         return block is not null;
     }
 
-    private bool TryCompact(List<StorePart> parts)
+    private bool TryCompact()
     {
         var isDone = _catalog.Measure().CanShrink;
         var missing = isDone ? 0 : _compaction.MeasureMissingBytes();
-        _note = missing > 0 ? NodeFaults.StoreConversionPaused.Create().With("missing", missing) : null;
+        _pause = missing > 0 ? NodeFaults.StoreConversionPaused.Create().With("missing", missing) : null;
         if (isDone || missing > 0) return false;
-        _compaction.Step(parts);
+        _compaction.Step(_catalog.List());
         return true;
+    }
+
+    private Fault? FindNote()
+    {
+        if (!_catalog.IsOpen) return Describe(NodeFaults.StoreUnavailable, _opening);
+        var failing = _steps.Where(step => step.Failure is not null).MaxBy(step => step.Failures);
+        if (failing is null) return _pause;
+        var note = Describe(NodeFaults.StoreMaintenanceFailed, failing);
+        var isTooLarge = MeasureFile("") + MeasureFile("-wal") > _catalog.Limits.BytesMax + ExcessBytesMax;
+        var exceedsLimit = isTooLarge || _expiry.Failure is not null;
+        if (failing.Failures < 2 || !exceedsLimit) return note;
+        return note.With("exceeded", isTooLarge ? "size" : "age") with { Level = FaultLevel.Warning };
+    }
+
+    private Fault Describe(FaultKind kind, MaintenanceStep step)
+    {
+        var reason = step.Failure switch
+        {
+            DatabaseException { IsBusy: true } => "is_busy",
+            DatabaseException { IsDamage: true } => "is_damaged",
+            SpoolException => "is_newer",
+            _ => "is_disk",
+        };
+        return kind.Create(_catalog.Path).With("task", step.Task).With("error", step.Failure?.Message)
+            .With(reason, true);
+    }
+
+    private long MeasureFile(string ending)
+    {
+        var file = new FileInfo(_catalog.Path + ending);
+        return file.Exists ? file.Length : 0;
     }
 }

@@ -140,7 +140,7 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
                 Walk(request, parts.Reader.LastPush, query with { To = split }, reading, cancel);
         }
 
-        if (parts.Reader.DescribeDamage() is { } damage) query.Warn?.Invoke(damage);
+        if (parts.DescribeDamage(query.From, query.To) is { } damage) query.Warn?.Invoke(damage);
     }
 
     /// <returns>False when the lines of the part have to be read.</returns>

@@ -99,6 +99,10 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
             context.Response.Headers.RetryAfter = "1";
             await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable, busy.Message);
         }
+        catch (StoreClosedException closed)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable, closed.Message);
+        }
         catch (DatabaseException failed)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status500InternalServerError, failed.Message);

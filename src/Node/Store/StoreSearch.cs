@@ -76,7 +76,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
             scan.Walk(selection.Read(part, query.From, query.To, required), default, null, counts);
         }
 
-        selection.ThrowIfDamaged();
+        selection.ThrowIfDamaged(query);
     }
 
     public void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel)
@@ -88,7 +88,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         var scan = new PushScan(query, labelSets, cancel) { Visit = visit };
         foreach (var part in ListCandidates(query, selection, null, cancel))
             scan.Walk(selection.Read(part, query.From, query.To, required), default, null, null);
-        selection.ThrowIfDamaged();
+        selection.ThrowIfDamaged(query);
     }
 
     public void VisitErrors(LineQuery query, Action<ErrorEntry> visit, CancellationToken cancel)
@@ -160,7 +160,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
             else scan.FindNewest(request, origin, lines, PartSelection.SplitNewest(part, query.From, query.To));
         }
 
-        selection.ThrowIfDamaged();
+        selection.ThrowIfDamaged(query);
     }
 
     /// <summary>The parts that hold the given lines come first. They narrow the windows, which spares most others.
@@ -169,10 +169,12 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
     {
         var scan = new PushScan(query, labelSets, cancel) { KeptFrom = store.GetKeptFrom() };
         using var reader = new PartReader(store.Catalog);
+        string? loss = null;
         foreach (var sources in neighbours.Sources.GroupBy(source => source.Tenant, StringComparer.Ordinal))
         {
             var from = sources.Min(source => source.Windows.From);
             var to = sources.Max(source => source.Windows.To);
+            loss ??= store.Recovery.Loss.Describe(Math.Max(from, scan.KeptFrom), to);
             var parts = store.List(sources.Key.Length > 0 ? sources.Key : StoreRoutes.DefaultTenant, from, to)
                 .OrderBy(part => sources.Min(source => source.Windows.GetDistance(part.Oldest, part.Newest)))
                 .ThenBy(part => lines.IsForward ? part.Oldest : -part.Newest);
@@ -186,7 +188,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
             }
         }
 
-        if (reader.DescribeDamage() is { } damage) throw new StoreDamageException(damage);
+        if ((loss ?? reader.DescribeDamage()) is { } damage) throw new StoreDamageException(damage);
     }
 
     private Dictionary<StreamRow, long> FindReservedStarts(LineQuery query)

@@ -81,8 +81,8 @@ internal sealed class StoredErrors : IDisposable
             FlushSums();
         }
 
-        _selection.ThrowIfDamaged();
-        _unfiltered?._selection.ThrowIfDamaged();
+        _selection.ThrowIfDamaged(_query);
+        _unfiltered?._selection.ThrowIfDamaged(_query);
     }
 
     public void Dispose()

@@ -100,11 +100,11 @@ public sealed class LogStoreTests : IDisposable
         using (var store = new LogStore(DatabasePath, _labels)) store.Add("t", Push("{service_name=\"web\"}", 1));
         using (var database = SqliteDatabase.Open(DatabasePath)) database.Execute("PRAGMA user_version = 99");
 
-        var refused = Assert.Throws<SpoolException>(() => new LogStore(DatabasePath, _labels));
+        using var closed = new LogStore(DatabasePath, _labels);
         using (var database = SqliteDatabase.Open(DatabasePath)) database.Execute("PRAGMA user_version = 1");
         using var reopened = new LogStore(DatabasePath, _labels);
 
-        Assert.Contains("the embedded store (store.db) has layout 99", refused.Message, StringComparison.Ordinal);
+        Assert.Equal("true", closed.Maintenance.Note!["is_newer"]);
         Assert.Equal(1, Count(reopened, "t"));
     }
 

@@ -184,6 +184,7 @@ public sealed class StoreBlockTests : StoreTrial
         Assert.Equal(["node.store_maintenance_failed"], Notes);
         Model.Compare(Store, queries: 2);
         Execute("DROP TRIGGER fail");
+        Clock.Advance(MaintenanceStep.DelayMin);
         Fill();
         Assert.Empty(Notes);
         Model.Compare(Store, queries: 2);

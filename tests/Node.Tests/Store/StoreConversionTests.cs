@@ -105,6 +105,43 @@ public sealed class StoreConversionTests : StoreTrial
         Close();
     }
 
+    [Fact]
+    public void A_reader_in_another_program_pauses_the_conversion_with_a_note_and_no_copy()
+    {
+        PushAsEarlierRelease(100, "web");
+        while (!File.Exists(StorePath + "-new")) Assert.True(Store.Maintenance.TryStep());
+        using (var reader = SqliteDatabase.Open(StorePath))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM pushes");
+            Push(1);
+
+            Store.Maintenance.Run();
+            Clock.Advance(MaintenanceStep.DelayMin);
+
+            Assert.False(Store.Maintenance.TryStep());
+            Assert.False(File.Exists(StorePath + "-new"));
+            Assert.Equal("true", Store.Maintenance.Note!["is_busy"]);
+        }
+
+        Clock.Advance(MaintenanceStep.DelayMin);
+        Store.Maintenance.Run();
+        Assert.Null(Conversion);
+        Assert.Empty(Notes);
+        Assert.Equal(0, Model.Compare(Store, queries: 2));
+    }
+
+    [Fact]
+    public void A_truncated_store_of_an_earlier_release_keeps_its_readable_pushes()
+    {
+        PushAsEarlierRelease(300, "web");
+        using (var file = File.OpenWrite(StorePath)) file.SetLength(file.Length * 3 / 4);
+
+        Store.Maintenance.Run();
+
+        Assert.Equal(["node.store_replaced"], Notes);
+        Assert.InRange(Model.ListMissing(Store).Count, 1, Model.Lines.Count / 2);
+    }
+
     private void PushAsEarlierRelease(int count, string app) =>
         WriteAsEarlierRelease(table => Model.Push(count, (tenant, push) => table.Insert(tenant, push, []), app));
 

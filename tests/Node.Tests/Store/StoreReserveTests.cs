@@ -3,6 +3,7 @@ using Weir.Node.Operations.Errors;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store;
+using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Operations.Search;
@@ -156,7 +157,7 @@ public sealed class StoreReserveTests : SearchTrial
         Assert.Null(search.FindHistory(all with { From = Sent + 190 * Second }));
     }
 
-    private LogStore Open() => new(StorePath, Labels, BytesMax) { Time = _time };
+    private LogStore Open() => new(StorePath, Labels, new StoreLimits(BytesMax), _time);
 
     private long CountReservedBytes()
     {

@@ -22,10 +22,9 @@ public abstract class StoreTrial : IDisposable
 
     private protected StoreLimits Limits { get; set; } = new(1 << 30) { BlockBytes = 8 << 10 };
 
-    private protected LogStore Store => _store ??= new LogStore(StorePath, Model.Labels, Limits)
-    {
-        Time = new ManualTime(UnixNanoseconds.ToTime(StoreModel.Start).AddDays(1)),
-    };
+    private protected ManualTime Clock { get; } = new(UnixNanoseconds.ToTime(StoreModel.Start).AddDays(1));
+
+    private protected LogStore Store => _store ??= new LogStore(StorePath, Model.Labels, Limits, Clock);
 
     private protected IEnumerable<string> Notes => Store.ListNotes(Store.Time.GetUtcNow()).Select(note => note.Code);
 

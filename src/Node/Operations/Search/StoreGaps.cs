@@ -51,7 +51,7 @@ internal sealed class StoreGaps
         var storePath = store?.Catalog.Path ?? Path.Combine(folder, "store.db");
         _path = storePath + "-gaps";
         if (!File.Exists(storePath)) return;
-        if (store?.Catalog.IsNew != true) Load();
+        if (store?.Recovery.IsNew != true) Load();
         if (store is not null) AddPreviousRun(store, isCopy, now);
         if (store is not null || _mode != WithoutStore) _startedAt = now;
         _mode = store is null ? WithoutStore : isCopy ? WithCopy : WithStore;
@@ -103,7 +103,7 @@ internal sealed class StoreGaps
     {
         if (_mode == WithoutStore) Add(_startedAt, now);
         if (!isCopy || _mode == WithCopy) return;
-        if (_mode == WithStore && !store.IsEmpty)
+        if (_mode == WithStore && store.Catalog.Bytes > 0)
         {
             var newest = store.Catalog.List().Max(part => part.Newest);
             if (newest < _startedAt || now - newest > IdleMin) Add(newest + 1, now);

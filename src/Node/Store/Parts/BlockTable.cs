@@ -28,9 +28,13 @@ internal sealed class BlockTable(SqliteDatabase database)
         $"id >= {block.Id * SectionsMax} AND id < {(block.Id + 1) * SectionsMax}";
 
     /// <returns>Without their streams.</returns>
-    public IEnumerable<StoreBlock> List()
+    public IEnumerable<StoreBlock> List() =>
+        ListFrom(0).OrderBy(block => block.FirstPush).ThenBy(block => block.LastPush);
+
+    /// <returns>In the order of their ids.</returns>
+    public IEnumerable<StoreBlock> ListFrom(long id)
     {
-        using var row = database.Query("SELECT * FROM blocks ORDER BY first_push, last_push, id");
+        using var row = database.Query($"SELECT * FROM blocks WHERE id >= {id} ORDER BY id");
         while (row.Step())
         {
             yield return new StoreBlock
@@ -88,8 +92,23 @@ internal sealed class BlockTable(SqliteDatabase database)
     public void MarkReserved(StoreBlock block) =>
         database.Execute($"UPDATE blocks SET is_reserved = 1 WHERE id = {block.Id}");
 
-    public long ReadEvictedUntil() => database.Number("SELECT value FROM marks WHERE name = 'evicted_until'");
+    public long ReadEvictedUntil() => ReadMark("evicted_until");
 
-    public void WriteEvictedUntil(long time) =>
-        database.Execute($"INSERT OR REPLACE INTO marks VALUES('evicted_until', {time})");
+    public void WriteEvictedUntil(long time) => WriteMark("evicted_until", time);
+
+    public StoreLoss ReadLoss() =>
+        new(ReadMark("lost_from"), ReadMark("lost_to"), ReadMark("replaced_at"), ReadMark("recovers_before"));
+
+    public void WriteLoss(StoreLoss loss)
+    {
+        WriteMark("lost_from", loss.From);
+        WriteMark("lost_to", loss.To);
+        WriteMark("replaced_at", loss.ReplacedAt);
+        WriteMark("recovers_before", loss.RecoversBefore);
+    }
+
+    private long ReadMark(string name) => database.Number($"SELECT value FROM marks WHERE name = '{name}'");
+
+    private void WriteMark(string name, long value) =>
+        database.Execute($"INSERT OR REPLACE INTO marks VALUES('{name}', {value})");
 }

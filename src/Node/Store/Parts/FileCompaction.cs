@@ -8,25 +8,17 @@ namespace Weir.Node.Store.Parts;
 /// <remarks>The original stays the store until one rename, so after a crash the copy is simply discarded.</remarks>
 internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
 {
-    /// <summary>With less free disk space, the local copy would soon skip lines.</summary>
-    private const long DiskFreeMin = 272L << 20;
-
-    private const long SmallDiskBytes = 256L << 20;
-
     private readonly string _path = catalog.Path + "-new";
     private readonly HashSet<StorePart> _copied = [];
     private SqliteDatabase? _copy;
+    private bool _mayHaveFile = true; // of an earlier run
 
     /// <summary>Any thread can read it.</summary>
     public long CopiedBytes { get; private set; }
 
     /// <returns>The disk space that the rest of the copy lacks; 0 if there is enough.</returns>
-    public long MeasureMissingBytes()
-    {
-        var free = new DriveInfo(catalog.Path).AvailableFreeSpace + CopiedBytes;
-        var needed = catalog.Measure().UsedBytes;
-        return Math.Max(0, needed + (free > SmallDiskBytes ? DiskFreeMin : Math.Min(needed, DiskFreeMin)) - free);
-    }
+    public long MeasureMissingBytes() => StoreLimits.MeasureMissingBytes(
+        catalog.Measure().UsedBytes, new DriveInfo(catalog.Path).AvailableFreeSpace + CopiedBytes);
 
     /// <summary>Copies one part, or replaces the file if none is left.</summary>
     /// <exception cref="IOException">The disk is full or failed. Call <see cref="Discard"/>.</exception>
@@ -60,13 +52,21 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
     {
         var hadBegun = _copy is not null;
         Close();
-        File.Delete(_path);
+        if (_mayHaveFile) File.Delete(_path);
+        _mayHaveFile = false;
         return hadBegun;
     }
 
     public void Dispose()
     {
-        if (_copy is not null) Discard();
+        try
+        {
+            Discard();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The next call tries again.
+        }
     }
 
     private static string CreateCopyStatement(HeadSegment segment) =>
@@ -82,7 +82,10 @@ internal sealed class FileCompaction(PartCatalog catalog) : IDisposable
 
     private SqliteDatabase Begin()
     {
+        // The swap at the end needs a checkpoint, so a copy would be in vain while another program prevents one.
+        catalog.UseFile(file => file.Checkpoint());
         Discard();
+        _mayHaveFile = true;
         _copy = SqliteDatabase.Open(_path);
         // Each part is synced as it is copied, so that little is left to sync while pushes wait.
         _copy.Execute(

@@ -1,5 +1,4 @@
 using Weir.Node.Platform.Http.Server;
-using Weir.Node.Spool;
 using Weir.Node.Store.Blocks;
 using Weir.Protocol.Batches;
 
@@ -21,12 +20,11 @@ internal sealed class PartCatalog : IDisposable
     private readonly Lock _gate = new();
     private readonly List<StorePart> _parts = []; // in their order of arrival
     private readonly Dictionary<StreamRow, SharedStream> _blockStreams = [];
-    private readonly HeadSegments _head;
     private readonly Func<long> _getNow;
+    private HeadSegments _head;
     private StoreFile? _file;
-    private bool _isDisposed;
 
-    /// <inheritdoc cref="StoreFile(string, LabelSets)"/>
+    /// <summary>It has no file until <see cref="Load"/>.</summary>
     public PartCatalog(string path, LabelSets labelSets, StoreLimits limits, Func<long> getNow)
     {
         _getNow = getNow;
@@ -34,17 +32,6 @@ internal sealed class PartCatalog : IDisposable
         LabelSets = labelSets;
         Limits = limits;
         _head = new HeadSegments(limits, Insert);
-        try
-        {
-            IsNew = GetFile().IsNew;
-            LoadBlocks();
-            LoadHead();
-        }
-        catch (IOException)
-        {
-            Dispose();
-            throw;
-        }
     }
 
     /// <summary>There is something to merge, evict or rebuild. Handlers must not block.</summary>
@@ -56,8 +43,10 @@ internal sealed class PartCatalog : IDisposable
 
     public StoreLimits Limits { get; }
 
-    /// <summary>This process has created the file.</summary>
-    public bool IsNew { get; }
+    public bool IsOpen => _file is not null;
+
+    /// <inheritdoc cref="StoreFile.IsUnwritable"/>
+    public bool IsUnwritable => _file?.IsUnwritable == true;
 
     /// <summary>Of all parts. Like the next three, it is read without the lock, so that a slow disk does not hold up
     /// the node's reports.</summary>
@@ -76,6 +65,17 @@ internal sealed class PartCatalog : IDisposable
 
     public void RequestWork() => NeedsWork?.Invoke();
 
+    /// <summary>Reads the parts of a file, which it then owns. The catalog must be closed.</summary>
+    public void Load(StoreFile file)
+    {
+        lock (_gate)
+        {
+            _file = file;
+            LoadBlocks();
+            LoadHead();
+        }
+    }
+
     /// <returns>In their order of arrival.</returns>
     public List<StorePart> List()
     {
@@ -84,7 +84,7 @@ internal sealed class PartCatalog : IDisposable
 
     public HashSet<StreamRow> ListStreams()
     {
-        lock (_gate) return [.. _blockStreams.Keys, .. GetFile().Pushes.Streams];
+        lock (_gate) return [.. _blockStreams.Keys, .. _file?.Pushes.Streams ?? []];
     }
 
     public StreamRow[] ListStreams(StorePart part)
@@ -103,7 +103,7 @@ internal sealed class PartCatalog : IDisposable
     {
         lock (_gate)
         {
-            var file = GetFile();
+            if (_file is not { } file) return new StoreSpace(0, 0, -Limits.UsedBytesMax, CanShrink: true);
             // Until the file of 0.9.0 has been replaced, the limit counts only the content, as it did then.
             var excess = file.CanShrink ? file.UsedBytes - Limits.UsedBytesMax : Bytes - Limits.BytesMax;
             return new StoreSpace(file.UsedBytes, file.FreeBytes, excess, file.CanShrink);
@@ -135,7 +135,7 @@ internal sealed class PartCatalog : IDisposable
         {
             var part = Resolve(listed);
             lastPush = part?.LastPush ?? 0;
-            if (part is HeadSegment segment) GetFile().Pushes.CopyBodies(segment.Rows, from, to, stored);
+            if (part is HeadSegment segment) GetFile().Pushes.CopyBodies(part.Tenant, segment.Rows, from, to, stored);
             if (part is not StoreBlock block) return part;
             CopySection(block, Section.Labels, stored);
             CopySection(block, Section.Lines, stored);
@@ -222,10 +222,30 @@ internal sealed class PartCatalog : IDisposable
         }
     }
 
-    /// <inheritdoc cref="StoreFile.Shrink"/>
-    public void Shrink(long bytes)
+    /// <summary>Adds a block from a damaged file, in one transaction with the progress of the recovery.</summary>
+    public void Restore(StoreBlock? block, StoreLoss loss, long evictedUntil)
     {
-        lock (_gate) GetFile().Shrink(bytes);
+        lock (_gate)
+        {
+            var file = GetFile();
+            evictedUntil = Math.Max(evictedUntil, EvictedUntil);
+            file.Change(() =>
+            {
+                if (block is not null) file.Blocks.Insert(block);
+                file.Blocks.WriteLoss(loss);
+                file.Blocks.WriteEvictedUntil(evictedUntil);
+            });
+            EvictedUntil = evictedUntil;
+            if (block is null) return;
+            Insert(block);
+            Register(block);
+        }
+    }
+
+    /// <summary>For work on the file that changes no part.</summary>
+    public void UseFile(Action<StoreFile> use)
+    {
+        lock (_gate) use(GetFile());
     }
 
     /// <summary>Replaces the file by a copy, while nothing can change.</summary>
@@ -241,16 +261,19 @@ internal sealed class PartCatalog : IDisposable
             _file = null;
             file.Dispose();
             rename();
+            _file = new StoreFile(Path, LabelSets, Limits);
         }
     }
 
+    /// <summary>Closes the file and forgets its parts. <see cref="Load"/> can follow.</summary>
     public void Dispose()
     {
         lock (_gate)
         {
-            _isDisposed = true;
             _file?.Dispose();
             _file = null;
+            while (_parts.Count > 0) Forget(_parts[0]);
+            _head = new HeadSegments(Limits, Insert);
         }
     }
 
@@ -260,8 +283,7 @@ internal sealed class PartCatalog : IDisposable
         return part;
     }
 
-    private StoreFile GetFile() =>
-        _isDisposed ? throw new IOException("the store is closed") : _file ??= new StoreFile(Path, LabelSets);
+    private StoreFile GetFile() => _file ?? throw new StoreClosedException();
 
     private void CopySection(StoreBlock block, Section section, PooledBytes stored)
     {
@@ -271,17 +293,7 @@ internal sealed class PartCatalog : IDisposable
 
     private void Exchange(IReadOnlyList<StorePart> removed, StoreBlock? added, long evictedUntil)
     {
-        var file = GetFile();
-        try
-        {
-            file.Change(() => Write(freesPages: true));
-        }
-        catch (DatabaseException failure) when (failure.IsDamage && (removed[0] is StoreBlock || added is null))
-        {
-            // SQLite cannot delete a row whose pages are damaged. That must not stop all eviction.
-            file.Change(() => Write(freesPages: false));
-        }
-
+        GetFile().Exchange(removed, added, evictedUntil);
         EvictedUntil = evictedUntil;
         if (added is not null)
         {
@@ -290,23 +302,6 @@ internal sealed class PartCatalog : IDisposable
         }
 
         foreach (var part in removed) Forget(part);
-
-        void Write(bool freesPages)
-        {
-            // Deleting comes first, so that the new block needs no new pages.
-            foreach (var part in removed)
-            {
-                switch (part)
-                {
-                    case HeadSegment segment when freesPages: file.Pushes.Remove(segment.Rows); break;
-                    case StoreBlock block when freesPages: file.Blocks.Remove(block); break;
-                    case StoreBlock block: file.Blocks.Unlist(block); break;
-                }
-            }
-
-            if (added is not null) file.Blocks.Insert(added);
-            file.Blocks.WriteEvictedUntil(evictedUntil);
-        }
     }
 
     private void Insert(StorePart part) =>

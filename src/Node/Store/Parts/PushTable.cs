@@ -1,7 +1,9 @@
+using System.Runtime.InteropServices;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store.Blocks;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Parts;
@@ -11,7 +13,9 @@ namespace Weir.Node.Store.Parts;
 internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, long Newest, int Bytes, int Unpacked)
 {
     /// <summary>The id of the push that its lines came with.</summary>
-    public long Arrival => Id > 0 ? Id : (Id + (1L << 62)) >> 20;
+    public long Arrival => GetArrival(Id);
+
+    public static long GetArrival(long id) => id > 0 ? id : (id + (1L << 62)) >> 20;
 }
 
 /// <summary>The head: recent pushes as they came, in the tables that every release reads. Not thread-safe; the caller
@@ -32,6 +36,10 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         CREATE INDEX IF NOT EXISTS occurrences_by_push ON occurrences(push);
         """;
 
+    /// <summary>The checksum shares the column <c>entries</c>, because earlier releases cannot copy a wider table.
+    /// </summary>
+    private const int ChecksumShift = 32;
+
     private readonly SqliteStatement _insertPush = database.Prepare(
         "INSERT INTO pushes(tenant, oldest, newest, bytes, unpacked, entries, body) VALUES(?, ?, ?, ?, ?, ?, ?)");
     private readonly SqliteStatement _insertStream =
@@ -40,16 +48,18 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         database.Prepare("INSERT OR IGNORE INTO occurrences(stream, push) VALUES(?, ?)");
     private readonly SqliteStatement _deleteUnusedStream = database.Prepare(
         "DELETE FROM streams WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM occurrences WHERE stream = ?1)");
-    private readonly SqliteStatement _read =
-        database.Prepare("SELECT body FROM pushes WHERE id = ? AND newest >= ? AND oldest < ?");
+    private readonly SqliteStatement _read = database.Prepare(
+        "SELECT CASE WHEN newest >= ?2 AND oldest < ?3 THEN ifnull(body, '') END, entries FROM pushes WHERE id = ?1");
     private readonly Dictionary<(string Tenant, LabelSet Labels), long> _ids = [];
     private readonly Dictionary<long, StreamRow> _streams = [];
 
     public IEnumerable<StreamRow> Streams => _streams.Values;
 
-    public IEnumerable<StoredPush> List()
+    public IEnumerable<StoredPush> List(long from = long.MinValue)
     {
-        using var row = database.Query("SELECT id, tenant, oldest, newest, bytes, unpacked FROM pushes ORDER BY id");
+        using var row = database.Query(
+            "SELECT id, tenant, oldest, newest, bytes, unpacked FROM pushes WHERE id >= ? ORDER BY id");
+        row.Bind(1, from);
         while (row.Step()) yield return new(row.Long(0), row.Text(1), row.Long(2), row.Long(3), row.Int(4), row.Int(5));
     }
 
@@ -57,17 +67,18 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         [.. ListStreamIds(pushes).Select(id => _streams.GetValueOrDefault(id)).OfType<StreamRow>()];
 
     /// <summary>Writes the length and the body of each push that overlaps the period. A damaged row is empty.</summary>
-    public void CopyBodies(List<long> pushes, long from, long to, PooledBytes bodies)
+    public void CopyBodies(string tenant, IEnumerable<long> pushes, long from, long to, PooledBytes bodies)
     {
         _read.Bind(2, from).Bind(3, to);
         foreach (var push in pushes)
         {
             try
             {
-                if (_read.Bind(1, push).Step()) bodies.WriteBytes(_read.Bytes(0));
+                if (!_read.Bind(1, push).Step()) bodies.WriteBytes([]);
+                else if (!_read.IsNull(0)) bodies.WriteBytes(Verify(tenant, _read.Bytes(0), _read.Long(1)));
                 _read.Reset();
             }
-            catch (DatabaseException failure) when (failure.IsDamage)
+            catch (DatabaseException failure) when (failure.IsDamage || failure.IsUnreadable)
             {
                 bodies.WriteBytes([]);
             }
@@ -77,8 +88,9 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
     /// <param name="streams">Gets the streams of the push.</param>
     public StoredPush Insert(string tenant, DecodedPush push, List<StreamRow> streams)
     {
+        var entries = ComputeChecksum(tenant, push.Body.Span) << ChecksumShift | (uint)push.Entries;
         _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
-            .Bind(5, push.Unpacked).Bind(6, push.Entries).Bind(7, push.Body.Span).Run();
+            .Bind(5, push.Unpacked).Bind(6, entries).Bind(7, push.Body.Span).Run();
         var id = database.InsertedId;
         foreach (var labels in push.Streams)
         {
@@ -116,6 +128,17 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
             if (PushDecoder.ParseLabels(query.Text(2), labelSets) is { } labels)
                 Remember(query.Long(0), query.Text(1), ServiceName.AddTo(labels, labelSets));
         }
+    }
+
+    /// <returns>Never 0, which marks the pushes of releases up to 0.10.0.</returns>
+    private static long ComputeChecksum(string tenant, ReadOnlySpan<byte> body) =>
+        (int)Crc32C.Append(Crc32C.Of(MemoryMarshal.AsBytes(tenant.AsSpan())), body) | 1;
+
+    /// <summary>Snappy has no checksum, so a damaged page could otherwise change the text of a line.</summary>
+    private static ReadOnlySpan<byte> Verify(string tenant, ReadOnlySpan<byte> body, long entries)
+    {
+        var checksum = entries >> ChecksumShift;
+        return checksum == 0 || checksum == ComputeChecksum(tenant, body) ? body : [];
     }
 
     private List<long> ListStreamIds(List<long> pushes)

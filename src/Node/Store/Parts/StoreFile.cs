@@ -10,19 +10,29 @@ internal sealed class StoreFile : IDisposable
 
     private readonly SqliteDatabase _database;
     private readonly DatabaseReserve _reserve;
+    private readonly StoreLimits _limits;
     private readonly long _pageBytes;
+    private long _leakedBytes;
 
     /// <exception cref="SpoolException">A newer build made the file.</exception>
-    /// <exception cref="IOException">The file cannot be opened or is none of ours.</exception>
-    public StoreFile(string path, LabelSets labelSets)
+    /// <exception cref="DatabaseException">The file is damaged or busy, or the disk failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Weir may not write to the file.</exception>
+    public StoreFile(string path, LabelSets labelSets, StoreLimits limits)
     {
+        _limits = limits;
+        var checkpointed = StoreCheck.InspectFile(path);
         _database = SqliteDatabase.Open(path);
         try
         {
+            if (_database.IsReadOnly) throw new UnauthorizedAccessException("permission denied");
             var version = _database.Number("PRAGMA user_version");
             IsNew = version == 0;
             if (IsNew) _database.Execute("PRAGMA auto_vacuum = INCREMENTAL");
             else Layout.Upgrade(_database, version);
+            CanShrink = _database.Number("PRAGMA auto_vacuum") != 0;
+            StoreCheck.VerifyLog(_database, checkpointed);
+            // The head of an unconverted file is the whole store, which is too large to check at each start.
+            if (CanShrink && !IsNew) StoreCheck.VerifyTables(_database);
             // The index of releases up to 0.9.0, which they rebuild after a rollback.
             foreach (var ending in (string[])["-index", "-index-wal", "-index-shm"]) File.Delete(path + ending);
             _database.Execute(
@@ -32,17 +42,17 @@ internal sealed class StoreFile : IDisposable
                 PRAGMA journal_size_limit = {DatabaseReserve.FileBytes};
                 {Schema}
                 """);
+            if (CanShrink) StoreCheck.Install(_database);
             _reserve = _database.Reserve(path);
             _pageBytes = _database.Number("PRAGMA page_size");
-            CanShrink = _database.Number("PRAGMA auto_vacuum") != 0;
             Blocks = new BlockTable(_database);
             Pushes = new PushTable(_database, labelSets);
             Pushes.LoadStreams();
             Measure();
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _database.Dispose();
+            _database.Abandon();
             throw;
         }
     }
@@ -59,6 +69,9 @@ internal sealed class StoreFile : IDisposable
     /// <summary>False for a file of a release up to 0.9.0. SQLite can change that only by copying the file.</summary>
     public bool CanShrink { get; }
 
+    /// <summary>Damage prevents a change that the store cannot do without.</summary>
+    public bool IsUnwritable { get; set; }
+
     /// <summary>Of the pages that are in use.</summary>
     public long UsedBytes { get; private set; }
 
@@ -67,49 +80,111 @@ internal sealed class StoreFile : IDisposable
     /// <summary>Runs one transaction.</summary>
     /// <param name="write">It may be called twice.</param>
     /// <exception cref="DatabaseException">Nothing has changed.</exception>
-    public void Change(Action write)
+    public void Change(Action write) => Change(null, write);
+
+    /// <summary>Replaces the rows of parts in one transaction.</summary>
+    /// <exception cref="DatabaseException">Nothing has changed.</exception>
+    public void Exchange(IReadOnlyList<StorePart> removed, StoreBlock? added, long evictedUntil)
     {
         try
         {
-            Commit(write);
+            // Deleting comes first, so that the new block needs no new pages.
+            Change(Delete, Write);
+        }
+        catch (DatabaseException failure)
+            when (failure.IsDamage && !IsUnwritable && (removed[0] is StoreBlock || added is null))
+        {
+            // SQLite cannot delete a row whose pages are damaged. That must not stop all eviction.
+            Change(() =>
+            {
+                foreach (var block in removed.OfType<StoreBlock>()) Blocks.Unlist(block);
+                Write();
+            });
+            _leakedBytes += removed.Sum(part => part.Bytes);
+            IsUnwritable = _leakedBytes > _limits.LeakedBytesMax;
+        }
+
+        void Delete()
+        {
+            foreach (var segment in removed.OfType<HeadSegment>()) Pushes.Remove(segment.Rows);
+            foreach (var block in removed.OfType<StoreBlock>()) Blocks.Remove(block);
+        }
+
+        void Write()
+        {
+            if (added is not null) Blocks.Insert(added);
+            Blocks.WriteEvictedUntil(evictedUntil);
+        }
+    }
+
+    /// <returns>0 if the file has never had a push, and replaces no other file.</returns>
+    public long ReadLastPush() => StoreCheck.ReadLastPush(_database);
+
+    /// <summary>Makes an empty file the successor of a damaged one, whose ids stay free.</summary>
+    public void BeginRecovery(StoreLoss loss) => Change(() =>
+    {
+        StoreCheck.SkipIds(_database, loss.RecoversBefore);
+        Blocks.WriteLoss(loss);
+    });
+
+    /// <summary>Returns free pages to the file system.</summary>
+    public void Shrink(long bytes)
+    {
+        Change(() => _database.Execute($"PRAGMA incremental_vacuum({Math.Max(1, bytes / _pageBytes)})"), null);
+        _reserve.Release();
+        _database.Execute("PRAGMA wal_checkpoint(PASSIVE)"); // only a checkpoint shortens the file
+    }
+
+    /// <summary>Moves the whole log into the database. Pushes wait meanwhile, so it does not wait for a reader.
+    /// </summary>
+    /// <exception cref="DatabaseException">The disk failed, or another program reads the file.</exception>
+    public void Checkpoint()
+    {
+        if (!_database.RestartLogAtOnce()) throw DatabaseException.CreateBusy("another program is reading store.db");
+    }
+
+    public void Dispose()
+    {
+        if (IsUnwritable) _database.Abandon();
+        else _database.Dispose();
+    }
+
+    /// <param name="free">Releases pages. Damage that it meets leaves the rest of the file usable.</param>
+    private void Change(Action? free, Action? write)
+    {
+        try
+        {
+            Commit(free, write);
         }
         catch (DatabaseException failure) when (failure.IsDiskFull)
         {
             // It may be only the log that cannot grow.
             _database.RestartLog();
-            Commit(write);
+            Commit(free, write);
         }
 
         _reserve.Keep();
     }
 
-    /// <summary>Returns free pages to the file system.</summary>
-    public void Shrink(long bytes)
+    private void Commit(Action? free, Action? write)
     {
-        Change(() => _database.Execute($"PRAGMA incremental_vacuum({Math.Max(1, bytes / _pageBytes)})"));
-        _reserve.KeepLength();
-        _database.Execute("PRAGMA wal_checkpoint(PASSIVE)"); // only a checkpoint shortens the file
-    }
-
-    /// <summary>Moves the whole log into the database.</summary>
-    /// <exception cref="IOException">The disk failed, or another program reads the file.</exception>
-    public void Checkpoint()
-    {
-        if (!_database.RestartLog()) throw new IOException("another program is reading store.db");
-    }
-
-    public void Dispose() => _database.Dispose();
-
-    private void Commit(Action write)
-    {
-        _database.Execute("BEGIN IMMEDIATE");
+        var isFreeing = false;
         var isCommitted = false;
         try
         {
-            write();
+            _database.Execute("BEGIN IMMEDIATE");
+            isFreeing = true;
+            free?.Invoke();
+            isFreeing = false;
+            write?.Invoke();
             Measure();
             _database.Execute("COMMIT");
             isCommitted = true;
+        }
+        catch (DatabaseException failure) when (failure.IsDamage && !isFreeing)
+        {
+            IsUnwritable = true;
+            throw;
         }
         finally
         {
@@ -119,9 +194,17 @@ internal sealed class StoreFile : IDisposable
 
     private void RollBack()
     {
-        if (_database.IsInTransaction) _database.Execute("ROLLBACK"); // a full disk has done that itself
-        Pushes.LoadStreams();
-        Measure();
+        try
+        {
+            if (_database.IsInTransaction) _database.Execute("ROLLBACK"); // a full disk has done that itself
+            Pushes.LoadStreams();
+            Measure();
+        }
+        catch (DatabaseException failure) when (failure.IsDamage)
+        {
+            IsUnwritable = true;
+            throw;
+        }
     }
 
     private void Measure()

@@ -9,12 +9,20 @@ internal sealed record StoreLimits(long BytesMax)
 
     public const long ReservedAgeMax = 30 * 24 * Hour;
 
+    /// <summary>The reserve of releases up to 0.9.0 has room for no higher id, so such an id is damage.</summary>
+    public const long IdMax = 1L << 42;
+
     /// <summary>A segment is read and deleted under the lock that pushes need.</summary>
     public const int SegmentRowsMax = 2048;
 
     /// <summary>A merge needs about five times the size of its lines in memory, so larger pushes stay in the head.
     /// </summary>
     public const int MergedBytesMax = 16 << 20;
+
+    /// <summary>With less free disk space, the local copy would soon skip lines.</summary>
+    private const long DiskFreeMin = 272L << 20;
+
+    private const long SmallDiskBytes = 256L << 20;
 
     /// <summary>Uncompressed. Larger blocks compress no better, and a small store must not evict much at once.
     /// </summary>
@@ -27,8 +35,16 @@ internal sealed record StoreLimits(long BytesMax)
     /// <summary>The free pages that the file keeps, and how far it may exceed its budget before pushes wait.</summary>
     public long SlackBytes => Math.Clamp(BytesMax / 32, 16 << 10, 2 << 20);
 
+    /// <summary>Of damaged parts that SQLite cannot delete. Beyond that, eviction would empty the store without freeing
+    /// any space, so the file is replaced.</summary>
+    public long LeakedBytesMax => Math.Min(BytesMax / 8, 16 << 20);
+
     public long ReservedBytesMax => BytesMax / 4;
 
     /// <summary>Of the open segments of all tenants.</summary>
     public long OpenBytesMax => Math.Min(BytesMax / 16, 16 << 20);
+
+    /// <returns>The disk space that is missing for a copy of so many bytes; 0 if there is enough.</returns>
+    public static long MeasureMissingBytes(long needed, long free) =>
+        Math.Max(0, needed + (free > SmallDiskBytes ? DiskFreeMin : Math.Min(needed, DiskFreeMin)) - free);
 }

@@ -132,9 +132,37 @@ internal static class NodeFaults
 
     public static readonly FaultKind StoreMaintenanceFailed = new("node.store_maintenance_failed", FaultLevel.Note)
     {
-        Meaning = "The embedded store cannot merge or delete lines, so searches get slower. It retries every 30 s.",
-        Cause = "the store cannot merge or delete lines: {error}",
-        Remedy = "free space on the disk, or check the kernel log",
+        Meaning = "A step of the embedded store's maintenance has failed, and is retried after 30 s to 10 min. The "
+            + "other steps go on. It is a warning if the step keeps failing and the store exceeds its age or size.",
+        Cause = "the store cannot [[{task}]][[{task:unless}merge or delete lines]]"
+            + "[[, and exceeds its {exceeded} limit]]: {error}",
+        Remedy = "[[{is_busy:unless}{is_damaged:unless}free space on the disk, or check the kernel log]]"
+            + "[[{is_busy:if}end the other program that has the store's file open]]"
+            + "[[{is_damaged:if}to have the readable lines copied to a new file, stop Weir, rename store.db to "
+            + "store.db-damaged, and start Weir]]",
+    };
+
+    public static readonly FaultKind StoreUnavailable = new("node.store_unavailable", FaultLevel.Warning)
+    {
+        Meaning = "The embedded store cannot open its file, so it accepts no lines and searches are partial. Delivery "
+            + "to other endpoints is not affected. Weir leaves the file in place, and retries every 30 s.",
+        Cause = "the store cannot open {subject}[[: {error}]]",
+        Remedy = "[[{is_busy:unless}{is_newer:unless}free space on the disk, and let Weir's user write to the store's "
+            + "files]][[{is_busy:if}end the other program that has the file open]]"
+            + "[[{is_newer:if}run the newer version, or move the file away to begin an empty store]]",
+    };
+
+    public static readonly FaultKind StoreReplaced = new("node.store_replaced", FaultLevel.Warning)
+    {
+        Meaning = "The file of the embedded store was too damaged to open or write. Weir has renamed it, begun a new "
+            + "store, and copies the readable lines back. After that and an hour, this warning becomes a note.",
+        Cause = "the store was damaged, and its old file {subject} takes {size:bytes}: "
+            + "[[{is_pending:if}its lines are missing until they have been copied back]]"
+            + "[[, for which the disk needs {missing:bytes} more free space]][[lines {period} may be missing]]"
+            + "[[{is_pending:unless}{period:unless}no line is missing]]",
+        Remedy = "[[{missing:if}free space on the disk, or delete the old file to give up its lines]]"
+            + "[[{missing:unless}check the disk and the kernel log, unless the store was copied while it ran]]"
+            + "[[{is_pending:unless}; delete the old file to end this problem, or Weir does when its lines expire]]",
     };
 
     public static readonly FaultKind CopyIncomplete = new("node.store_copy_incomplete", FaultLevel.Note)

@@ -1,0 +1,164 @@
+using Weir.Node.Spool;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Store.Parts;
+
+/// <summary>Opens the store's file. If damage makes it impossible to open or write, begins a new one and copies the
+/// readable lines back. Any thread can read its properties and notes; the rest is not thread-safe.</summary>
+/// <param name="getNow">In ns since the epoch.</param>
+/// <seealso href="docs/formats/store-blocks.md"/>
+internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : IDisposable
+{
+    private readonly DamagedFile _damaged = new(catalog.Path);
+    private volatile StoreLoss _loss = new(0, 0, 0, 0) { IsClosed = true };
+    private volatile DamagedFileState? _damagedState;
+    private Salvage? _salvage;
+    private long _missingBytes;
+
+    public StoreLoss Loss => _loss;
+
+    /// <summary>This process has begun the store, and not as the successor of a damaged file.</summary>
+    public bool IsNew { get; private set; }
+
+    public bool HasDamagedFile => _damagedState is not null;
+
+    /// <summary>Opens the file, and replaces it if it is damaged.</summary>
+    /// <exception cref="IOException">The store stays closed, and an intact file stays in its place.</exception>
+    public void Open()
+    {
+        var isDamaged = catalog.IsUnwritable;
+        _loss = _loss with { IsClosed = true, Generation = _loss.Generation + 1 };
+        Dispose();
+        catalog.Dispose();
+        try
+        {
+            if (!isDamaged && TryLoad()) return;
+            _damaged.SetAside(getNow());
+            Load();
+        }
+        finally
+        {
+            _damagedState = _damaged.Measure();
+        }
+    }
+
+    /// <summary>Copies one part of the damaged file back.</summary>
+    /// <returns>False if there is nothing to copy, or no room for it.</returns>
+    /// <exception cref="IOException">The disk failed. Call <see cref="Dispose"/> before the next step.</exception>
+    public bool TryRecover()
+    {
+        _missingBytes = _loss.IsRecovering && HasDamagedFile
+            ? StoreLimits.MeasureMissingBytes(catalog.Limits.BlockBytes, new DriveInfo(catalog.Path).AvailableFreeSpace)
+            : 0;
+        if (!_loss.IsRecovering || _missingBytes > 0) return false;
+        if (_salvage is null)
+        {
+            _salvage = new Salvage(catalog, _loss);
+            _salvage.Begin(_damaged.Path);
+        }
+
+        var block = _salvage.IsDone ? null : _salvage.ReadNext();
+        var loss = _salvage.IsDone ? _salvage.Loss with { RecoversBefore = 0 } : _salvage.Loss;
+        if (block is not null || loss != _loss) catalog.Restore(block, loss, _salvage.EvictedUntil);
+        _loss = loss;
+        if (_salvage.IsDone) Dispose();
+        return true;
+    }
+
+    /// <summary>Deletes the damaged file once all its lines have expired, and forgets a loss once the store no longer
+    /// reaches back to it.</summary>
+    /// <param name="keptFrom">ns since the epoch.</param>
+    /// <returns>False if there was nothing to do.</returns>
+    public bool TryExpire(long keptFrom)
+    {
+        if (_damagedState is not null && _salvage is null)
+        {
+            _damagedState = _damaged.Measure();
+            if (_damagedState is null || GetReplacedAt(_damagedState) < keptFrom)
+            {
+                _damaged.Delete();
+                _damagedState = null;
+                return true;
+            }
+        }
+
+        var loss = _loss;
+        if (loss.To == 0 || loss.IsRecovering || catalog.EvictedUntil <= loss.To) return false;
+        if (catalog.List().Exists(part => part.Oldest <= loss.To)) return false;
+        loss = loss with { From = 0, To = 0 };
+        catalog.Restore(null, loss, 0);
+        _loss = loss;
+        return true;
+    }
+
+    /// <param name="now">ns since the epoch.</param>
+    public Fault? FindNote(long now)
+    {
+        var file = _damagedState;
+        if (file is null) return null;
+        var loss = _loss;
+        var isPending = loss.IsRecovering || loss.IsClosed;
+        var note = NodeFaults.StoreReplaced.Create(_damaged.Path).With("size", file.Bytes)
+            .With("is_pending", isPending).With("period", isPending ? null : loss.Period)
+            .WithPositive("missing", _missingBytes);
+        return isPending || now - GetReplacedAt(file) < StoreLimits.Hour ? note : note with { Level = FaultLevel.Note };
+    }
+
+    /// <summary>Closes the damaged file. Further steps can follow.</summary>
+    public void Dispose()
+    {
+        _salvage?.Dispose();
+        _salvage = null;
+    }
+
+    /// <summary>A file that a user has renamed can be older than its successor.</summary>
+    private long GetReplacedAt(DamagedFileState file) => Math.Max(file.SetAsideAt, _loss.ReplacedAt);
+
+    /// <returns>False if the file is damaged.</returns>
+    private bool TryLoad()
+    {
+        try
+        {
+            Load();
+            return true;
+        }
+        catch (DatabaseException failure) when (failure.IsDamage)
+        {
+            return false;
+        }
+    }
+
+    private void Load()
+    {
+        _damaged.CompleteMove();
+        var file = new StoreFile(catalog.Path, catalog.LabelSets, catalog.Limits);
+        try
+        {
+            if (file.ReadLastPush() == 0 && File.Exists(_damaged.Path)) file.BeginRecovery(CreateLoss());
+            var loss = file.Blocks.ReadLoss() with { Generation = _loss.Generation };
+            catalog.Load(file);
+            IsNew = file.IsNew && !loss.IsRecovering;
+            _loss = loss;
+        }
+        catch (IOException failure)
+        {
+            file.IsUnwritable = failure is DatabaseException { IsDamage: true };
+            if (catalog.IsOpen) catalog.Dispose();
+            else file.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>New pushes need higher ids than the recovered ones. The last id may be unreadable, but no store has had
+    /// as many pushes as there were milliseconds since 1970.</summary>
+    private StoreLoss CreateLoss()
+    {
+        var now = getNow();
+        var lastPush = Math.Max(
+            StoreCheck.FindLastPush(_damaged.Path, readsLog: true),
+            StoreCheck.FindLastPush(_damaged.Path, readsLog: false));
+        var milliseconds = now / (UnixNanoseconds.PerSecond / 1000);
+        return new StoreLoss(0, 0, now, Math.Max(milliseconds, lastPush < StoreLimits.IdMax ? lastPush + 1 : 1));
+    }
+}
