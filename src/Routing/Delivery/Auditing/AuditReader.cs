@@ -50,24 +50,26 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
         }
     }
 
-    /// <summary>Sets <see cref="AuditedHour.Counted"/>. An endpoint that has failed is not asked again.</summary>
-    public async ValueTask CountAsync(CountQuery query, CancellationToken cancel)
+    /// <returns>The lines of each hour; no hour if this query or an earlier one has failed.</returns>
+    public async ValueTask<Dictionary<HourKey, long>> CountAsync(CountQuery query, CancellationToken cancel)
     {
-        if (_problem.Length > 0) return;
+        if (_problem.Length > 0) return [];
         var (selector, from, to, hours) = query;
         string[] names = [.. hours[0].Names.Labels.Keys];
         var text = $"sum by ({string.Join(',', names)}) (count_over_time({selector}[1h]))";
         var request = new LogPageQuery(text, EndOf(from), EndOf(to), Limit: 0, AnswerBytesMax);
         var series = await AskAsync(request with { Step = TimeSpan.FromHours(1) }, _tenant, StoredCounts.Read, cancel);
-        if (series is null) return;
+        if (series is null) return [];
 
-        foreach (var hour in hours) hour.Counted = 0;
+        var counts = hours.ToDictionary(hour => hour.Key, _ => 0L);
         var known = hours.ToLookup(hour => KeyOf(hour.Names.Labels));
         foreach (var (labels, values) in series)
         {
             var byHour = values.ToLookup(value => value.Key / HourSeconds - 1, value => value.Value);
-            foreach (var hour in known[KeyOf(labels)]) hour.Counted = byHour[hour.Key.Hour].LastOrDefault();
+            foreach (var hour in known[KeyOf(labels)]) counts[hour.Key] = byHour[hour.Key.Hour].LastOrDefault();
         }
+
+        return counts;
 
         string KeyOf(IReadOnlyDictionary<string, string> labels) =>
             string.Join('\n', names.Select(name => labels.GetValueOrDefault(name, "")));
@@ -85,12 +87,16 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
         return series?.Sum(found => found.Values.GetValueOrDefault(until / UnixNanoseconds.PerSecond));
     }
 
-    /// <summary>Adds the lines after a time, page by page. Of duplicates, an endpoint shows one.</summary>
+    /// <summary>Reads the lines page by page. Of duplicates, an endpoint shows one.</summary>
+    /// <param name="stored">Empty, or with the count of the head, which is then not read.</param>
+    /// <param name="isGrowing">Lines beyond every window are not read.</param>
     /// <param name="formerTenants">Read besides the current one.</param>
-    /// <returns>False if the lines cannot all be read.</returns>
-    public async ValueTask<bool> TryReadAsync(
-        AuditedHour hour, long after, IReadOnlyList<string> formerTenants, StoredHour stored, CancellationToken cancel)
+    /// <returns>Null if the lines cannot all be read.</returns>
+    public async ValueTask<StoredHour?> ReadAsync(
+        AuditedHour hour, StoredHour stored, bool isGrowing, IReadOnlyList<string> formerTenants,
+        CancellationToken cancel)
     {
+        var after = stored.IsCountOnly ? hour.Sent.HeadEnd : hour.Sent.Start;
         var selector = Select(hour);
         var end = hour.Sent.End + 1;
         for (var from = after + 1; from < end;)
@@ -102,20 +108,20 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
             {
                 var request = new LogPageQuery(selector, from, end, PageLines, AnswerBytesMax);
                 var page = await AskAsync(request, tenantId, StoredEntries.Read, cancel);
-                if (page is null) return false;
+                if (page is null) return null;
                 if (page.Count >= PageLines) until = Math.Min(until, page.Until);
                 foreach (var line in ListLines(hour.Names, page)) lines.TryAdd(line, tenantId == _tenant);
             }
 
             // The last instant of a full page can have more lines, so a page of one instant cannot be passed.
-            if (until <= from) return false;
+            if (until <= from) return null;
             foreach (var (line, isCurrent) in lines.OrderBy(pair => pair.Key.Timestamp))
-                if (line.Timestamp < until) stored.Add(line.Timestamp, line.IsOwn, isCurrent);
+                if (line.Timestamp < until) stored = stored.Add(line.Timestamp, line.IsOwn, isCurrent);
             from = until;
-            if (hour.Growth.Lines > 0 && stored.IsComplete(from)) break;
+            if (isGrowing && stored.IsComplete(from)) break;
         }
 
-        return true;
+        return stored;
     }
 
     private static IEnumerable<ShownLine> ListLines(DoubtfulStream names, StoredEntries page)

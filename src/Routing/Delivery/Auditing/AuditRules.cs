@@ -18,15 +18,49 @@ internal enum HourOutcome : byte
 }
 
 /// <param name="Lines">Those that are equal, lacking, in surplus or altered.</param>
-internal readonly record struct HourVerdict(HourOutcome Outcome, long Lines);
+internal readonly record struct HourVerdict(HourOutcome Outcome, long Lines)
+{
+    /// <summary>Proven duplicates: the endpoint has counted more lines than it showed afterwards.</summary>
+    public long Doubled { get; init; }
+
+    /// <summary>A count exceeds the lines that were read before it. Those are duplicates, or have just arrived.
+    /// </summary>
+    public bool MayBeDoubled { get; init; }
+
+    /// <summary>The timestamps of some lines were not compared.</summary>
+    public bool IsCountOnly { get; init; }
+}
 
 /// <summary>Compares one hour of a stream. It passes only on equality, so no surplus offsets a loss. Pure.</summary>
 /// <seealso href="docs/reference/ledger.md"/>
 internal static class AuditRules
 {
-    /// <param name="growth">Measured after the endpoint has answered, so it covers every line that it can have shown.
-    /// </param>
-    public static HourVerdict Decide(SentHour sent, StoredHour stored, Growth growth)
+    public static HourVerdict Judge(SentHour sent, HourObservation observed)
+    {
+        var doubled = CountDuplicates(observed);
+        if (observed.Stored is not { } stored)
+            return CompareCount(sent, observed.Counted, observed.Growth) with { Doubled = doubled, IsCountOnly = true };
+
+        var verdict = CompareLines(sent, stored, observed.Growth);
+        var mayBeDoubled = doubled == 0 && observed.Recount?.Lines > stored.Shown;
+        if (mayBeDoubled && verdict.Outcome == HourOutcome.Equal) verdict = new(HourOutcome.Open, 0);
+        return verdict with { Doubled = doubled, MayBeDoubled = mayBeDoubled, IsCountOnly = stored.IsCountOnly };
+    }
+
+    /// <summary>Loki counts duplicates, but shows only one of them. Lines keep arriving, so only a count from before
+    /// the read proves duplicates, and only one from after it rules them out.</summary>
+    private static long CountDuplicates(HourObservation? observed)
+    {
+        if (observed is null) return 0;
+        if (observed.Stored is not { } stored) return CountDuplicates(observed.Earlier);
+
+        var inHour = observed.GrowthAtCount.Lines == 0 ? observed.Counted - stored.ShownInAll : 0;
+        var earlier = observed.Earlier?.Recount;
+        var inFirstLines = earlier?.Until == stored.ShownUntil ? earlier.Lines - stored.Shown : 0;
+        return Math.Max(0, Math.Max(inHour, inFirstLines));
+    }
+
+    private static HourVerdict CompareLines(SentHour sent, StoredHour stored, Growth growth)
     {
         var lines = sent.All.Lines;
         if (stored.All.Lines == 0 && stored.Others >= lines) return new(HourOutcome.Altered, lines);
@@ -54,9 +88,7 @@ internal static class AuditRules
         return unexplained > 0 ? new(HourOutcome.Surplus, unexplained) : verdict;
     }
 
-    /// <summary>For an hour whose lines were not read.</summary>
-    /// <inheritdoc cref="Decide"/>
-    public static HourVerdict DecideByCount(SentHour sent, long stored, Growth growth)
+    private static HourVerdict CompareCount(SentHour sent, long stored, Growth growth)
     {
         var verdict = Compare(sent.All, sent.All with { Lines = stored }, growth.Lines);
         return verdict.Outcome == HourOutcome.Equal && growth.Lines > 0 ? new(HourOutcome.Open, 0) : verdict;

@@ -76,9 +76,10 @@ internal sealed class AuditSummary
 
     private void Add(AuditedHour hour, bool mayBeMoved)
     {
-        var (outcome, lines) = hour.Verdict!.Value;
+        var verdict = hour.Verdict!.Value;
+        var (outcome, lines) = verdict;
         var sent = hour.Sent.All.Lines;
-        if (hour.Doubled > 0 || (outcome == HourOutcome.Shortfall && !mayBeMoved))
+        if (verdict.Doubled > 0 || (outcome == HourOutcome.Shortfall && !mayBeMoved))
         {
             Differing.Add(hour);
             Lines += sent;
@@ -90,7 +91,7 @@ internal sealed class AuditSummary
             case HourOutcome.Equal or HourOutcome.Open:
                 Lines += lines;
                 OpenLines += sent - lines;
-                if (hour.Stored?.IsCountOnly != false) CountedLines += lines;
+                if (verdict.IsCountOnly) CountedLines += lines;
                 break;
             case HourOutcome.Surplus:
                 _surplus.Add(hour);

@@ -19,20 +19,14 @@ internal sealed record AuditScope(FleetCounts Counts, bool ReadsAll, AuditQuerie
 }
 
 /// <summary>Compares what an endpoint has with what it was sent, by stream and hour.</summary>
-/// <remarks>An hour passes by its count if it has not grown meanwhile. Otherwise its lines are read, and
-/// <see cref="AuditRules"/> decides.</remarks>
+/// <remarks><see cref="EndpointObserver"/> asks the endpoint, <see cref="AuditRules"/> judges each hour, and this
+/// class repeats both for the hours that are unsettled.</remarks>
 /// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 public sealed class EndpointAudit(string destination, EndpointSettings endpoint, string tenant)
 {
     /// <summary>Lines that are on their way are lacking at first, so recent hours are compared again.</summary>
     private const int LooksMax = 4;
-
-    /// <summary>A larger head is only counted, so that a busy stream costs a few queries whatever its rate.</summary>
-    private const int HeadLinesMax = 5000;
-
-    /// <summary>A larger hour is read whole only on request.</summary>
-    private const int LinesMax = 500_000;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -61,28 +55,30 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         IEnumerable<HourKey> keys, AuditScope scope, CancellationToken cancel)
     {
         var reader = new AuditReader(endpoint, tenant);
-        var hours = ListHours(keys, scope.Counts);
-        var pending = hours;
-        var isInTime = await TryLookAsync(pending, reader, scope, cancel);
-        for (var look = 1; look < LooksMax; look++)
+        var observer = new EndpointObserver(reader, scope, Coverage, Time);
+        var settled = new List<AuditedHour>();
+        var pending = ListHours(keys, scope.Counts);
+        var isInTime = true;
+        for (var looks = 1; pending.Count > 0; looks++)
         {
-            pending = pending.FindAll(IsUnsettled);
-            if (pending.Count == 0) break;
+            var look = await observer.LookAsync(pending, cancel);
+            isInTime = look.IsInTime;
+            var byState = pending
+                .Select(hour => hour with { Observation = look.Observations.GetValueOrDefault(hour.Key) })
+                .ToLookup(hour => looks < LooksMax && IsUnsettled(hour, observer));
+            settled.AddRange(byState[false]);
+            pending = [.. byState[true]];
+            if (pending.Count == 0 || !isInTime || reader.Problem.Length > 0) break;
 
-            // Only the last look counts, because an earlier one may have missed the lines that were on their way.
-            var open = pending.FindAll(hour => hour.Verdict?.Outcome == HourOutcome.Open && !hour.MayBeDoubled);
-            foreach (var hour in pending) hour.Verdict = null;
-            if (!isInTime || reader.Problem.Length > 0) break;
-
-            // A later count has another last slot, and edges from nodes that had none.
-            var counts = open.Count > 0 ? await scope.RecountAsync() : scope.Counts;
-            foreach (var hour in open) hour.Sent = counts.Find(hour.Key) ?? hour.Sent;
+            pending = await RenewOpenHoursAsync(pending, scope);
             await scope.PauseAsync();
-            isInTime = await TryLookAsync(pending, reader, scope, cancel);
         }
 
+        // An unsettled hour may only lack the lines that were on their way, so without another look it is not compared.
+        var hours = settled.Concat(pending.Select(hour => hour with { Observation = null }))
+            .OrderBy(hour => hour.Key.Hour).ToList();
         var summary = new AuditSummary(hours, scope.ReadsAll, DepartedLines, endpoint.Lookup!.SharesServer);
-        var findings = summary.Differing.Select(hour => CreateFinding(hour, reader));
+        var findings = summary.Differing.Select(hour => CreateFinding(hour, observer));
         return new AuditResult([.. findings], summary.Lines, string.Join("; ", summary.ListProblems(reader.Problem)))
         {
             OverdueLines = isInTime ? 0 : hours.Where(hour => hour.Verdict is null).Sum(hour => hour.Sent.All.Lines),
@@ -111,134 +107,44 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         return hours;
     }
 
-    private static async Task MeasureGrowthAsync(List<AuditedHour> hours, AuditScope scope)
+    private static bool IsUnsettled(AuditedHour hour, EndpointObserver observer)
     {
-        if (hours.Count == 0) return;
+        if (hour.Verdict is not { } verdict) return false;
+        var growth = hour.Observation!.Growth;
+        return verdict.Outcome switch
+        {
+            HourOutcome.Open => true,
+            HourOutcome.Shortfall => observer.IsRecent(hour, growth),
+            HourOutcome.Altered => growth.Lines > 0,
+            HourOutcome.Surplus => verdict.MayBeDoubled,
+            _ => false,
+        };
+    }
+
+    /// <summary>A later count has another last slot, and edges from nodes that had none.</summary>
+    private static async Task<List<AuditedHour>> RenewOpenHoursAsync(List<AuditedHour> hours, AuditScope scope)
+    {
+        if (!hours.Exists(IsOpen)) return hours;
         var counts = await scope.RecountAsync();
-        foreach (var hour in hours) hour.Growth = hour.Sent.MeasureGrowth(counts.Find(hour.Key));
+        return hours.ConvertAll(hour => IsOpen(hour) ? hour with { Sent = counts.Find(hour.Key) ?? hour.Sent } : hour);
+
+        // Possible duplicates are proven or ruled out by reading the same lines again.
+        static bool IsOpen(AuditedHour hour) => hour.Verdict is { Outcome: HourOutcome.Open, MayBeDoubled: false };
     }
 
-    /// <summary>Gives each hour a verdict, unless a query fails.</summary>
-    /// <returns>False if the time has run out.</returns>
-    private async Task<bool> TryLookAsync(
-        List<AuditedHour> hours, AuditReader reader, AuditScope scope, CancellationToken cancel)
+    private AuditFinding CreateFinding(AuditedHour hour, EndpointObserver observer)
     {
-        foreach (var hour in hours)
-        {
-            hour.Counted = null;
-            hour.Stored = null;
-        }
-
-        var isInTime = await scope.Queries.TryRunAsync([.. AuditReader.PlanCounts(hours)], reader.CountAsync, cancel);
-        var counted = hours.FindAll(hour => hour.Counted is not null);
-        await MeasureGrowthAsync(counted, scope);
-        var unread = new List<AuditedHour>();
-        foreach (var hour in counted.OrderByDescending(hour => hour.Key.Hour))
-        {
-            var verdict = AuditRules.DecideByCount(hour.Sent, hour.Counted!.Value, hour.Growth);
-            if (NeedsLines(hour, verdict, reader, scope.ReadsAll)) unread.Add(hour);
-            else hour.Verdict = verdict;
-        }
-
-        isInTime &= await scope.Queries.TryRunAsync(
-            unread, (hour, token) => ReadAsync(hour, reader, scope.ReadsAll, token), cancel);
-        var read = unread.FindAll(hour => hour.Stored is not null);
-        await MeasureGrowthAsync(read, scope);
-        foreach (var hour in read)
-        {
-            var verdict = AuditRules.Decide(hour.Sent, hour.Stored!, hour.Growth);
-            var isUnproven = verdict.Outcome == HourOutcome.Equal && hour.MayBeDoubled;
-            hour.Verdict = isUnproven ? new(HourOutcome.Open, 0) : verdict;
-        }
-
-        return isInTime;
-    }
-
-    private bool NeedsLines(AuditedHour hour, HourVerdict byCount, AuditReader reader, bool readsAll)
-    {
-        // Reading cannot tell more about lines that Loki does not show yet.
-        if (byCount.Outcome == HourOutcome.Shortfall && FindHiddenUntil(hour, reader) is not null) return false;
-        if (readsAll || hour.Recounted != default) return true;
-        if (byCount.Outcome == HourOutcome.Equal) return false;
-
-        var isTooLarge = hour.Counted > LinesMax && (hour.Sent.Head is null || hour.Growth.Lines == 0);
-        return !isTooLarge || ListFormerTenants(hour).Count > 0;
-    }
-
-    private async ValueTask ReadAsync(AuditedHour hour, AuditReader reader, bool readsAll, CancellationToken cancel)
-    {
-        var former = ListFormerTenants(hour);
-        var stored = await ReadLinesAsync(hour, former, reader, readsAll, cancel);
-        hour.IsFormerTenantUnread = stored is null && former.Count > 0;
-        if (hour.IsFormerTenantUnread) stored = await ReadLinesAsync(hour, [], reader, readsAll, cancel);
-        if (stored is null)
-        {
-            hour.Verdict = AuditRules.DecideByCount(hour.Sent, hour.Counted!.Value, hour.Growth);
-            return;
-        }
-
-        // Lines keep arriving. So only a count from before the read proves duplicates, and only one from after it
-        // rules them out.
-        var doubled = hour.Growth.Lines == 0 ? hour.Counted!.Value - stored.ShownInAll : 0;
-        if (hour.Recounted.Until == stored.ShownUntil) doubled = Math.Max(doubled, hour.Recounted.Lines - stored.Shown);
-        hour.Doubled = Math.Max(doubled, 0);
-        if (IsRecent(hour) || hour.Sent.NewestKnown > 0)
-        {
-            var count = await reader.CountUntilAsync(hour, stored.ShownUntil, cancel);
-            if (count is null) return;
-            hour.Recounted = (stored.ShownUntil, count.Value);
-        }
-
-        hour.Stored = stored;
-    }
-
-    /// <returns>Null if they cannot all be read.</returns>
-    private static async ValueTask<StoredHour?> ReadLinesAsync(
-        AuditedHour hour, List<string> formerTenants, AuditReader reader, bool readsAll, CancellationToken cancel)
-    {
-        var sent = hour.Sent;
-        var stored = new StoredHour(sent);
-        if (!readsAll && formerTenants.Count == 0 && sent.Head?.Lines > HeadLinesMax)
-        {
-            // A surplus is read, because it may consist of duplicates or belong to other streams.
-            var count = await reader.CountUntilAsync(hour, sent.HeadEnd, cancel);
-            var mayHaveGrown = count <= sent.Head.Value.Lines + hour.Growth.InHead;
-            if (mayHaveGrown || count > LinesMax) stored.AddHeadCount(count!.Value);
-        }
-
-        var after = stored.IsCountOnly ? sent.HeadEnd : sent.Start;
-        return await reader.TryReadAsync(hour, after, formerTenants, stored, cancel) ? stored : null;
-    }
-
-    private List<string> ListFormerTenants(AuditedHour hour) => [.. Coverage?.GetFormerTenants(hour.Key.Hour) ?? []];
-
-    private bool IsRecent(AuditedHour hour) =>
-        hour.Growth.Lines > 0 || hour.Key.Hour >= StreamCount.HourOf(UnixNanoseconds.Of(Time.GetUtcNow())) - 1;
-
-    private bool IsUnsettled(AuditedHour hour) => hour.Verdict?.Outcome switch
-    {
-        HourOutcome.Open => true,
-        HourOutcome.Shortfall => IsRecent(hour),
-        HourOutcome.Altered => hour.Growth.Lines > 0,
-        HourOutcome.Surplus => hour.MayBeDoubled,
-        _ => false,
-    };
-
-    private DateTimeOffset? FindHiddenUntil(AuditedHour hour, AuditReader reader) =>
-        reader.ShowsAllStored ? null : hour.Sent.Late?.FindHiddenUntil(Time.GetUtcNow());
-
-    private AuditFinding CreateFinding(AuditedHour hour, AuditReader reader)
-    {
-        var lacking = hour.Verdict?.Outcome == HourOutcome.Shortfall ? hour.Verdict.Value.Lines : 0;
-        var hiddenUntil = lacking == 0 ? null : FindHiddenUntil(hour, reader);
+        var verdict = hour.Verdict!.Value;
+        var lacking = verdict.Outcome == HourOutcome.Shortfall ? verdict.Lines : 0;
+        var hiddenUntil = lacking == 0 ? null : observer.FindHiddenUntil(hour);
 
         // Lines that were counted, and hidden before they were read, look like duplicates.
         return new AuditFinding(
             destination, endpoint.Host, endpoint.ResolveTenant(tenant), hour.Key.Labels,
             UnixNanoseconds.ToTime(hour.Sent.Start), hour.Sent.All.Lines, lacking,
-            Doubled: hiddenUntil is null ? hour.Doubled : 0)
+            Doubled: hiddenUntil is null ? verdict.Doubled : 0)
         {
-            HiddenUntil = hiddenUntil, IsFormerTenantUnread = hour.IsFormerTenantUnread,
+            HiddenUntil = hiddenUntil, IsFormerTenantUnread = hour.Observation!.IsFormerTenantUnread,
         };
     }
 }
