@@ -31,6 +31,8 @@ internal static class ServiceRows
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
         var candidates = withContainers.Count > 0 ? withContainers : shares;
         var best = candidates.Min(share => (NameMatch?)ServiceSelection.Match(wanted, share.Part));
+        // The other pods of a task are no evidence for a run that is gone.
+        if (isCheck && best == NameMatch.TaskRun) shares.RemoveAll(share => share.IsOfCluster);
         // Log files with the label job=nginx must not hide that nginx.service has failed.
         var hasOnlyLines = !shares.Exists(share =>
             share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) == best);

@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.Filters;
 namespace Weir.Node.Services;
 
 /// <summary>What the NAME of <c>weir services</c> is for a service. The first kind that has a match wins.</summary>
-internal enum NameMatch : byte { Service, ProjectAndService, Project, Container, Alias, None }
+internal enum NameMatch : byte { Service, ProjectAndService, Project, Container, Alias, TaskRun, None }
 
 internal static class ServiceSelection
 {
@@ -16,7 +16,7 @@ internal static class ServiceSelection
         var hasLabel = part.ContainerLabels.Any(
             label => label.TrimStart('/') == wanted || $"{part.Project}/{label}" == wanted);
         return part.Containers.Select(container => Match(wanted, container))
-            .Append(hasLabel ? NameMatch.Container : NameMatch.None).Min();
+            .Append(hasLabel ? NameMatch.Container : MatchPods(wanted, part)).Min();
     }
 
     /// <summary>The names of Compose also work if the lines are labelled otherwise.</summary>
@@ -51,5 +51,18 @@ internal static class ServiceSelection
         // Only the asker sees which lines of a namespace belong to which of its workloads.
         bool MayJoin(ServicePart part) => part.ProjectLabel == PodLabels.Namespace
             && (!wanted.Contains('/') || wanted.StartsWith($"{part.Project}/", StringComparison.Ordinal));
+    }
+
+    /// <summary>Earlier releases listed the lines of some pods under the pod's name.</summary>
+    private static NameMatch MatchPods(string wanted, ServicePart part)
+    {
+        if (part.PodGroups.Count == 0 || wanted.Length == 0) return NameMatch.None;
+        var scope = $"{part.Project}/";
+        var name = wanted.StartsWith(scope, StringComparison.Ordinal) ? wanted[scope.Length..] : wanted;
+        if (part.PodGroups.Any(group => PodNames.IsFormerName(name, group))) return NameMatch.Container;
+
+        // A watcher knows the names of its pods, while lines have only the name of their task.
+        var isRun = part.Containers.Count == 0 && part.PodGroups.Any(group => PodNames.IsRunOf(name, group));
+        return isRun ? NameMatch.TaskRun : NameMatch.None;
     }
 }

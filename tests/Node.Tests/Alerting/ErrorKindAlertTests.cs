@@ -137,6 +137,8 @@ public sealed class ErrorKindAlertTests
     [InlineData("shop-api-6d4cf56db6-x7k2p", "shop-api", true)]
     [InlineData("shop-api-6d4cf56db6-x7k2p", "shop", false)]
     [InlineData("toolbox", "toolbox", true)]
+    [InlineData("toolbox", "api", true)]
+    [InlineData("shop-checkout", "shop", true)]
     [InlineData("load-q10avcet", "load-.*", true)]
     public void A_receiver_matches_every_released_name_also_after_a_failover(string pod, string match, bool isTold)
     {

@@ -104,6 +104,36 @@ public sealed class WorkloadRowTests
         Assert.Equal(("load", pods, "stuck", 1.0), (row.Name, row.ContainerCount, row.Trouble, row.LinesPerMinute));
     }
 
+    [Theory]
+    [InlineData("load", "load-q10avcet", "load-q10avcet", true)]
+    [InlineData("load", "load-q10avcet", "shop/load-q10avcet", true)]
+    [InlineData("load", "load-q10avcet", "blog/load-q10avcet", false)]
+    [InlineData("load", "load-q10avcet", "load-balancer", false)]
+    [InlineData("main", "main-129-69b72-v2mnc-x7k2p", "main-129-69b72-v2mnc", true)]
+    [InlineData("etl", "etl-pt2l6-load-orders-1234567890", "etl-pt2l6-load-orders", true)]
+    [InlineData("base", "build-x7k2p-clone-pod", "build-x7k2p-clone-pod", true)]
+    [InlineData("store-checkout", "store-checkout", "store", true)]
+    [InlineData("store-frontend", "store-frontend", "store", false)]
+    public void A_released_name_selects_the_row_of_its_lines(string name, string pod, string wanted, bool isFound)
+    {
+        var rows = List([], [Read("shop", name, pod), Read("shop", "cart", "cart-0")], wanted);
+
+        Assert.Equal(isFound ? [name] : [], rows.Select(row => row.Name));
+    }
+
+    [Fact]
+    public void Other_pods_do_not_pass_the_check_of_a_run_that_is_gone()
+    {
+        const string Wanted = "load-q10avcet";
+        var cluster = WorkloadParts.Create(Run("shop", "load", "base", "load-0"), [], [], Wanted);
+        var report = new ServiceReport { HasProjects = true, Services = { cluster, Read("shop", "load", Wanted) } };
+
+        var rows = ServiceRows.Merge([new("node", report)], [], showsDetails: true, Wanted, isCheck: true);
+
+        Assert.Single(rows);
+        Assert.Equal(ExitCodes.Undecided, ServiceCheck.Decide(new(rows, 0, [], []), isNamed: true).ExitCode);
+    }
+
     /// <returns>A workload and its pods.</returns>
     internal static List<InstancePart> Run(string space, string name, string alias, params string[] pods)
     {

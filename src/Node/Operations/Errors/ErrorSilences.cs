@@ -24,12 +24,14 @@ internal sealed class ErrorSilences(IReadOnlyDictionary<string, SilenceRecord>? 
             ErrorKindId.Field => one.Value == kind.Id || one.Value == kind.BaseId || one.Value == kind.FormerId
                 || HasId(kind.Service, one.Value) || HasId(kind.FormerService, one.Value)
                 || HasId(kind.FormerWorkload, one.Value),
-            Service => one.Value == kind.Service || one.Value == kind.FormerService || one.Value == kind.FormerWorkload
-                || one.Value == kind.DisplayName || one.Value == $"{kind.Scope?.Name}/{kind.DisplayName}",
+            Service => IsNamed(one.Value, kind.Service, kind.FormerService, kind.FormerWorkload, kind.DisplayName),
             "scope" => one.Value == kind.Scope?.Name,
             "tenant" => one.Value == (kind.Tenant.Length > 0 ? kind.Tenant : StoreRoutes.DefaultTenant),
             _ => namesKind,
         });
+
+        bool IsNamed(string wanted, params string?[] names) =>
+            names.OfType<string>().Any(name => wanted == name || wanted == $"{kind.Scope?.Name}/{name}");
 
         bool HasId(string? service, string id) => service is not null
             && Wording.TryParse(kind.Words, kind.Marks, out var wording)

@@ -27,7 +27,7 @@ internal sealed class ErrorKind
     /// <summary>From <see cref="ServiceName.FindFormer"/>.</summary>
     public string? FormerService { get; set; }
 
-    /// <summary>From <see cref="ServiceName.FindFormerWorkload"/>, for the latest entry.</summary>
+    /// <summary>From <see cref="ServiceIdentity.FindFormerWorkload"/>, for the latest entry.</summary>
     public string? FormerWorkload { get; set; }
 
     /// <summary>As <see cref="Wording.Format"/> writes it. Null if the kind is not to be merged with others.</summary>
@@ -257,7 +257,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
         }
 
         kind.Last = Math.Max(kind.Last, time);
-        if (time == kind.Last) kind.FormerWorkload = ServiceName.FindFormerWorkload(error.Stream, error.Metadata);
+        if (time == kind.Last) kind.FormerWorkload = ServiceIdentity.FindFormerWorkload(error.Stream, error.Metadata);
         if (time == kind.Last && StreamOrigin.FindFileOfJob(error.Stream) is { } file)
         {
             kind.File = file;

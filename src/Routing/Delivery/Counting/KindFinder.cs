@@ -195,7 +195,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             var sighting = Describe(open, counter, former != 0 || hasDetails ? former : identity.Base, entry.ReadAtMs);
             var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
             var renamed = plan.GetRenamedService(entry.Metadata);
-            var pod = ServiceName.FindFormerWorkload(plan.Stream, entry.Metadata) ?? "";
+            var pod = ServiceIdentity.FindFormerWorkload(plan.Stream, entry.Metadata) ?? "";
             var details = !hasDetails ? null : new KindDetails(identity)
             {
                 FormerKind = formerKind, RenamedService = renamed,

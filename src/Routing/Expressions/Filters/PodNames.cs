@@ -33,27 +33,30 @@ internal static partial class PodNames
 
     private const string AnyTaskId = "-????????";
 
-    /// <summary>One random id in 14 has no digit, so only a list tells the usual names of this length from ids.
-    /// </summary>
+    /// <summary>The only words that 0.10.0 told from ids. It cut off all others of this length.</summary>
     private const string Words = "consumer|database|debugger|exporter|frontend|importer|keycloak|launcher|listener"
         + "|migrator|netshoot|operator|postgres|producer|rabbitmq|receiver|registry";
 
     /// <summary>Kubernetes cuts a prefix to this length, even within the hash, and adds five letters.</summary>
     private const int PrefixLengthMax = 58;
 
+    private const int TaskIdLength = 8;
     private const int RandomLength = 5;
     private const int HashLengthMax = 10;
 
     /// <returns>The pod's own name if no controller seems to have named it.</returns>
-    public static string GetWorkload(string pod) => FindTask(pod) ?? GetFormerWorkload(pod);
+    public static string GetWorkload(string pod) => FindTask(pod) ?? pod[..MeasureWorkload(pod)];
 
     /// <param name="host">The pod's node; "" if that is unknown.</param>
-    /// <returns>Null unless the pod's name shows a workload. Any other name may be new for each run.</returns>
+    /// <returns>Null unless the pod's name has a suffix that shows a workload.</returns>
     public static string? FindWorkload(string pod, string host)
     {
         var workload = FindStaticPod(pod, host) ?? GetWorkload(pod);
         return workload.Length < pod.Length ? workload : null;
     }
+
+    /// <summary>Whether a person seems to have named the pod. A name with an id may be new for each run.</summary>
+    public static bool IsLasting(string pod) => pod.Length > 0 && NameSegments.AreAllWords(pod);
 
     /// <summary>The kubelet appends the name of its node to that of a static pod.</summary>
     public static string? FindStaticPod(string pod, string host)
@@ -63,8 +66,27 @@ internal static partial class PodNames
         return isStatic ? pod[..^ofNode.Length] : null;
     }
 
-    /// <summary>The workload by the rules of 0.9.0, which knew no tasks.</summary>
-    public static string GetFormerWorkload(string pod) => pod[..MeasureWorkload(pod)];
+    /// <summary>The workload by the rules of an earlier release: 0.9.0 knew no tasks, and 0.10.0 saw too many.
+    /// </summary>
+    public static string GetFormerWorkload(string pod) => pod[..MeasureFormerWorkload(pod)];
+
+    /// <returns>The name without its last word, if 0.10.0 mistook that word for an id; otherwise null.</returns>
+    public static string? FindFormerTask(string pod) => FindLastWord(pod) is { } start ? pod[..start] : null;
+
+    /// <summary>Whether an earlier release had that name for the group's only pod.</summary>
+    public static bool IsFormerName(string name, string group) =>
+        group.StartsWith(name, StringComparison.Ordinal) && (group == name || FindFormerTask(group) == name);
+
+    /// <summary>Whether the name is that of a run of the group's task, as 0.9.0 listed it.</summary>
+    public static bool IsRunOf(string name, string group)
+    {
+        if (!IsOfTask(group)) return false;
+        var task = GetWorkloadOfGroup(group);
+        if (!name.StartsWith($"{task}-", StringComparison.Ordinal)) return false;
+        // 0.9.0 cut off the last random part of a Jenkins pod, and the hash of an Argo pod.
+        string[] pods = [name, $"{name}-bbbbb", $"{name}-1234567890"];
+        return pods.Any(pod => FindTask(pod) == task);
+    }
 
     /// <returns>The name without its id, if a scheduler seems to have named the pod; otherwise null.</returns>
     public static string? FindTask(string pod) => FindTaskId(pod) is { } start ? pod[..start] : null;
@@ -77,8 +99,8 @@ internal static partial class PodNames
         if (pod.Length > NameLengthMax) return pod;
         Span<char> name = stackalloc char[pod.Length];
         Encoding.Latin1.GetChars(pod, name);
-        former = pod[..MeasureWorkload(name)];
-        return FindTaskId(name) is { } start ? pod[..start] : former;
+        former = pod[..MeasureFormerWorkload(name)];
+        return pod[..(FindTaskId(name) ?? MeasureWorkload(name))];
     }
 
     public static string GetGroup(string pod)
@@ -137,8 +159,23 @@ internal static partial class PodNames
     private static int? FindGenerated(ReadOnlySpan<char> pod) => FindSuffix(GeneratedSuffix(), pod)
         ?? (pod.Length == PrefixLengthMax + RandomLength ? FindSuffix(CutSuffix(), pod) : null);
 
-    private static int? FindTaskId(ReadOnlySpan<char> pod) => FindSuffix(RunSuffix(), pod)
-        ?? (FindGenerated(pod) is null || IsCutInTaskId(pod) ? FindSuffix(TaskSuffix(), pod) : null);
+    private static int MeasureFormerWorkload(ReadOnlySpan<char> pod) => FindLastWord(pod) ?? MeasureWorkload(pod);
+
+    private static int? FindTaskId(ReadOnlySpan<char> pod)
+    {
+        if (FindSuffix(RunSuffix(), pod) is { } run) return run;
+        var mayBeTask = FindGenerated(pod) is null ? FindLastWord(pod) is null : IsCutInTaskId(pod);
+        return mayBeTask ? FindSuffix(TaskSuffix(), pod) : null;
+    }
+
+    /// <summary>One random id in 14 has no digit, so its length and letters do not tell it from a word.</summary>
+    /// <returns>Null unless the name ends with a word that has the form of a task's id.</returns>
+    private static int? FindLastWord(ReadOnlySpan<char> pod)
+    {
+        var start = FindSuffix(TaskSuffix(), pod);
+        var isWord = start is not null && FindGenerated(pod) is null && NameSegments.IsWord(pod[^TaskIdLength..]);
+        return isWord ? start : null;
+    }
 
     /// <summary>Airflow also cuts long names to 63 characters, but keeps the dash before the id.</summary>
     private static bool IsCutInTaskId(ReadOnlySpan<char> pod) => FindGenerated(pod) == PrefixLengthMax;

@@ -17,9 +17,18 @@ internal readonly partial record struct ServiceIdentity(string Scope, string Nam
 
     /// <summary>The workload names the service whatever the application label is, as in the findings about it.
     /// </summary>
-    /// <returns>Null unless the lines are those of a pod whose name shows a workload.</returns>
+    /// <returns>Null unless the lines are those of a pod that <see cref="ServiceName.FindWorkloadOrPod"/> names.
+    /// </returns>
     public static string? FindWorkload(LabelSet stream, string pod) =>
-        PodLabels.FindNamespace(stream) is null ? null : PodNames.FindWorkload(pod, StreamOrigin.GetHost(stream));
+        PodLabels.FindNamespace(stream) is null ? null : ServiceName.FindWorkloadOrPod(stream, pod);
+
+    /// <summary>As <see cref="ServiceName.FindFormerWorkload"/>, but also for pods with an application label.</summary>
+    public static string? FindFormerWorkload(LabelSet stream, ReadOnlySpan<byte> metadata)
+    {
+        if (PodLabels.FindNamespace(stream) is null) return null;
+        return ServiceName.FindFormerWorkload(stream, metadata)
+            ?? PodNames.FindFormerTask(PodLabels.GetPod(stream, metadata));
+    }
 
     public static string GetScope(LabelSet stream)
     {

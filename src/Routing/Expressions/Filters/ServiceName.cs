@@ -58,16 +58,21 @@ internal static partial class ServiceName
 
     /// <summary>Many workloads call their container <c>app</c>, and a sidecar is no service of its own.</summary>
     /// <param name="metadata">Of a line, which can have the pod.</param>
-    /// <returns>Null unless only its container names the stream, and the pod's name shows a workload. Any other name
-    /// may be new for each run.</returns>
-    public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
+    /// <returns>Null unless only its container names the stream, and the pod's name shows a workload or is a lasting
+    /// one. Any other name may be new for each run.</returns>
+    public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default) =>
+        IsNamedAfterPodContainer(stream) ? FindWorkloadOrPod(stream, PodLabels.GetPod(stream, metadata)) : null;
+
+    /// <summary>A lasting pod without a workload is a service of its own, unless it has an application label.</summary>
+    public static string? FindWorkloadOrPod(LabelSet stream, string pod)
     {
-        if (!IsNamedAfterPodContainer(stream)) return null;
-        return PodNames.FindWorkload(PodLabels.GetPod(stream, metadata), StreamOrigin.GetHost(stream));
+        var workload = PodNames.FindWorkload(pod, StreamOrigin.GetHost(stream));
+        if (workload is not null) return workload;
+        return IsNamedAfterPodContainer(stream) && PodNames.IsLasting(pod) ? pod : null;
     }
 
-    /// <summary>0.9.0 named the service after the whole pod if Kubernetes had not generated its name. Filters, ids of
-    /// errors, silences and receivers can have that name.</summary>
+    /// <summary>0.9.0 named the service after the whole pod if Kubernetes had not generated its name, and 0.10.0 cut
+    /// off some last words. Filters, ids of errors, silences and receivers can have those names.</summary>
     /// <returns>Null if the name has not changed since.</returns>
     public static string? FindFormerWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {

@@ -37,18 +37,23 @@ public sealed class ErrorScopeTests : SearchTrial
         }
     }
 
-    [Fact]
-    public async Task An_error_of_a_pod_without_a_controller_keeps_the_id_that_it_had_under_the_pods_name()
+    [Theory]
+    [InlineData("toolbox", "toolbox", "toolbox")]
+    [InlineData("toolbox", "base", "toolbox")]
+    [InlineData("shop-checkout", "shop", "shop-checkout")]
+    [InlineData("build-x7k2p-clone-pod", "build-x7k2p-clone-pod", "base")]
+    public async Task An_error_of_a_pod_without_a_controller_keeps_its_released_ids(
+        string pod, string released, string service)
     {
         var store = OpenStore(blockBytes: 1);
-        Push(store, """{"app":"toolbox"}""", (1, "ERROR denied"));
-        Push(store, """{"namespace":"shop","pod":"toolbox","container":"base"}""", (2, "ERROR denied"), (60, "done"));
+        Push(store, $$"""{"app":"{{released}}"}""", (1, "ERROR denied"));
+        Push(store, $$"""{"namespace":"shop","pod":"{{pod}}","container":"base"}""", (2, "ERROR denied"), (60, "done"));
         await using var rig = await StartAsync(store);
-        var former = Assert.Single(await ListAsync(rig, "filter=app=toolbox")).Id;
+        var former = Assert.Single(await ListAsync(rig, $"filter=app={released}")).Id;
 
         var found = await ListAsync(rig, $"id={former}&filter=namespace=shop");
 
-        Assert.Equal("base", Assert.Single(found).Service);
+        Assert.Equal(service, Assert.Single(found).Service);
     }
 
     [Fact]

@@ -73,8 +73,14 @@ public sealed class PodNamesTests
     [InlineData("shop-main-129-69b72-v2mnc-x7k2p", "shop-main")]
     [InlineData("etl-pt2l6-load-orders-1234567890", "etl")]
     [InlineData("build-x7k2p-clone-pod", "base")]
-    [InlineData("shop-frontend", "base")]
-    [InlineData("toolbox", "base")]
+    [InlineData("spark-pi-8f3a1b9c2d4e5f60-driver", "base")]
+    [InlineData("ci-1234-lint", "base")]
+    [InlineData("shop-frontend", "shop-frontend")]
+    [InlineData("shop-checkout", "shop-checkout")]
+    [InlineData("shop-worker01", "shop-worker01")]
+    [InlineData("test-nginx-v2", "test-nginx-v2")]
+    [InlineData("neo4j", "neo4j")]
+    [InlineData("toolbox", "toolbox")]
     public void Pods_without_a_controller_share_a_service_and_keep_their_released_name(string pod, string service)
     {
         var labels = $"namespace=shop pod={pod} container=base";
@@ -90,6 +96,32 @@ public sealed class PodNamesTests
     {
         Assert.Equal(PodNames.GetGroup("load-q10avcet"), PodNames.GetGroup("load-0k3xuw9a"));
         Assert.NotEqual(PodNames.GetGroup("load-q10avcet"), PodNames.GetGroup("load-6d4cf56db6-x7k2p"));
+    }
+
+    [Fact]
+    public void Words_of_eight_letters_are_no_ids_and_few_ids_are_words()
+    {
+        const string Words = "checkout payments shipping accounts sessions invoices loadtest metabase sentinel jumphost"
+            + " webhooks notebook watchdog snapshot blackbox rabbitmq keycloak";
+        var random = new Random(1);
+        var ids = Enumerable.Range(0, 20_000).Select(_ => random.GetString("abcdefghijklmnopqrstuvwxyz0123456789", 8));
+
+        Assert.All(Words.Split(' '), word => Assert.Null(PodNames.FindTask($"shop-{word}")));
+        Assert.InRange(ids.Count(id => PodNames.GetWorkload($"load-{id}") != "load"), 0, 30);
+    }
+
+    [Theory]
+    [InlineData("namespace=shop pod=store-checkout container=base", "store-checkout", "store")]
+    [InlineData("namespace=shop pod=store-checkout container=base app=pay", "pay", "store")]
+    [InlineData("namespace=shop pod=store-frontend container=base", "store-frontend", null)]
+    [InlineData("namespace=shop pod=toolbox container=base app=tools", "tools", null)]
+    public void A_pod_that_was_mistaken_for_a_task_keeps_that_name_too(string labels, string name, string? former)
+    {
+        var stream = Parse(labels);
+
+        var identity = ServiceIdentity.Read(stream, PodLabels.GetPod(stream, default));
+
+        Assert.Equal((name, former), (identity.Name, ServiceIdentity.FindFormerWorkload(stream, default)));
     }
 
     private static bool Selects(string filter, string labels) => LogFilter.Parse(filter).MatchesLabels(Parse(labels));
