@@ -10,8 +10,10 @@ public sealed record ContainerDetails(
     DateTime Created, long RestartCount, InspectedConfig? Config, InspectedState? State,
     InspectedHostConfig? HostConfig, string Name = "", string? Image = null, InspectedNetworks? NetworkSettings = null);
 
+/// <param name="Healthcheck">Untyped, so that an unexpected value cannot make the container unreadable.</param>
 public sealed record InspectedConfig(
-    bool Tty, IList<string>? Env, string? Image, IDictionary<string, JsonElement>? ExposedPorts = null);
+    bool Tty, IList<string>? Env, string? Image, IDictionary<string, JsonElement>? ExposedPorts = null,
+    JsonElement? Healthcheck = null);
 
 /// <param name="Ports">By number and protocol, such as <c>80/tcp</c>. Empty unless the container is running.</param>
 public sealed record InspectedNetworks(
@@ -25,7 +27,8 @@ public sealed record InspectedState(
     string? Status, bool Running, long Pid, string? StartedAt, string? FinishedAt, string? Error = null,
     bool OOMKilled = false, InspectedHealth? Health = null);
 
-public sealed record InspectedHealth(string? Status);
+/// <param name="Log">The last five results. Untyped, like <see cref="InspectedConfig.Healthcheck"/>.</param>
+public sealed record InspectedHealth(string? Status, JsonElement? Log = null);
 
 public sealed record InspectedHostConfig(
     InspectedLogConfig? LogConfig, bool AutoRemove = false, InspectedRestartPolicy? RestartPolicy = null,

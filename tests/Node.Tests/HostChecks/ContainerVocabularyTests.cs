@@ -47,6 +47,24 @@ public sealed class ContainerVocabularyTests
         Assert.All(ContainerLivesTests.Play(steps), life => Assert.False(HasFinding(life)));
 
     [Theory]
+    [InlineData("interval=3600 start 3650", false)]
+    [InlineData("interval=3600 start 3670", true)]
+    [InlineData("interval=3600 start 3600 health=healthy 9000", false)]
+    [InlineData("interval=3600 start 3600 check 1 on", true)]
+    [InlineData("interval=3600 start 5 check 880", false)] // as in a start period
+    [InlineData("interval=3600 start 5 check 450 450", true)]
+    [InlineData("interval=3600 start 3600 check health=healthy health=starting stop start 3000", false)]
+    [InlineData("interval=3600 start 3000 stop start 3000", false)]
+    [InlineData("interval=3600 start 3000 off stop start forget on 3000", false)]
+    [InlineData("off interval=3600 start 2000 forget upgrade on 1500", false)]
+    [InlineData("off interval=3600 start 2000 forget upgrade on 1700", true)]
+    [InlineData("interval=3600 start state=restarting on 450 450", true)]
+    [InlineData("interval=30 start 450 450", true)]
+    public void A_container_has_not_failed_until_its_first_health_check_has_run_or_is_overdue(
+        string steps, bool hasFinding) =>
+        Assert.All(ContainerLivesTests.Play(steps), life => Assert.Equal(hasFinding, HasFinding(life)));
+
+    [Theory]
     [InlineData("version", "/name")] // a hook, or `docker run` of an image that Compose has built
     [InlineData("version container-number", "shop/web")] // podman-compose
     [InlineData("version oneoff config-hash", "shop/web")]

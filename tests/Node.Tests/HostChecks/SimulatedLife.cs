@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Google.Protobuf;
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Containers;
@@ -128,6 +129,13 @@ internal sealed class SimulatedLife
             case "health":
                 container.Health = value;
                 if (value != "starting") Send(container, $"health_status: {value}");
+                break;
+            case "interval": // of the health check, in seconds
+                container.Health = "starting";
+                container.CheckIntervalNs = int.Parse(value!, CultureInfo.InvariantCulture) * UnixNanoseconds.PerSecond;
+                break;
+            case "check": // it fails, but not often enough to change the health
+                container.CheckedAt.Add(_now);
                 break;
             case "break":
                 container.IsBroken = true;
@@ -291,6 +299,10 @@ internal sealed class SimulatedLife
 
         public string? Health { get; set; }
 
+        public long CheckIntervalNs { get; set; }
+
+        public List<DateTimeOffset> CheckedAt { get; } = [];
+
         public bool HasFailed { get; set; }
 
         public bool IsBroken { get; set; }
@@ -318,10 +330,15 @@ internal sealed class SimulatedLife
         };
 
         public ContainerDetails Inspect() => new(
-            CreatedAt.UtcDateTime, 0, new InspectedConfig(false, null, Image),
+            CreatedAt.UtcDateTime, 0,
+            new InspectedConfig(false, null, Image)
+            {
+                Healthcheck = JsonSerializer.SerializeToElement(new { Interval = CheckIntervalNs }),
+            },
             new InspectedState(State, State == "running", 1, $"{StartedAt:O}", $"{FinishedAt:O}", Error)
             {
-                Health = new InspectedHealth(Health),
+                Health = new InspectedHealth(
+                    Health, JsonSerializer.SerializeToElement(CheckedAt.Select(at => new { Start = at }))),
             },
             new InspectedHostConfig(null, RestartPolicy: new InspectedRestartPolicy(Policy)), Name, Image);
     }

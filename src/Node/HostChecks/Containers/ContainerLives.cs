@@ -44,6 +44,8 @@ internal sealed class ContainerLives(EngineRecord record)
         var unclear = look.Containers.Where(listed => IsUnclear(listed, look)).ToList();
         var mayHaveRestarted = look.IsFirst && unclear.Exists(listed => PhaseRules.WasUp(Find(listed.ID)));
         if (mayHaveRestarted) unclear.AddRange(look.Containers.Where(DockerAnswers.IsRunning).Reverse());
+        // Only the details show whether a health check has run, and when the first one is due.
+        if (!look.IsPodman) unclear.AddRange(look.Containers.Where(ContainerShortfalls.IsAwaitingHealth));
         return [.. unclear.Select(listed => listed.ID).Distinct()];
     }
 
@@ -85,8 +87,12 @@ internal sealed class ContainerLives(EngineRecord record)
     }
 
     /// <summary>Whether <see cref="Take"/> needs the container's details with this event.</summary>
-    public bool NeedsDetails(ClassifiedEvent classified) =>
-        classified.Message.Action == "start" && Find(classified.Message.GetContainerId())?.HasRun != true;
+    public bool NeedsDetails(ClassifiedEvent classified)
+    {
+        if (classified.Message.Action != "start") return false;
+        var known = Find(classified.Message.GetContainerId());
+        return known is null || !known.HasRun || known.HasHealthCheck;
+    }
 
     /// <returns>Whether the event belongs in the record.</returns>
     public bool Take(ClassifiedEvent classified, ContainerDetails? details, long at)
@@ -236,6 +242,7 @@ internal sealed class ContainerLives(EngineRecord record)
         container.WasReloaded = false;
         container.HasHealthCheck |= !_isPodman && details?.State?.Health?.Status?.Length > 0;
         if (container.HasHealthCheck) ContainerShortfalls.NoteState(container, ContainerShortfalls.AwaitingHealth, at);
+        ContainerShortfalls.NoteFirstCheck(container, details, at);
         if (container.FirstStartAt == 0) container.FirstStartAt = at;
         // A container can log before the engine reports its start. A larger difference is that of two clocks.
         var delayMs = at - details?.GetStartedAt().ToUnixTimeMilliseconds();

@@ -1,3 +1,4 @@
+using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
 using ContainerListResponse = Docker.DotNet.Models.ContainerListResponse;
@@ -28,12 +29,22 @@ internal static class ContainerShortfalls
         var state = isUnknown || listed.State == "restarting" ? listed.State ?? "" : "";
         if (container.HasHealthCheck && IsAwaitingHealth(listed)) state = $"running ({GetHealth(listed)})";
         NoteState(container, CauseText.Shorten(state), look.At);
+        NoteFirstCheck(container, look.Details.GetValueOrDefault(listed.ID), look.At);
+    }
+
+    /// <summary>Call it after the state was noted.</summary>
+    /// <param name="details">Null if the container was not inspected.</param>
+    public static void NoteFirstCheck(ContainerRecord container, ContainerDetails? details, long at)
+    {
+        if (container.PendingState == AwaitingHealth && details?.State?.Health?.Status == "starting")
+            container.FirstCheckOverdueAt = FirstHealthCheck.FindOverdueAt(details, at);
     }
 
     /// <param name="state">See <see cref="ContainerRecord.PendingState"/>.</param>
     public static void NoteState(ContainerRecord container, string state, long at)
     {
         container.PendingState = state;
+        if (state != AwaitingHealth) container.FirstCheckOverdueAt = 0;
         if (state.Length == 0) container.PendingSince = 0;
         else if (container.PendingSince == 0 || container.PendingSince > at) container.PendingSince = at;
     }
@@ -52,12 +63,16 @@ internal static class ContainerShortfalls
                 var outage = new Outage(
                     PlatformKind.Containers, service.Key, container.Name, condition, container.PhaseSince);
                 if (container.PendingSince > 0)
-                    yield return outage with { Since = container.PendingSince, Cause = container.PendingState };
+                    yield return outage with { Since = GetFailingSince(container), Cause = container.PendingState };
                 else if (IsLostReplica(container, running))
                     yield return outage with { Cause = DescribeExit(container), LastAt = container.ExitAt };
             }
         }
     }
+
+    /// <summary>A container does not become a finding before its first health check is overdue.</summary>
+    private static long GetFailingSince(ContainerRecord pending) => Math.Max(
+        pending.PendingSince, pending.FirstCheckOverdueAt - (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds);
 
     /// <returns>What a status such as <c>Up 2 hours (healthy)</c> has in its last parentheses, or "".</returns>
     private static string GetHealth(ContainerListResponse running) =>
