@@ -15,7 +15,7 @@ public sealed partial class LokiRules(TimeProvider time)
 
     private const string AskAdministrator = "contact your Loki administrator to see if the limit can be increased";
 
-    private static readonly string[] ServiceLabels =
+    internal static readonly string[] ServiceLabels =
     [
         "service_name", "service", "app", "application", "app_name", "name", "app_kubernetes_io_name", "container",
         "container_name", "k8s_container_name", "component", "workload", "job", "k8s_job_name",

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -12,6 +13,7 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
 {
     private readonly Lock _gate = new();
     private readonly List<LogPageQuery> _asked = [];
+    private readonly ConcurrentDictionary<string, SortedDictionary<string, string>> _shown = new();
 
     /// <summary>Asked first; null answers from what the endpoint holds.</summary>
     public Func<LogPageQuery, QueryAnswer?> Instead { get; set; } = _ => null;
@@ -22,7 +24,10 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
     /// <summary>Whether metadata stands beside each entry, as newer Lokis do when asked to.</summary>
     public bool IsCategorized { get; set; } = true;
 
-    /// <summary>Labels that a Loki adds to each stream by itself; with a comma in front.</summary>
+    /// <summary>Loki's <c>discover_service_name</c>. With none, it adds no <c>service_name</c>.</summary>
+    public IReadOnlyList<string> ServiceLabels { get; init; } = LokiRules.ServiceLabels;
+
+    /// <summary>Further labels that Loki adds to each stream, such as a shard; with a comma in front.</summary>
     public string Added { get; set; } = "";
 
     public IReadOnlyList<LogPageQuery> Asked
@@ -46,7 +51,7 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
         if (query.Step > TimeSpan.Zero) return Json(Count(query, tenant));
         var matchers = Matchers().Matches(query.Selector);
         var found = held().Where(entry => entry.Tenant == tenant && entry.Timestamp >= query.From
-                && entry.Timestamp < query.To && IsMatch(matchers, LabelsOf(entry.Stream)))
+                && entry.Timestamp < query.To && IsMatch(matchers, LabelsOf(entry)))
             .Distinct().OrderBy(entry => entry.Timestamp).Take(query.Limit);
         return Json(Render(found));
     }
@@ -66,9 +71,9 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
         var seconds = long.Parse(range[..^1], CultureInfo.InvariantCulture) * (range[^1] == 'h' ? 3600 : 1);
         var step = seconds * 1_000_000_000;
         var series = held().Where(entry => entry.Tenant == tenant && entry.Timestamp > query.From - step
-                && entry.Timestamp <= query.To && IsMatch(matchers, LabelsOf(entry.Stream)))
+                && entry.Timestamp <= query.To && IsMatch(matchers, LabelsOf(entry)))
             .GroupBy(entry => JsonSerializer.Serialize(
-                LabelsOf(entry.Stream).Where(label => names.Contains(label.Key)).ToDictionary()))
+                LabelsOf(entry).Where(label => names.Contains(label.Key)).ToDictionary()))
             .Select(same => $$"""{"metric":{{same.Key}},"values":[{{string.Join(',', Values(same))}}]}""");
         return $$"""{"status":"success","data":{"resultType":"matrix","result":[{{string.Join(',', series)}}] } }""";
 
@@ -77,15 +82,27 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
             .Select(at => $"[{(query.From + at.Key * step) / 1_000_000_000},\"{at.Value}\"]");
     }
 
-    private static bool IsMatch(MatchCollection matchers, Dictionary<string, string> labels) => matchers.All(matcher =>
-    {
-        var value = labels.GetValueOrDefault(matcher.Groups[1].Value, "");
-        var wanted = Regex.Unescape(matcher.Groups[3].Value);
-        return matcher.Groups[2].Value == "=" ? value == wanted : Regex.IsMatch(value, $"^(?:{wanted})$");
-    });
+    private static bool IsMatch(MatchCollection matchers, SortedDictionary<string, string> labels) =>
+        matchers.All(matcher =>
+        {
+            var value = labels.GetValueOrDefault(matcher.Groups[1].Value, "");
+            var wanted = Regex.Unescape(matcher.Groups[3].Value);
+            return matcher.Groups[2].Value == "=" ? value == wanted : Regex.IsMatch(value, $"^(?:{wanted})$");
+        });
 
-    private static Dictionary<string, string> LabelsOf(string stream) => Matchers().Matches(stream)
-        .ToDictionary(matcher => matcher.Groups[1].Value, matcher => Regex.Unescape(matcher.Groups[3].Value));
+    private SortedDictionary<string, string> LabelsOf(ReceivedEntry entry) =>
+        _shown.GetOrAdd(entry.Stream + Added, Distribute);
+
+    /// <summary>Changes the labels as Loki's distributor does. <c>LokiContractTests</c> compares the two.</summary>
+    private SortedDictionary<string, string> Distribute(string stream)
+    {
+        var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var label in Matchers().Matches(stream).Where(label => label.Groups[3].Length > 0))
+            labels.TryAdd(label.Groups[1].Value, Regex.Unescape(label.Groups[3].Value));
+        var source = ServiceLabels.FirstOrDefault(labels.ContainsKey);
+        if (ServiceLabels.Count > 0) labels.TryAdd("service_name", source is null ? "unknown_service" : labels[source]);
+        return labels;
+    }
 
     private string Render(IEnumerable<ReceivedEntry> entries)
     {
@@ -100,7 +117,7 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
 
     private string StreamOf(ReceivedEntry entry)
     {
-        var labels = LabelsOf(entry.Stream + Added);
+        var labels = new Dictionary<string, string>(LabelsOf(entry));
         if (!IsCategorized && entry.Metadata.Length > 0)
             foreach (var (name, value) in JsonSerializer.Deserialize<Dictionary<string, string>>(entry.Metadata)!)
                 labels[name] = value;

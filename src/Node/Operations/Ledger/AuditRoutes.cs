@@ -154,7 +154,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
                 Coverage = coverage, DepartedLines = departed, Time = time,
             };
             var compared = await audit.CompareAsync(lane.Where(key => key.Hour >= 0 && key.Hour <= to), scope, cancel);
-            var (result, unknown) = doubts.Separate(compared, tenant, coverage);
+            var (result, unknown) = doubts.Separate(compared, coverage);
             var name = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(tenant)}\"";
             return new LaneResult(result, unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
                 .Select(problem => $"endpoint {endpoint.Host}{name}: {problem}"));

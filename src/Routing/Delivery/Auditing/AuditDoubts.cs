@@ -1,4 +1,3 @@
-using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
@@ -17,17 +16,15 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
         .SelectMany(node => node.Streams.Select(stream => (Node: node, Stream: stream)))
         .ToLookup(one => (one.Stream.Destination, one.Stream.Tenant, one.Stream.Labels));
 
-    /// <param name="tenant">As the lines name it.</param>
     /// <returns>The result without the doubtful lines, and a message for each reason of doubt.</returns>
-    public (AuditResult Result, IReadOnlyList<string> Unknown) Separate(
-        AuditResult result, string tenant, EndpointCoverage coverage)
+    public (AuditResult Result, IReadOnlyList<string> Unknown) Separate(AuditResult result, EndpointCoverage coverage)
     {
         var (findings, lines) = (new List<AuditFinding>(), result.Lines);
         var unknown = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var finding in result.Findings)
         {
             var lacking = finding.Lacking;
-            foreach (var (reason, entries) in FindDoubts(finding, tenant, coverage))
+            foreach (var (reason, entries) in FindDoubts(finding, coverage))
             {
                 var count = Math.Min(lacking, entries);
                 if (count == 0) continue;
@@ -46,16 +43,17 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
         ]);
     }
 
-    private IEnumerable<(string Reason, long Entries)> FindDoubts(
-        AuditFinding finding, string tenant, EndpointCoverage coverage)
+    private IEnumerable<(string Reason, long Entries)> FindDoubts(AuditFinding finding, EndpointCoverage coverage)
     {
         if (coverage.IsPerWriter) yield return (PerWriter, finding.Lacking);
         if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
-        var hour = StreamCount.HourOf(UnixNanoseconds.Of(finding.Hour) + 1);
-        foreach (var (node, stream) in _streams[(finding.Destination, tenant, finding.Labels)])
+        foreach (var (destination, tenant, labels, hour) in finding.Keys)
         {
-            if (coverage.FindDoubt(node, hour) is { } reason)
-                yield return (reason, stream.Hours.Where(one => one.Hour == hour).Sum(one => one.Entries));
+            foreach (var (node, stream) in _streams[(destination, tenant, labels)])
+            {
+                if (coverage.FindDoubt(node, hour) is { } reason)
+                    yield return (reason, stream.Hours.Where(one => one.Hour == hour).Sum(one => one.Entries));
+            }
         }
     }
 }

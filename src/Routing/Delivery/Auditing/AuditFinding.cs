@@ -10,6 +10,9 @@ public sealed record AuditFinding(
     string Destination, string Endpoint, string Tenant, string Labels, DateTimeOffset Hour, long Sent, long Lacking,
     long Doubled)
 {
+    /// <inheritdoc cref="AuditedHour.Keys"/>
+    internal IReadOnlyList<HourKey> Keys { get; init; } = [];
+
     /// <summary>The lacking lines may be stored under a former tenant, which could not be read.</summary>
     internal bool IsFormerTenantUnread { get; init; }
 

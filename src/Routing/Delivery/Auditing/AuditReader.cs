@@ -36,8 +36,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
 
     public static IEnumerable<CountQuery> PlanCounts(IEnumerable<AuditedHour> all)
     {
-        var byStream = all.ToLookup(hour => hour.Names);
-        var parts = byStream.Select(stream => stream.Key).GroupBy(names => names.Signature)
+        var byStream = all.ToLookup(hour => hour.Stream.Names);
+        var parts = byStream.GroupBy(own => (own.Key.Signature, own.First().Stream.Exclusions), own => own.Key)
             .SelectMany(same => same.Chunk(StreamsMax));
         foreach (var (selector, asked) in parts.SelectMany(StreamSelectors.Of))
         {
@@ -45,7 +45,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
             foreach (var (first, last) in SpansOf(hours.Select(hour => hour.Key.Hour)))
             {
                 var within = hours.FindAll(hour => hour.Key.Hour >= first && hour.Key.Hour <= last);
-                yield return new CountQuery(hours[0].Narrow(selector), first, last, within);
+                yield return new CountQuery(hours[0].Stream.Narrow(selector), first, last, within);
             }
         }
     }
@@ -55,14 +55,14 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
     {
         if (_problem.Length > 0) return [];
         var (selector, from, to, hours) = query;
-        string[] names = [.. hours[0].Names.Labels.Keys];
+        string[] names = [.. hours[0].Stream.Names.Labels.Keys];
         var text = $"sum by ({string.Join(',', names)}) (count_over_time({selector}[1h]))";
         var request = new LogPageQuery(text, EndOf(from), EndOf(to), Limit: 0, AnswerBytesMax);
         var series = await AskAsync(request with { Step = TimeSpan.FromHours(1) }, _tenant, StoredCounts.Read, cancel);
         if (series is null) return [];
 
         var counts = hours.ToDictionary(hour => hour.Key, _ => 0L);
-        var known = hours.ToLookup(hour => KeyOf(hour.Names.Labels));
+        var known = hours.ToLookup(hour => KeyOf(hour.Stream.Names.Labels));
         foreach (var (labels, values) in series)
         {
             var byHour = values.ToLookup(value => value.Key / HourSeconds - 1, value => value.Value);
@@ -81,7 +81,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
     public async ValueTask<long?> CountUntilAsync(AuditedHour hour, long until, CancellationToken cancel)
     {
         var seconds = (until - hour.Sent.Start) / UnixNanoseconds.PerSecond;
-        var text = $"sum by ({hour.Names.Signature}) (count_over_time({Select(hour)}[{seconds}s]))";
+        var text = $"sum by ({hour.Stream.Names.Signature}) (count_over_time({Select(hour)}[{seconds}s]))";
         var request = new LogPageQuery(text, until, until, Limit: 0, AnswerBytesMax) { Step = TimeSpan.FromSeconds(1) };
         var series = await AskAsync(request, _tenant, StoredCounts.Read, cancel);
         return series?.Sum(found => found.Values.GetValueOrDefault(until / UnixNanoseconds.PerSecond));
@@ -110,7 +110,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
                 var page = await AskAsync(request, tenantId, StoredEntries.Read, cancel);
                 if (page is null) return null;
                 if (page.Count >= PageLines) until = Math.Min(until, page.Until);
-                foreach (var line in ListLines(hour.Names, page)) lines.TryAdd(line, tenantId == _tenant);
+                foreach (var line in ListLines(hour.Stream.Names, page)) lines.TryAdd(line, tenantId == _tenant);
             }
 
             // The last instant of a full page can have more lines, so a page of one instant cannot be passed.
@@ -139,7 +139,8 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
         }
     }
 
-    private static string Select(AuditedHour hour) => hour.Narrow(StreamSelectors.Of([hour.Names])[0].Selector);
+    private static string Select(AuditedHour hour) =>
+        hour.Stream.Narrow(StreamSelectors.Of([hour.Stream.Names])[0].Selector);
 
     /// <summary>The hours that there is something of, in as few queries as an endpoint takes.</summary>
     private static IEnumerable<(int First, int Last)> SpansOf(IEnumerable<int> hours)

@@ -1,7 +1,5 @@
-using System.Text;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
@@ -57,7 +55,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         var reader = new AuditReader(endpoint, tenant);
         var observer = new EndpointObserver(reader, scope, Coverage, Time);
         var settled = new List<AuditedHour>();
-        var pending = ListHours(keys, scope.Counts);
+        var pending = AuditedStreams.ListHours(keys, scope.Counts);
         var isInTime = true;
         for (var looks = 1; pending.Count > 0; looks++)
         {
@@ -87,26 +85,6 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         };
     }
 
-    private static List<AuditedHour> ListHours(IEnumerable<HourKey> keys, FleetCounts counts)
-    {
-        var streams = new Dictionary<DoubtfulStream, IEnumerable<HourKey>>();
-        foreach (var stream in keys.GroupBy(key => key.Labels))
-        {
-            var names = DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream.Key));
-            if (names is not null) streams[names] = stream;
-        }
-
-        var all = streams.Keys.SelectMany(names => names.Labels.Keys).Distinct().Order(StringComparer.Ordinal).ToList();
-        var hours = new List<AuditedHour>();
-        foreach (var (names, own) in streams)
-        {
-            var absent = string.Concat(all.Except(names.Labels.Keys).Select(name => $",{name}=\"\""));
-            hours.AddRange(own.Select(key => new AuditedHour(key, names, absent, counts.Find(key)!)));
-        }
-
-        return hours;
-    }
-
     private static bool IsUnsettled(AuditedHour hour, EndpointObserver observer)
     {
         if (hour.Verdict is not { } verdict) return false;
@@ -126,7 +104,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     {
         if (!hours.Exists(IsOpen)) return hours;
         var counts = await scope.RecountAsync();
-        return hours.ConvertAll(hour => IsOpen(hour) ? hour with { Sent = counts.Find(hour.Key) ?? hour.Sent } : hour);
+        return hours.ConvertAll(hour => IsOpen(hour) ? hour with { Sent = counts.Find(hour.Keys) ?? hour.Sent } : hour);
 
         // Possible duplicates are proven or ruled out by reading the same lines again.
         static bool IsOpen(AuditedHour hour) => hour.Verdict is { Outcome: HourOutcome.Open, MayBeDoubled: false };
@@ -145,6 +123,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
             Doubled: hiddenUntil is null ? verdict.Doubled : 0)
         {
             HiddenUntil = hiddenUntil, IsFormerTenantUnread = hour.Observation!.IsFormerTenantUnread,
+            Keys = hour.Keys,
         };
     }
 }

@@ -121,7 +121,7 @@ internal sealed class EndpointObserver(
     {
         if (hours.Count == 0) return [];
         var counts = await scope.RecountAsync();
-        return hours.ToDictionary(hour => hour.Key, hour => hour.Sent.MeasureGrowth(counts.Find(hour.Key)));
+        return hours.ToDictionary(hour => hour.Key, hour => hour.Sent.MeasureGrowth(counts.Find(hour.Keys)));
     }
 
     private List<string> ListFormerTenants(AuditedHour hour) => [.. coverage?.GetFormerTenants(hour.Key.Hour) ?? []];

@@ -11,13 +11,19 @@ internal sealed class FleetCounts(IReadOnlyDictionary<string, StreamCounts> node
         from stream in node.Value.Streams
         from hour in stream.Hours
         select (Key: new HourKey(stream.Destination, stream.Tenant, stream.Labels, hour.Hour),
-            Part: new NodeHour(node.Key, hour, node.Value.EdgesSince))).ToLookup(row => row.Key, row => row.Part);
+            Part: new NodeHour(node.Key, stream.Labels, hour, node.Value.EdgesSince)))
+        .ToLookup(row => row.Key, row => row.Part);
 
     public IReadOnlyList<StreamCounts> Nodes { get; } = [.. nodes.Values];
 
     public IEnumerable<HourKey> Hours => _hours.Select(hour => hour.Key);
 
-    public SentHour? Find(HourKey key) => _hours.Contains(key) ? new SentHour(key.Hour, _hours[key]) : null;
+    /// <param name="keys">Of one hour. Their streams are added up.</param>
+    public SentHour? Find(params IReadOnlyList<HourKey> keys)
+    {
+        var parts = keys.SelectMany(key => _hours[key]).ToList();
+        return parts.Count > 0 ? new SentHour(keys[0].Hour, parts) : null;
+    }
 }
 
 /// <summary>One hour of one stream.</summary>

@@ -85,7 +85,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
             if (Math.Abs(shift) <= tolerance) shift = 0;
             var left = Match(
                 lacking, await ReadAsync(found.Stream, lacking, shift, cancel), shift, entry => entry.Line);
-            var hasOther = !IsSame(stream, found.Stream.Labels);
+            var hasOther = !stream.IsShownAs(found.Stream.Labels);
             if (!hasOther) _ = Match(lacking, stored, shift, entry => entry.Line); // these are no surplus
             if (hasOther || Math.Abs(shift) >= DelayNanoseconds)
             {
@@ -180,7 +180,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
                 if (stored.Line != entry.Line) continue;
                 var away = Math.Abs(stored.Timestamp - entry.Timestamp);
                 // The stream itself was compared: there it is only at another time.
-                if (away >= distance || (away <= tolerance && IsSame(stream, labels))) continue;
+                if (away >= distance || (away <= tolerance && stream.IsShownAs(labels))) continue;
                 (best, distance) = ((new DoubtfulStream(OwnOf(labels)), stored.Timestamp), away);
             }
 
@@ -198,7 +198,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
             StreamSelectors.Of([stream])[0].Selector,
             Math.Min(first, shift == 0 ? from : first) + shift - tolerance,
             Math.Max(last, shift == 0 ? to : last) + shift + tolerance + 1, cancel);
-        return [.. found.Where(one => IsSame(stream, one.Labels)).Select(one => one.Entry)];
+        return [.. found.Where(one => stream.IsShownAs(one.Labels)).Select(one => one.Entry)];
     }
 
     private async ValueTask<List<(IReadOnlyDictionary<string, string> Labels, ShadowEntry Entry)>> ReadAsync(
@@ -231,15 +231,9 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
         return entries;
     }
 
-    private static bool IsSame(DoubtfulStream stream, IReadOnlyDictionary<string, string> labels)
-    {
-        var more = new Dictionary<string, string>(StringComparer.Ordinal);
-        return stream.IsNamedBy(labels, more) && more.Count == 0;
-    }
-
     /// <summary>Without what Loki adds.</summary>
     private static Dictionary<string, string> OwnOf(IReadOnlyDictionary<string, string> labels) => labels
-        .Where(label => !DoubtfulStream.IsAdded(
+        .Where(label => !LokiLabels.IsAdded(
             label.Key, label.Value, labels.Where(other => other.Key != label.Key).Select(other => other.Value)))
         .ToDictionary(StringComparer.Ordinal);
 

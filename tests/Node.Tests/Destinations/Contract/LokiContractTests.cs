@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Weir.Node.Destinations;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Writers.Answers;
@@ -111,6 +112,39 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
         var (imitated, real) = (Normalize(Imitate(one, []).Detail), Normalize(answer.Detail));
         Assert.True(imitated == real, $"the imitation: {imitated}\nLoki: {real}");
         if (one.Tenant == name) one.AssertStored(await loki.QueryAsync(name));
+    }
+
+    [Theory]
+    [InlineData(LabelSettings.Default)]
+    [InlineData(LabelSettings.ServiceFromJob)]
+    [InlineData(LabelSettings.NoService)]
+    [InlineData(LabelSettings.TimeShards)]
+    public async Task An_audit_finds_exactly_the_lost_lines_of_the_imitation(LabelSettings settings)
+    {
+        var streams = new LabelCase(settings, _now);
+        using var imitation = streams.Imitate();
+
+        await streams.AssertAuditsAsync(imitation);
+    }
+
+    [Theory]
+    [Needs(Need.Loki)]
+    [InlineData(LabelSettings.Default)]
+    [InlineData(LabelSettings.ServiceFromJob)]
+    [InlineData(LabelSettings.NoService)]
+    [InlineData(LabelSettings.TimeShards)]
+    public async Task Loki_changes_labels_as_the_imitation_does_and_an_audit_allows_for_that(LabelSettings settings)
+    {
+        var streams = new LabelCase(settings, _now);
+        await loki.SetLimitsAsync(streams.Tenant, streams.Limits);
+        var url = new Uri((await loki.ConnectAsync()).BaseAddress!, "loki/api/v1/query_range");
+        using var real = new LokiQueryClient(new() { Url = url }, new(), TimeProvider.System);
+        using var imitation = streams.Imitate();
+
+        Assert.Equal(204, (await loki.PushAsync(streams.Encode(), streams.Tenant)).Status);
+
+        Assert.Equal(await streams.ListShownAsync(imitation), await streams.ListShownAsync(real));
+        await streams.AssertAuditsAsync(real);
     }
 
     [Fact]

@@ -122,7 +122,13 @@ public sealed class AuditTruthTests
         }
 
         for (var hosts = random.Next(1, 4); hosts > 0; hosts--)
-            world.Hosts.Add(new() { Delay = random.Next(1_000_000_000), IsOrdered = random.Next(4) > 0 });
+        {
+            world.Hosts.Add(new()
+            {
+                Delay = random.Next(1_000_000_000), IsOrdered = random.Next(4) > 0, HasServiceName = hosts == 2,
+            });
+        }
+
         return world;
     }
 
@@ -140,7 +146,7 @@ public sealed class AuditTruthTests
                 world.Stored.AddRange(lines);
                 break;
             case Event.OtherSender:
-                world.Stored.AddRange(lines.Select(line => world.CreateLine(line.Timestamp + 1000)));
+                world.Stored.AddRange(lines.Select(line => world.CreateLine(line.Timestamp + 1000, host)));
                 break;
             case Event.Restore:
                 host.Lines.RemoveAll(line => line.Timestamp > world.Now - 3 * UnixNanoseconds.PerSecond);

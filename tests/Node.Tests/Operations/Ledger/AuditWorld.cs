@@ -18,7 +18,6 @@ namespace Weir.Node.Tests.Operations.Ledger;
 internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
 {
     private const string Destination = "loki.write.default";
-    private const string Stream = """{job="app"}""";
     private const long Tick = UnixNanoseconds.PerSecond / 2;
 
     private static readonly LabelSet Labels = new LabelSets().Of([new Label("job", "app")]);
@@ -43,7 +42,7 @@ internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => UnixNanoseconds.ToTime(Now);
 
-    public ReceivedEntry CreateLine(long timestamp) => new("", Stream, timestamp, $"{++_lines}", "");
+    public ReceivedEntry CreateLine(long timestamp, Host host) => new("", host.Stream, timestamp, $"{++_lines}", "");
 
     public void Run(int seconds)
     {
@@ -57,7 +56,7 @@ internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
         using var loki = new ScriptedLogQuery(() => Stored);
 
         // Several hours are queried in parallel, so a seed could not repeat what happens between those queries.
-        if (counts.Hours.Count() == 1) loki.Delay = _ => new(PassAsync(random.Next(2)));
+        if (counts.Hours.DistinctBy(key => key.Hour).Count() == 1) loki.Delay = _ => new(PassAsync(random.Next(2)));
         var scope = new AuditScope(counts, readsAll, queries)
         {
             RecountAsync = async () =>
@@ -106,7 +105,7 @@ internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
         {
             var timestamps = Enumerable.Range(0, host.LinesPerTick)
                 .Select(_ => Now - host.Delay - random.NextInt64(host.IsOrdered ? Tick : 3 * Tick));
-            var lines = timestamps.Order().Select(CreateLine).ToList();
+            var lines = timestamps.Order().Select(timestamp => CreateLine(timestamp, host)).ToList();
             host.Lines.AddRange(lines);
             host.Edges.Begin(GetUtcNow().AddSeconds(-0.5));
             foreach (var count in Tally(lines)) host.Edges.Add(new StreamHour(1, count.Hour), count.Edge);
@@ -127,7 +126,7 @@ internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
         {
             Edge = edges.Edges.TryGetValue(new StreamHour(1, count.Hour), out var edge) ? edge : null,
         });
-        return new([new CountedStream(Destination, "", Stream, [.. hours])], 0) { EdgesSince = edges.Since };
+        return new([new CountedStream(Destination, "", host.Stream, [.. hours])], 0) { EdgesSince = edges.Since };
     }
 
     private static StreamCount[] Tally(List<ReceivedEntry> lines)
@@ -155,5 +154,10 @@ internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
         public bool IsOrdered { get; init; } = true;
 
         public bool IsOlderRelease { get; init; }
+
+        /// <summary>It sets the label that Loki adds to the stream of the other hosts.</summary>
+        public bool HasServiceName { get; init; }
+
+        public string Stream => HasServiceName ? """{job="app", service_name="app"}""" : """{job="app"}""";
     }
 }

@@ -16,7 +16,7 @@ public sealed class AuditDoubtsTests
         var finding = new AuditFinding("d", host, "", "{}", DateTimeOffset.UnixEpoch, Sent: 10, Lacking: 4, Doubled: 1);
         var coverage = new EndpointCoverage(0, 0, []) { IsPerWriter = EndpointCoverage.IsLoopback(host) };
 
-        var (result, unknown) = new AuditDoubts([]).Separate(new AuditResult([finding], 10, ""), "", coverage);
+        var (result, unknown) = new AuditDoubts([]).Separate(new AuditResult([finding], 10, ""), coverage);
 
         Assert.Equal(finding with { Lacking = isUnknown ? 0 : 4 }, Assert.Single(result.Findings));
         Assert.Equal(isUnknown ? (1, 6L) : (0, 10L), (unknown.Count, result.Lines));

@@ -31,7 +31,7 @@ public sealed class EndpointAuditTests
             Destination, "acme", stream.Key, [.. stream.GroupBy(entry => StreamCount.HourOf(entry.Timestamp))
                 .Select(hour => new CountedHour(hour.Key, hour.Count(), hour.Aggregate(
                     0L, (sum, entry) => StreamCount.Add(sum, StreamCount.HashOf(entry.Timestamp)))))]))];
-        _loki = new ScriptedLogQuery(() => _held) { Added = ", service_name=\"shop\"" };
+        _loki = new ScriptedLogQuery(() => _held);
     }
 
     [Fact]

@@ -19,9 +19,7 @@ internal sealed class SentStreams(PushEntries entries, int[] part)
     {
         if (name is null) return [];
         var named = Parse(name)?.Labels;
-        var more = new Dictionary<string, string>(StringComparer.Ordinal);
-        return Select(stream => stream.Text == name
-            || (named is not null && stream.Parsed?.IsNamedBy(named, more) == true && more.Count == 0));
+        return Select(stream => stream.Text == name || (named is not null && stream.Parsed?.IsShownAs(named) == true));
     }
 
     /// <summary>For OTLP, where Loki's settings choose the labels: all streams that it may have given this name.

@@ -6,11 +6,6 @@ namespace Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
 /// <param name="labels">Those with a value: Loki drops the others.</param>
 internal sealed class DoubtfulStream(IReadOnlyDictionary<string, string> labels)
 {
-    // What Loki adds to streams and entries by itself: the service, and the level that it reads from the line.
-    private const string ServiceName = "service_name";
-    private const string UnknownService = "unknown_service";
-    private const string DetectedLevel = "detected_level";
-
     public IReadOnlyDictionary<string, string> Labels => labels;
 
     /// <summary>Names of the labels, sorted: streams with the same ones are asked for together.</summary>
@@ -50,15 +45,22 @@ internal sealed class DoubtfulStream(IReadOnlyDictionary<string, string> labels)
         foreach (var (name, value) in labels)
             if (!answered.TryGetValue(name, out var stored) || stored != value) return false;
         foreach (var (name, value) in answered)
-            if (value.Length > 0 && !labels.ContainsKey(name) && !IsAdded(name, value, labels.Values))
+            if (value.Length > 0 && !labels.ContainsKey(name) && !LokiLabels.IsAdded(name, value, labels.Values))
                 more[name] = value;
         return true;
     }
 
-    /// <summary>Whether Loki adds the label by itself.</summary>
-    /// <param name="others">Values of the labels that a stream was sent with.</param>
-    public static bool IsAdded(string name, string value, IEnumerable<string> others) =>
-        name.StartsWith("__", StringComparison.Ordinal)
-        || name == DetectedLevel
-        || (name == ServiceName && (value == UnknownService || others.Contains(value)));
+    /// <summary>Whether Loki can show this stream with exactly these labels.</summary>
+    public bool IsShownAs(IReadOnlyDictionary<string, string> shown)
+    {
+        var more = new Dictionary<string, string>(StringComparer.Ordinal);
+        return IsNamedBy(shown, more) && more.Count == 0;
+    }
+
+    /// <returns>This stream if no label would remain.</returns>
+    public DoubtfulStream Without(Func<string, bool> isLeftOut)
+    {
+        var rest = labels.Where(label => !isLeftOut(label.Key)).ToDictionary();
+        return rest.Count == 0 ? this : new(new SortedDictionary<string, string>(rest, StringComparer.Ordinal));
+    }
 }

@@ -47,11 +47,11 @@ internal static class StreamSelectors
     {
         var values = streams.Select(stream => stream.Labels[name]).Distinct(StringComparer.Ordinal).ToList();
         return values.Count == 1
-            ? $"{name}={Quoted(values[0])}"
-            : $"{name}=~{Quoted(string.Join('|', values.Select(RegexLiteral.Of)))}";
+            ? $"{name}={Quote(values[0])}"
+            : $"{name}=~{Quote(string.Join('|', values.Select(RegexLiteral.Of)))}";
     }
 
-    private static string Quoted(string value)
+    public static string Quote(string value)
     {
         var text = new ArrayBufferWriter<byte>(value.Length + 16);
         LabelText.WriteQuoted(value, text);

@@ -1,0 +1,72 @@
+using System.Text;
+using Weir.Routing.Delivery.Writers.Backends.Loki.Lookups;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Routing.Delivery.Auditing;
+
+/// <summary>A stream as an audit asks for it.</summary>
+/// <param name="Exclusions">Matchers that leave out the other known streams that have its labels and more.</param>
+internal sealed record AuditedStream(DoubtfulStream Names, string Exclusions)
+{
+    public string Narrow(string selector) => selector.Insert(selector.Length - 1, Exclusions);
+}
+
+/// <summary>Maps the streams that were sent to those that Loki shows, by <see cref="LokiLabels"/>. Pure.</summary>
+internal static class AuditedStreams
+{
+    /// <remarks>Loki can store several sent streams as one, such as <c>{job="a"}</c> and
+    /// <c>{job="a", service_name="a"}</c>. In an hour that has both, they are compared together.</remarks>
+    public static List<AuditedHour> ListHours(IEnumerable<HourKey> keys, FleetCounts counts)
+    {
+        var sent = keys.GroupBy(key => key.Labels).Select(SentStream.Parse).OfType<SentStream>().ToList();
+        var labelNames = sent.SelectMany(stream => stream.Names.Labels.Keys).Distinct()
+            .Where(name => name != LokiLabels.ServiceName).Order(StringComparer.Ordinal).ToList();
+        var withService = sent.Where(stream => stream.HasService).Select(stream => Format(stream.Bare)).ToHashSet();
+        var hours = new List<AuditedHour>();
+        foreach (var alike in sent.GroupBy(stream => Format(stream.Common)))
+        {
+            var alone = alike.ToDictionary(stream => stream, stream => CreateStream(stream.Names));
+            var together = CreateStream(alike.First().Common);
+            var parts = alike.SelectMany(stream => stream.Keys, (stream, key) => (Stream: stream, Key: key));
+            foreach (var hour in parts.GroupBy(part => part.Key.Hour))
+            {
+                var own = hour.Select(part => part.Key).OrderBy(key => key.Labels.Length).ToList();
+                var stream = own.Count == 1 ? alone[hour.First().Stream] : together;
+                hours.Add(new AuditedHour(own, stream, counts.Find(own)!));
+            }
+        }
+
+        return hours;
+
+        AuditedStream CreateStream(DoubtfulStream names)
+        {
+            var exclusions = string.Concat(labelNames.Except(names.Labels.Keys).Select(name => $",{name}=\"\""));
+            if (!withService.Contains(Format(names))) return new AuditedStream(names, exclusions);
+
+            // Loki gives this stream a service_name too, so only its value tells the streams apart.
+            var values = LokiLabels.ListServiceNames(names.Labels.Values).Distinct().Select(RegexLiteral.Of);
+            var pattern = StreamSelectors.Quote($"({string.Join('|', values)})?");
+            return new AuditedStream(names, $"{exclusions},{LokiLabels.ServiceName}=~{pattern}");
+        }
+    }
+
+    private static string Format(DoubtfulStream names) =>
+        string.Join(',', names.Labels.Select(label => $"{label.Key}={StreamSelectors.Quote(label.Value)}"));
+
+    /// <param name="Names">Without empty values and shard labels.</param>
+    /// <param name="Bare">Also without <c>service_name</c>, unless that is its only label.</param>
+    private sealed record SentStream(IEnumerable<HourKey> Keys, DoubtfulStream Names, DoubtfulStream Bare)
+    {
+        public bool HasService => Names.Labels.Count > Bare.Labels.Count;
+
+        /// <summary>The labels that it shares with all streams that Loki can store together with it.</summary>
+        public DoubtfulStream Common => Bare.IsShownAs(Names.Labels) ? Bare : Names;
+
+        /// <returns>Null if the labels are malformed.</returns>
+        public static SentStream? Parse(IGrouping<string, HourKey> hours)
+        {
+            var names = DoubtfulStream.Parse(Encoding.UTF8.GetBytes(hours.Key))?.Without(LokiLabels.IsShard);
+            return names is null ? null : new(hours, names, names.Without(name => name == LokiLabels.ServiceName));
+        }
+    }
+}
