@@ -28,6 +28,33 @@ public sealed class DeliveryFaultTests : DeliveryTrial
         Assert.Equal("shop", Assert.Single(Loki.Pushes).Tenant);
     }
 
+    [Fact]
+    public async Task The_backlog_of_a_tenant_that_has_moved_is_delivered_by_the_printed_command()
+    {
+        const string Skip = "other_tenants = \"skip\"\n", Ads = "tenant { id = \"ads\" }\n";
+        const string ToShop = "stage.tenant { value = \"shop\" }";
+        await StartAsync(Configure(Skip + Shop, CreateOther(Ads), ToShop));
+        Append("first");
+        await ExpectLineAsync("first");
+        Assert.Equal(0, await AskAsync("lanes", "pause", LaneId));
+        var lane = LaneId;
+        Append("last");
+        await UntilAsync("a backlog", () => Running.Delivery.Lanes.Any(status => status.BacklogFragments > 0));
+        await ReloadAsync(Configure(Skip + Ads, CreateOther(Shop), ToShop));
+        await AskAsync("lanes", "resume", lane);
+        await ExpectProblemsAsync("lane.tenant_held");
+        Assert.DoesNotContain("other_tenants", $"{Output}");
+
+        var printed = $"{Output}".Split('`').First(part => part.Contains("weir lanes move"));
+        Assert.Equal(0, await AskAsync(printed.Split(' ')[1..5]));
+
+        await ExpectLineAsync("last");
+        await ExpectHealthyAsync();
+
+        static string CreateOther(string tenant) =>
+            $"endpoint {{\n name = \"new\"\n url = \"http://127.0.0.1:1/other\"\n {Skip}{tenant}}}";
+    }
+
     [Theory]
     [InlineData("", false)]
     [InlineData("endpoint { url = \"http://127.0.0.1:1/other\" }", true)]

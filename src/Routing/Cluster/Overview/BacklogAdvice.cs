@@ -19,6 +19,8 @@ internal static class BacklogAdvice
             ? fault.With(others.Count == 1 ? "endpoint" : "endpoints", string.Join(" or ", others))
             : fault.With("can_move", others.Count > 0)
                 .With("can_retarget", !facts.HasBroker && lane.Key.Tenant.Length > 0);
+        // The tenant has probably moved there.
+        if (fault[LaneFaults.IsSkipped].Length > 0 && others.Count == 1) fault = fault.With("target", others[0]);
         if (parts.SelectMany(part => part.BlockedSources).Distinct().ToList() is [_, ..] sources)
         {
             var offersDiscard = fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.Unrouted;

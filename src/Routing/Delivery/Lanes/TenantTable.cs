@@ -29,9 +29,12 @@ internal sealed record TenantList(
         Entries.ContainsKey(tenant) ? TenantRule.Send : Held.ContainsKey(tenant) ? TenantRule.Hold : Others;
 
     /// <param name="tenant">Its rule is not <see cref="TenantRule.Send"/>.</param>
-    public Fault GetHold(string tenant) =>
-        (FileProblem.Length > 0 ? FileProblem : Held.GetValueOrDefault(tenant)) is { } error
-            ? LaneFaults.TenantUnusable.Create().With("tenant", tenant).With("error", error) : CreateHold(tenant);
+    public Fault GetHold(string tenant)
+    {
+        var error = FileProblem.Length > 0 ? FileProblem : Held.GetValueOrDefault(tenant);
+        return error is null ? CreateHold(tenant).With(LaneFaults.IsSkipped, Others == TenantRule.Skip)
+            : LaneFaults.TenantUnusable.Create().With("tenant", tenant).With("error", error);
+    }
 
     public static Fault CreateHold(string tenant) =>
         LaneFaults.TenantHeld.Create().With("tenant", tenant).With("no_tenant", tenant.Length == 0);

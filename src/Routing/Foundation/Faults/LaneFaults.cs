@@ -17,6 +17,9 @@ internal static class LaneFaults
     /// <summary>Writers of 0.3.0 look for these words in the last error of a host's lane.</summary>
     public const string AskAWriter = "`weir status` on a writer says more";
 
+    /// <summary>A fact of <see cref="TenantHeld"/>: the endpoint has <c>other_tenants = "skip"</c>.</summary>
+    public const string IsSkipped = "is_skipped";
+
     private const string Late = "WeirDeliveryLate";
 
     private const string Retarget = "[[{can_retarget:if}; if the tenant is mistyped, correct the pipeline and run "
@@ -26,14 +29,19 @@ internal static class LaneFaults
         + "{lines:words}`]][[; to delete its backlog: `weir lanes discard {subject} --streams {selector:words}`]]";
 
     private const string GetRid =
-        "run [[{can_move:if}`weir lanes move {subject} ENDPOINT` or ]]`weir lanes discard {subject} --force`";
+        "run [[`weir lanes move {subject} {target}` or ]][[{can_move:if}{target:unless}`weir lanes move {subject} "
+        + "ENDPOINT` or ]]`weir lanes discard {subject} --force`";
 
     public static readonly FaultKind TenantHeld = new("lane.tenant_held", FaultLevel.Error)
     {
-        Meaning = "The endpoint has tenant entries, but none for this tenant. Its data stays in the spool.",
-        Cause = "no tenant entry for [[\"{tenant}\"]][[{no_tenant:if}data without a tenant]]",
-        Remedy = "[[{tenant:if}add it to the endpoint as a tenant block or in tenants_file, or if it does not belong "
-            + "there, set other_tenants = \"skip\" and ]]"
+        Meaning = "The endpoint has tenant entries, but none for this tenant. Its data stays in the spool. With "
+            + "`other_tenants = \"skip\"`, this is the backlog from the time when the endpoint accepted the tenant.",
+        Cause = "no tenant entry for [[\"{tenant}\"]][[{no_tenant:if}data without a tenant]]"
+            + "[[{is_skipped:if}; the endpoint skips new data, but this backlog is from before that change]]",
+        Remedy = "[[{tenant:if}{is_skipped:unless}add it to the endpoint as a tenant block or in tenants_file, or if "
+            + "it does not belong there, set other_tenants = \"skip\" and ]]"
+            + "[[{tenant:if}{is_skipped:if}to deliver it to this endpoint, add the tenant's entry again until the "
+            + "backlog is sent; otherwise ]]"
             + "[[{no_tenant:if}give the endpoint a tenant_id that has an entry, or ]]" + GetRid + Retarget,
         Runbook = Late,
     };
