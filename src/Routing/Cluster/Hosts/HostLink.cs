@@ -28,12 +28,18 @@ internal sealed class HostLink(
     : INodeMessages
 {
     private const int InboxMax = 64;
+
+    /// <summary>Links over which a stopping host tries to send its goodbye. A writer that is down fails at once.
+    /// </summary>
+    private const int GoodbyeAttemptsMax = 4;
+
     private const long OutboxBytesMax = 2L * MembershipLimits.MessageBytesMax;
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
-    /// <summary>How long a host waits for the writer to confirm its goodbye. One of release 0.2 never does.</summary>
-    private static readonly TimeSpan ConfirmedWithin = TimeSpan.FromSeconds(2);
+    /// <summary>How long a host waits for a link, and for the writer to confirm its goodbye. A busy writer takes
+    /// seconds, and one of release 0.2 never confirms.</summary>
+    private static readonly TimeSpan ConfirmedWithin = TimeSpan.FromSeconds(5);
 
     /// <summary>A notice is repeated while it holds.</summary>
     private static readonly TimeSpan NoticeShownFor = TimeSpan.FromMinutes(1);
@@ -43,8 +49,11 @@ internal sealed class HostLink(
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
     private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // with their starts
     private readonly ChangeSignal _ended = new();
+    private readonly Signal _retryNow = new();
     private Outbox? _outbox;
-    private NodeMessage? _goodbye;
+    private NodeMessage? _goodbye; // the first, and later the second
+    private volatile bool _isRunning;
+    private volatile bool _hasSentGoodbye; // the second one
     private LinkMessage? _state; // the newest, whether it was reported or not
     private (Fault Fault, DateTimeOffset Since)? _trouble = (LinkFaults.Unreachable.Create(), time.GetUtcNow());
     private (Refusal Notice, DateTimeOffset Since, long At)? _notice;
@@ -93,7 +102,7 @@ internal sealed class HostLink(
         Outbox? outbox;
         lock (_gate)
         {
-            if (told is not null) _state = told.State is null ? null : wrapped;
+            if (told?.State is not null) _state = wrapped;
             if (told?.Goodbye is not null) _goodbye = told;
             if (told?.State is { } state && !_news.TryReport(state)) return true;
             outbox = _outbox;
@@ -114,15 +123,20 @@ internal sealed class HostLink(
         var version = _ended.Version;
         lock (_gate)
         {
-            if (_goodbye is null || _outbox is null) return;
-            var last = new NodeMessage(_goodbye) { Goodbye = goodbye };
-            if (!_outbox.TryPost(new LinkMessage { Envelope = new Envelope { Message = last.ToByteString() } })) return;
+            if (_goodbye is null || !_isRunning) return;
+            _goodbye = new NodeMessage(_goodbye) { Goodbye = goodbye };
+            if (_trouble is null) PostGoodbye(isNewLink: false);
         }
 
         using var late = new CancellationTokenSource(ConfirmedWithin, time);
         try
         {
-            await _ended.WaitAsync(version, late.Token);
+            for (var attempt = 0; attempt < GoodbyeAttemptsMax; attempt++)
+            {
+                _retryNow.Set();
+                await _ended.WaitAsync(version + attempt, late.Token);
+                if (_hasSentGoodbye) return;
+            }
         }
         catch (OperationCanceledException)
         {
@@ -140,6 +154,7 @@ internal sealed class HostLink(
     /// <summary>Keeps a link to some writer until it is cancelled.</summary>
     public async Task RunAsync(IHostLinkEvents host, CancellationToken cancel)
     {
+        _isRunning = true;
         for (var failures = 1; ; failures++)
         {
             var address = addresses.Choose() ?? throw new InvalidOperationException("a token names a writer");
@@ -159,7 +174,8 @@ internal sealed class HostLink(
 
             addresses.NoteFailure(address);
             await ForgetPeersAsync(cancel);
-            await Task.Delay(Pause.Delay(failures, random), time, cancel);
+            if (_hasSentGoodbye) await Task.Delay(Timeout.InfiniteTimeSpan, time, cancel);
+            await _retryNow.WaitAsync(Pause.Delay(failures, random), time, cancel);
         }
     }
 
@@ -221,7 +237,13 @@ internal sealed class HostLink(
             case LinkMessage.BodyOneofCase.Directory:
                 addresses.NoteWorking(address);
                 host.TakeDirectory(message.Directory, address, isNewLink: Trouble is not null);
-                lock (_gate) (_trouble, _news.Gap) = (null, TimeSpan.FromMilliseconds(message.Directory.ReportGapMs));
+                lock (_gate)
+                {
+                    if (_trouble is not null) PostGoodbye(isNewLink: true);
+                    _trouble = null;
+                    _news.Gap = TimeSpan.FromMilliseconds(message.Directory.ReportGapMs);
+                }
+
                 break;
             case LinkMessage.BodyOneofCase.Certificate:
                 host.TakeCertificate(message.Certificate);
@@ -243,7 +265,17 @@ internal sealed class HostLink(
     private void Report()
     {
         lock (_gate)
-            if (_state is { } state) _outbox?.TryPost(state);
+            if (_state is not null && _goodbye is null) _outbox?.TryPost(_state);
+    }
+
+    /// <summary>Under the lock, once the writer has answered on this link.</summary>
+    /// <param name="isNewLink">Its writer may never have heard of this run, and would then ignore the goodbye.</param>
+    private void PostGoodbye(bool isNewLink)
+    {
+        if (_goodbye is null || _outbox is null) return;
+        if (isNewLink && _state is not null) _outbox.TryPost(_state);
+        var isPosted = _outbox.TryPost(new LinkMessage { Envelope = new() { Message = _goodbye.ToByteString() } });
+        if (isPosted && _goodbye.Goodbye.HasBacklogBytes) _hasSentGoodbye = true;
     }
 
     /// <summary>A host hears of the hosts that share work with it.</summary>

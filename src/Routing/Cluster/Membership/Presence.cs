@@ -101,6 +101,8 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         using var late = new CancellationTokenSource(GoodbyeWithin, time);
         try
         {
+            // The goodbye of a node that has never reported would be ignored.
+            if (_describedAt == 0) await PublishAsync(late.Token);
             await link.SendAsync(null, new NodeMessage { Goodbye = new Goodbye() }, late.Token);
         }
         catch (OperationCanceledException)
