@@ -318,6 +318,45 @@ tests:
             exp_annotations:
               summary: 'logs-1 keeps rejecting a node: revoked'
               runbook: docs/runbook.md#weirwriterrefuseshosts
+  # The clock starts at 0. After 10 minutes, autoscaler has 14 days left. After 15, ended is 7 days past its end.
+  - interval: 1m
+    input_series:
+      - series: 'weir_fleet_token_expiry_timestamp_seconds{instance="logs-1", job="weir", name="autoscaler", role="host"}'
+        values: '1210200x30'
+      - series: 'weir_fleet_token_created_timestamp_seconds{instance="logs-1", job="weir", name="autoscaler", role="host"}'
+        values: '-30326400x30'
+      - series: 'weir_fleet_token_expiry_timestamp_seconds{instance="logs-2", job="weir", name="autoscaler", role="host"}'
+        values: '1210200x30'
+      - series: 'weir_fleet_token_created_timestamp_seconds{instance="logs-2", job="weir", name="autoscaler", role="host"}'
+        values: '-30326400x30'
+      - series: 'weir_fleet_token_expiry_timestamp_seconds{instance="logs-1", job="weir", name="one-off", role="host"}'
+        values: '86400x30'
+      - series: 'weir_fleet_token_created_timestamp_seconds{instance="logs-1", job="weir", name="one-off", role="host"}'
+        values: '-2419200x30'
+      - series: 'weir_fleet_token_expiry_timestamp_seconds{instance="logs-1", job="weir", name="ended", role="host"}'
+        values: '-603900x30'
+      - series: 'weir_fleet_token_created_timestamp_seconds{instance="logs-1", job="weir", name="ended", role="host"}'
+        values: '-7776000x30'
+      - series: 'weir_fleet_token_expiry_timestamp_seconds{instance="logs-1", job="weir", name="lasting", role="host"}'
+        values: '1296000x30'
+      - series: 'weir_fleet_token_created_timestamp_seconds{instance="logs-1", job="weir", name="lasting", role="host"}'
+        values: '-86400x30'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirTokenExpires}
+      - eval_time: 12m
+        alertname: WeirTokenExpires
+        exp_alerts:
+          - exp_labels: {job: 'weir', name: 'ended', role: 'host', severity: 'warning'}
+            exp_annotations:
+              summary: 'The host token ended expires within 14 days, or has expired'
+              runbook: docs/runbook.md#weirtokenexpires
+      - eval_time: 25m
+        alertname: WeirTokenExpires
+        exp_alerts:
+          - exp_labels: {job: 'weir', name: 'autoscaler', role: 'host', severity: 'warning'}
+            exp_annotations:
+              summary: 'The host token autoscaler expires within 14 days, or has expired'
+              runbook: docs/runbook.md#weirtokenexpires
   - interval: 1m
     input_series:
       - series: 'weir_fleet_database_failures_total{instance="logs-1"}'

@@ -156,6 +156,19 @@ groups:
           summary: '{{ $labels.instance }} keeps rejecting a node: {{ $labels.reason }}'
           runbook: docs/runbook.md#weirwriterrefuseshosts
 
+      - alert: WeirTokenExpires
+        # A named token that was issued for 30 days or more, from 14 days before its end until 7 days after.
+        expr: |
+          max by (job, name, role) (
+            (weir_fleet_token_expiry_timestamp_seconds - time() <= 14 * 86400 > -7 * 86400)
+            and (weir_fleet_token_expiry_timestamp_seconds - weir_fleet_token_created_timestamp_seconds >= 30 * 86400)
+          )
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.role }} token {{ $labels.name }} expires within 14 days, or has expired'
+          runbook: docs/runbook.md#weirtokenexpires
+
       - alert: WeirWriterDatabaseFails
         expr: increase(weir_fleet_database_failures_total[5m]) > 0
         for: 10m
