@@ -83,6 +83,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(NodeForgotten))]
 [JsonSerializable(typeof(List<EnrolledHost>))]
 [JsonSerializable(typeof(HostPage))]
+[JsonSerializable(typeof(HostsForgotten))]
 [JsonSerializable(typeof(CheckReport))]
 [JsonSerializable(typeof(List<HistoryEntry>))]
 [JsonSerializable(typeof(TenantLimited))]

@@ -133,16 +133,18 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     public async ValueTask DisposeAsync()
     {
         var ledger = await _ledger.ReadFinalAsync();
-        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(CreateGoodbye(_delivery, ledger));
+        var tenantLedger = await _ledger.ReadByTenantAsync();
+        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(CreateGoodbye(_delivery, ledger, tenantLedger));
         await _loops.DisposeAsync();
         _side.Dispose();
     }
 
     /// <param name="delivery">It has stopped, so its last commit is done.</param>
-    private Goodbye CreateGoodbye(NodeDelivery delivery, ByteString ledger) => new()
+    private Goodbye CreateGoodbye(NodeDelivery delivery, ByteString ledger, ByteString tenantLedger) => new()
     {
         BacklogBytes = delivery.BytesLeft,
         Ledger = ledger,
+        TenantLedger = tenantLedger,
         StartError = StartFailures.Summarize(StartError),
         Remainder = new HostRemainder
         {

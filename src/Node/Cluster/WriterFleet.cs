@@ -42,6 +42,7 @@ internal sealed class WriterFleet : IFleet
     private readonly KnownWriters _known;
     private readonly DecisionSync _sync;
     private readonly TokenRegistry _tokens;
+    private readonly RefusedJoins _refusedJoins;
     private readonly WriterDoor _door;
     private readonly HistoryRoutes _history;
     private readonly KeyRotation _rotation;
@@ -88,6 +89,7 @@ internal sealed class WriterFleet : IFleet
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
         _tokens = new TokenRegistry(_decisions, _known, time) { IsRotatedOut = it => _keys.Authority.IsRotatedOut(it) };
+        _refusedJoins = new RefusedJoins(_decisions, _tokens, time);
         _door = new WriterDoor(_keys, _decisions, _hosts.Rejected, _sync.Ready, Refusals, time);
         var actions = new ActionHistory(_known.Self, _decisions);
         _history = new HistoryRoutes(actions);
@@ -121,12 +123,13 @@ internal sealed class WriterFleet : IFleet
         var router = new MessageRouter(_member.Id, directories, Refusals, _time);
         _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));
         WriterGauges.Register(_events.Metrics, intake, router, _cluster, _hosts);
+        WriterGauges.Register(_events.Metrics, _tokens, _time);
         return new ClusterLinks(router, Shards: intake)
         {
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
             Routes =
             [
-                new DecisionRoutes(_decisions, _known, _hosts, _sync, _cluster.FlushAsync),
+                new DecisionRoutes(_decisions, _known, _hosts, _sync.PublishAsync, _cluster.FlushAsync),
                 new TokenRoutes(_tokens, _sync), _history, _revisions.CreateRoutes(directories), _check,
             ],
             PathTests = new PathTests(TestPathsAsync, _time, _attached.Loops.Stopping),
@@ -155,7 +158,9 @@ internal sealed class WriterFleet : IFleet
         _server = new WriterServer(
             _address.Listen, _keys, _door, new OfferService(_door, intake, _sync.Ready),
             new LinkService(_door, router, _open, _cluster, _hosts, Refusals, _time),
-            new EnrolmentService(_keys, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
+            new EnrolmentService(
+                _keys, new EnrolmentCheck(_decisions, _tokens, _refusedJoins), _tokens, _hosts, directories, Refusals,
+                _events.Log, _time),
             new PeerService(_member.Id, _door, _decisions, _tokens, _sync, _keys, _rotation, intake.Detours), _access,
             node.Routes, _revisions.CreateService(_door));
         await _server.StartAsync(stop);
@@ -166,6 +171,7 @@ internal sealed class WriterFleet : IFleet
         _ = _sync.Ready.ContinueWith(_ => _hosts.NoteReady(), TaskScheduler.Default);
         loops.Start("decisions", _sync.LoadAsync);
         loops.Start("inventory", _hosts.RunAsync);
+        loops.Start("inventory upkeep", new InventoryUpkeep(_decisions, _hosts, _time).RunAsync);
         _revisions.Start(node.Participation, loops.Start);
         loops.Start("other writers", peers.RunAsync);
         loops.Start("peer addresses", _peerWatch.RunAsync);
@@ -282,6 +288,7 @@ internal sealed class WriterFleet : IFleet
     private IEnumerable<ComponentState> FindTroubles()
     {
         var directories = _attached!.Directories;
+        var joins = _refusedJoins.Review();
         Dictionary<string, Fault?> faults = new()
         {
             ["cluster.writers"] = _cluster.Trouble,
@@ -290,6 +297,8 @@ internal sealed class WriterFleet : IFleet
             ["cluster.detours"] = _attached.Intake.Detours.Fault,
             ["cluster.key"] = _keys.Trouble,
             ["cluster.rejected_hosts"] = _hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }),
+            ["cluster.refused_joins"] = joins.Refused,
+            ["cluster.revoked_joins"] = joins.Revoked,
             ["cluster.decisions"] = _sync.Trouble,
             ["cluster.tokens"] = _member.Stored.RevokedUnnamed.Count > 0 ? _tokens.FindOlderWriter() : null,
             ["cluster.database"] = _journal.Trouble,
@@ -297,6 +306,8 @@ internal sealed class WriterFleet : IFleet
             ["cluster.older_hosts"] =
                 directories.HasHostPolicies ? OlderMembers.FindWithoutPolicies(_members?.All ?? []) : null,
         };
+        foreach (var note in TokenExpiry.FindNotes(_tokens, _time.GetUtcNow()))
+            faults[$"cluster.token.{note.Subject}"] = note;
         foreach (var (id, fault) in faults)
             if (fault is not null) yield return ComponentState.Create(id, fault, _time.GetUtcNow());
         if (_revisions.FindProblem() is { } rollout)

@@ -204,7 +204,8 @@ internal sealed class LedgerTable
     /// and are not counted.</summary>
     private void Prune()
     {
-        for (var until = _hour - HoursMax; ;)
+        // The hour in which the period begins is kept too.
+        for (var until = _hour - HoursMax - 1; ;)
         {
             _database.Execute(
                 $"""

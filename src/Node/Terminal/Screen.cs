@@ -21,8 +21,14 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <summary>Empties a terminal and begins at its top.</summary>
     public const string Clear = "\e[H\e[2J";
 
+    /// <summary>Follows rows that only a terminal leaves out.</summary>
+    public const string ListAllHint = "add `| cat` to list them all";
+
     private const int WidthMin = 20, HeightMin = 6;
     private const int DefaultWidth = 80, DefaultHeight = 24;
+
+    /// <summary>A longer run of similar rows is cut to <see cref="RunShown"/> rows on a terminal.</summary>
+    private const int RunMax = 10, RunShown = 3;
 
     /// <summary>A prefix that leaves less room for its text gets a line of its own.</summary>
     private const int TextWidthMin = 12;
@@ -62,6 +68,20 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     /// <param name="commands">Null from a node of 0.7.0 or earlier.</param>
     public string CompleteRemedy(string remedy, IReadOnlyList<string>? commands) =>
         Caller.AddTo(remedy, commands ?? OlderRemedies.ListCommands(remedy));
+
+    /// <returns>How many rows of a run of similar ones to print. A pipe gets all of them.</returns>
+    public int CountShown(int rows) => Width is null || rows <= RunMax ? rows : RunShown;
+
+    /// <summary>Cuts a long run of similar messages, such as one for each absent host, out of a list.</summary>
+    /// <param name="run">Those of the messages; null from a node that does not say.</param>
+    public IEnumerable<string> Abridge(IReadOnlyList<string> messages, IReadOnlyList<string>? run)
+    {
+        var omitted = run?.Skip(CountShown(run.Count)).ToList() ?? [];
+        if (omitted.Count == 0) return messages;
+        var kept = messages.Except(omitted).ToList();
+        kept.Insert(kept.IndexOf(run![RunShown - 1]) + 1, $"and {omitted.Count} more nodes: {ListAllHint}");
+        return kept;
+    }
 
     public string Paint(string text, Tone tone)
     {

@@ -7,39 +7,12 @@ using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster hosts</c>, <c>revoke</c> and <c>limit</c>: what writers remember for the whole
-/// cluster.</summary>
+/// <summary><c>weir cluster history</c>, <c>revoke</c>, <c>tokens</c> and <c>limit</c>: what writers remember for the
+/// whole cluster.</summary>
 internal static class ClusterDecisionCommands
 {
     public static string DescribeNotStored(Screen screen) =>
         $"weir: the change is in effect, but not in the writer's database yet: see {screen.Suggest("weir status")}";
-
-    public static Command CreateHosts()
-    {
-        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
-        return Asking(new Command("hosts", "List the enrolled hosts with their status and last backlog.") { json },
-            async (parsed, client, cancel) =>
-            {
-                const string Path = "/api/v1/hosts";
-                if (parsed.GetValue(json)) return await client.PrintAsync(Path, cancel);
-                var table = new TextTable(
-                    "host", new Column("id") { IsWhole = true }, "state", "since", "status", "last seen", "backlog");
-                foreach (var host in await client.GetAsync<List<EnrolledHost>>(Path, cancel))
-                {
-                    var state = host.IsRevoked ? new Cell("revoked", Tone.Bad) : "enrolled";
-                    // A pipe gets plain values, which scripts parse.
-                    var bound = host.IsLowerBound && client.Screen.Width is not null ? "≥ " : "";
-                    table.Add(
-                        host.Name, host.Id, state, $"{host.Since:u}", host.Status ?? "-",
-                        host.LastSeen is { } seen ? $"{bound}{seen:u}" : "-",
-                        host.BacklogBytes > 0 ? bound + Readable.Bytes(host.BacklogBytes)
-                            : host.HasUndeliveredData ? "other data" : "-");
-                }
-
-                table.Print(client.Screen);
-                return ExitCodes.Done;
-            });
-    }
 
     public static Command CreateHistory()
     {
@@ -114,26 +87,6 @@ internal static class ClusterDecisionCommands
             return ExitCodes.Done;
         }, stop));
         return list;
-    }
-
-    public static Command CreateForget()
-    {
-        var node = new Argument<string>("NODE") { Description = "Name or id of the node." };
-        return Asking(new Command("forget", "Forget a host or writer that was permanently removed.") { node },
-            async (parsed, client, cancel) =>
-            {
-                var forgotten = await client.PostAsync<NodeForgotten>(
-                    $"/api/v1/hosts/{Uri.EscapeDataString(parsed.GetValue(node)!)}/forget", null, cancel);
-                client.Output.WriteLine(Readable.Line($"{forgotten.Name} ({forgotten.Id}) is forgotten"));
-                if (forgotten.BacklogBytes > 0)
-                {
-                    client.Output.WriteLine("its backlog is lost unless the host returns: "
-                        + $"{Readable.Bytes(forgotten.BacklogBytes)} at its last report, and any lines read since");
-                }
-
-                if (!forgotten.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
-                return ExitCodes.Done;
-            });
     }
 
     public static Command CreateLimit()

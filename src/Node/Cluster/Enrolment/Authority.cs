@@ -133,20 +133,21 @@ internal sealed class Authority
         return token;
     }
 
-    /// <returns>Null when the token lets its holder in.</returns>
-    public Refusal? Check(TokenContent? token, DateTimeOffset now)
+    /// <returns>Null when the current key of this cluster has signed the token.</returns>
+    public Refusal? CheckSignature(TokenContent? token)
     {
         if (token?.Authority == PublicKey && Trust.Of(token!).Generation < Generation) return Refusals.RotatedToken;
-        if (token is null || !CryptographicOperations.FixedTimeEquals(token.Signature.Span, SignatureOf(token)))
-        {
-            return Refusals.Of("foreign_token",
-                "the writer rejected a token that its cluster did not issue; get one with `weir cluster token`");
-        }
+        if (token is not null && CryptographicOperations.FixedTimeEquals(token.Signature.Span, SignatureOf(token)))
+            return null;
+        return Refusals.Of("foreign_token",
+            "the writer rejected a token that its cluster did not issue; get one with `weir cluster token`");
+    }
 
-        return token.ExpiresAt >= now.ToUnixTimeSeconds() ? null : Refusals.Of("expired_token",
+    /// <returns>Null unless the token has expired.</returns>
+    public static Refusal? CheckExpiry(TokenContent token, DateTimeOffset now) =>
+        token.ExpiresAt >= now.ToUnixTimeSeconds() ? null : Refusals.Of("expired_token",
             $"the writer rejected a token that expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}, and "
             + $"its clock says {now:u}; get a new one with `weir cluster token`");
-    }
 
     /// <param name="grant">Its id is set here: it follows from the key.</param>
     /// <returns>The certificate, DER.</returns>

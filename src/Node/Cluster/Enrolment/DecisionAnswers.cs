@@ -6,9 +6,21 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <param name="BacklogBytes">Compressed, at its last report.</param>
 /// <param name="HasUndeliveredData">It has a backlog, or it left dead letters, held lines or lag behind.</param>
 /// <param name="IsLowerBound">Applies to the time when it was last seen, and to the backlog.</param>
+/// <param name="IsProblem">The status reports it. A writer of 0.10.0 does not say.</param>
 internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
-    DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false, bool IsLowerBound = false);
+    DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false, bool IsLowerBound = false,
+    bool IsProblem = false)
+{
+    /// <summary>Problems come first, then the other absent hosts, the running ones and the retired ones.</summary>
+    public int GetRank() => Status switch
+    {
+        _ when IsProblem => 0,
+        "alive" => 2,
+        "retired" => 3,
+        _ => 1,
+    };
+}
 
 /// <param name="Matched">Hosts that match the filter, on all pages.</param>
 internal sealed record HostPage(IReadOnlyList<EnrolledHost> Hosts, int Offset, int Matched);
@@ -19,6 +31,10 @@ internal sealed record HostRevoked(string Id, string Name, bool IsStored);
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="BacklogBytes">Of a host: what it had not delivered at its last report.</param>
 internal sealed record NodeForgotten(string Id, string Name, bool IsStored, long BacklogBytes = 0);
+
+/// <param name="Hosts">As they were before. Hosts that are running or retired are left out.</param>
+/// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
+internal sealed record HostsForgotten(IReadOnlyList<EnrolledHost> Hosts, bool IsStored);
 
 /// <param name="RateBytes">Of lines, a second; 0: as the configuration says.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>

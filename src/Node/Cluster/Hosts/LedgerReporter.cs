@@ -44,6 +44,22 @@ internal sealed class LedgerReporter
         return _latest;
     }
 
+    /// <summary>Like <see cref="ReadFinalAsync"/>, for the totals by tenant. They are too large for each report.
+    /// </summary>
+    public async Task<ByteString> ReadByTenantAsync()
+    {
+        try
+        {
+            var now = _time.GetUtcNow();
+            var ledger = await _spool.ReadLedgerAsync(now.AddDays(-LedgerSummary.DaysMax), CancellationToken.None);
+            return LedgerSummary.EncodeByTenant(ledger, _spoolCreatedAt, now);
+        }
+        catch (IOException)
+        {
+            return ByteString.Empty; // the ledger names the host as not counted
+        }
+    }
+
     private async Task ReadAsync()
     {
         (_isOutdated, _readAt) = (false, _time.GetTimestamp());

@@ -1,7 +1,5 @@
-using System.Text;
 using Akka.Actor;
 using Akka.DistributedData;
-using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
 
@@ -10,14 +8,14 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>Keeps the decisions of this writer and those of distributed data the same.</summary>
 internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
 {
-    /// <summary>A set travels whole. In so many, that of 100,000 hosts has 100 KiB.</summary>
-    private const int SetCount = 64;
-
     private static readonly TimeSpan WriteWithin = TimeSpan.FromSeconds(5);
 
     private readonly IActorRef _replicator = DistributedData.Get(Context.System).Replicator;
     private readonly IActorRef _self = Context.Self;
     private readonly Dictionary<string, DecisionSet> _seen = [];
+
+    private static IEnumerable<SetKey> Keys =>
+        Enumerable.Range(0, Decisions.GroupCount).Select(group => new SetKey($"decisions-{group}"));
 
     /// <summary>Reads every set from all members, without waiting for gossip.</summary>
     /// <returns>False when this writer has not joined others yet, or one of them did not answer.</returns>
@@ -29,8 +27,8 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
         try
         {
             var replicator = DistributedData.Get(system).Replicator;
-            var answers = await Task.WhenAll(Enumerable.Range(0, SetCount).Select(i => replicator.Ask<object>(
-                Dsl.Get(new SetKey($"decisions-{i}"), new ReadAll(WriteWithin)), 2 * WriteWithin, cancel)));
+            var answers = await Task.WhenAll(Keys.Select(key => replicator.Ask<object>(
+                Dsl.Get(key, new ReadAll(WriteWithin)), 2 * WriteWithin, cancel)));
             foreach (var found in answers.OfType<GetSuccess>())
                 foreach (var decision in ((DecisionSet)found.Data).All) into.Merge(decision);
             return answers.All(answer => answer is GetSuccess or NotFound);
@@ -44,7 +42,7 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
     protected override void PreStart()
     {
         decisions.Changed += Post;
-        for (var i = 0; i < SetCount; i++) _replicator.Tell(Dsl.Subscribe(new SetKey($"decisions-{i}"), Self));
+        foreach (var key in Keys) _replicator.Tell(Dsl.Subscribe(key, Self));
         foreach (var set in decisions.All.GroupBy(KeyOf)) Publish(set.Key, [.. set], WriteLocal.Instance);
     }
 
@@ -68,8 +66,7 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
 
     protected override void PostStop() => decisions.Changed -= Post;
 
-    private static string KeyOf(ClusterDecision decision) =>
-        $"decisions-{Crc32C.Of(Encoding.UTF8.GetBytes(Decisions.SubjectOf(decision))) % SetCount}";
+    private static string KeyOf(ClusterDecision decision) => $"decisions-{Decisions.GetGroup(decision)}";
 
     private void Post(ClusterDecision decision) => _self.Tell(decision, ActorRefs.NoSender);
 

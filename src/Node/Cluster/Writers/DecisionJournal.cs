@@ -16,6 +16,9 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     /// <summary>Decisions between two snapshots, and so about the most that a start replays.</summary>
     public const int SnapshotEvery = 10_000;
 
+    /// <summary>A larger decision, such as one with a month of ledger totals, counts as several.</summary>
+    private const int DecisionBytes = 1024;
+
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(15);
 
@@ -23,9 +26,9 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     private static readonly TimeSpan GatherFor = TimeSpan.FromSeconds(1);
 
     private readonly IActorRef _self = Context.Self;
-    private readonly Dictionary<string, ClusterDecision> _stored = [];
+    private readonly StoredDecisions _stored = new();
     private readonly Dictionary<string, ClusterDecision> _reports = []; // by subject; they wait for a shared event
-    private long _reportsSinceSnapshot;
+    private long _extraSinceSnapshot; // what events count for beyond their sequence numbers
     private long _snapshotAt; // the sequence number of the last attempt
     private long _keptAt; // and of the last snapshot that is stored
     private int _pending; // events that are being written
@@ -51,21 +54,21 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
         switch (message)
         {
             case ClusterDecision decision:
-                if (IsNews(decision)) _stored[Decisions.SubjectOf(decision)] = decision;
-                decisions.Merge(decision);
+                _extraSinceSnapshot += decision.CalculateSize() / DecisionBytes;
+                _stored.TryAdd(decision);
                 break;
             case ClusterDecisions reports:
-                _reportsSinceSnapshot += reports.Decisions.Count;
-                foreach (var decision in reports.Decisions) OnRecover(decision);
+                _extraSinceSnapshot += reports.Decisions.Count;
+                foreach (var decision in reports.Decisions) _stored.TryAdd(decision);
                 break;
             case SnapshotOffer { Snapshot: ClusterDecisions snapshot } offer:
                 _keptAt = _snapshotAt = offer.Metadata.SequenceNr;
-                foreach (var decision in snapshot.Decisions) OnRecover(decision);
+                foreach (var decision in snapshot.Decisions) _stored.TryAdd(decision);
                 break;
             case RecoveryCompleted:
-                RemoveExpired();
+                _stored.MergeInto(decisions);
                 decisions.Changed += Post;
-                var missed = decisions.All.Where(IsNews).ToList();
+                var missed = decisions.All.Where(_stored.IsNews).ToList();
                 foreach (var decision in missed) Post(decision);
                 health.NoteRecovered(isComplete: missed.Count == 0);
                 SnapshotIfDue();
@@ -77,7 +80,7 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     {
         switch (message)
         {
-            case ClusterDecision decision when IsNews(decision):
+            case ClusterDecision decision when _stored.IsNews(decision):
                 Store(decision);
                 break;
             case StoreReports:
@@ -101,7 +104,11 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
         }
     }
 
-    protected override void OnRecoveryFailure(Exception reason, object? message = null) => health.NoteFailure(reason);
+    protected override void OnRecoveryFailure(Exception reason, object? message = null)
+    {
+        _stored.MergeInto(decisions); // the revocations before a damaged event still count
+        health.NoteFailure(reason);
+    }
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
         health.NoteFailure(cause);
@@ -121,10 +128,11 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     private void Store(ClusterDecision decision)
     {
         var subject = Decisions.SubjectOf(decision);
-        var isReport = BacklogReports.IsUpdate(decision, _stored.GetValueOrDefault(subject));
-        _stored[subject] = decision;
+        var isReport = BacklogReports.IsUpdate(decision, _stored.Find(subject));
+        _stored.TryAdd(decision);
         if (!isReport)
         {
+            _extraSinceSnapshot += decision.CalculateSize() / DecisionBytes;
             Write(decision);
             return;
         }
@@ -138,7 +146,7 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     {
         if (_reports.Count == 0) return;
         Write(new ClusterDecisions { Decisions = { _reports.Values } });
-        _reportsSinceSnapshot += _reports.Count;
+        _extraSinceSnapshot += _reports.Count;
         _reports.Clear();
         ScheduleReports(BacklogReports.StoreEvery);
     }
@@ -158,11 +166,10 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
 
     private void SnapshotIfDue()
     {
-        if (LastSequenceNr - _snapshotAt + _reportsSinceSnapshot < SnapshotEvery) return;
-        _reportsSinceSnapshot = 0;
+        if (LastSequenceNr - _snapshotAt + _extraSinceSnapshot < SnapshotEvery) return;
+        _extraSinceSnapshot = 0;
         _snapshotAt = LastSequenceNr;
-        RemoveExpired();
-        SaveSnapshot(new ClusterDecisions { Decisions = { _stored.Values } });
+        SaveSnapshot(_stored.CreateSnapshot());
     }
 
     /// <summary>Keeps the previous snapshot and the events after it. So the first snapshot deletes nothing, and release
@@ -173,16 +180,6 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
         DeleteMessages(previous);
         DeleteSnapshots(new SnapshotSelectionCriteria(previous - 1));
     }
-
-    private void RemoveExpired()
-    {
-        decisions.RemoveExpired();
-        foreach (var subject in _stored.Keys)
-            if (decisions.Find(subject) is null) _stored.Remove(subject);
-    }
-
-    private bool IsNews(ClusterDecision decision) =>
-        Decisions.Wins(decision, _stored.GetValueOrDefault(Decisions.SubjectOf(decision)));
 
     private void Post(ClusterDecision decision) => _self.Tell(decision, ActorRefs.NoSender);
 }

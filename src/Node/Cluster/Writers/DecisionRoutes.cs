@@ -10,9 +10,11 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary><c>/api/v1/hosts</c> and the limits of tenants: what operators decide for the whole cluster.</summary>
+/// <param name="publish">As <see cref="DecisionSync.PublishAsync"/>.</param>
 /// <param name="flush">Returns whether all decisions are stored.</param>
 internal sealed class DecisionRoutes(
-    Decisions decisions, KnownWriters writers, HostInventory inventory, DecisionSync sync, Func<Task<bool>> flush)
+    Decisions decisions, KnownWriters writers, HostInventory inventory,
+    Func<List<ClusterDecision>, Task<(bool IsStored, string[] Unreached)>> publish, Func<Task<bool>> flush)
     : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
@@ -20,34 +22,30 @@ internal sealed class DecisionRoutes(
         routes.MapGet("/api/v1/hosts", ListAsync);
         routes.MapPost("/api/v1/hosts/{id}/revoke", RevokeAsync);
         routes.MapPost("/api/v1/hosts/{id}/forget", ForgetAsync);
+        routes.MapPost("/api/v1/hosts/forget", ForgetHostsAsync);
         routes.MapPost("/api/v1/tenants/{name}/limit", LimitAsync);
     }
-
-    private IEnumerable<ClusterDecision> Records =>
-        decisions.All.Where(one => one is not { Enrolled: null, Revoked: null });
 
     private Task ListAsync(HttpContext context)
     {
         if (!ClusterQuery.TryParse(context.Request.Query, out var query, out var error))
             return AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, error);
-        return query is null ? AdminServer.JsonAsync(context, DescribeInOrder(Records))
+        return query is null ? AdminServer.JsonAsync(context, DescribeInOrder(inventory.Records))
             : AdminServer.JsonAsync(context, GetPage(query, wantsAll: context.Request.Query["all"] == "true"));
     }
 
-    /// <summary>Problems come first, then the other absent hosts, the running ones and the retired ones.</summary>
     private HostPage GetPage(ClusterQuery query, bool wantsAll)
     {
-        var found = (wantsAll ? Records.Select(inventory.Describe) : inventory.Current)
+        var records = wantsAll ? inventory.Records
+            : inventory.Current.Select(host => decisions.Find($"host/{host.Id}")).OfType<ClusterDecision>();
+        var found = records.Select(Describe)
             .Where(host => host.Name.Contains(query.Filter, StringComparison.OrdinalIgnoreCase)
                 || host.Id == query.Filter
-                || host.Status.ToString().Equals(query.Filter, StringComparison.OrdinalIgnoreCase)).ToList();
+                || query.Filter.Equals(host.Status, StringComparison.OrdinalIgnoreCase)).ToList();
         var offset = query.GetOffset(found.Count);
-        var page = found
-            .OrderBy(host => !host.IsProblem && host.Status != HostStatus.Rejected)
-            .ThenBy(host => (host.Status == HostStatus.Retired, host.Status == HostStatus.Alive))
-            .ThenBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Id, StringComparer.Ordinal)
-            .Skip(offset).Take(query.Limit).Select(host => decisions.Find($"host/{host.Id}"));
-        return new HostPage([.. page.OfType<ClusterDecision>().Select(Describe)], offset, found.Count);
+        var page = found.OrderBy(host => host.GetRank()).ThenBy(host => host.Name, StringComparer.Ordinal)
+            .ThenBy(host => host.Id, StringComparer.Ordinal).Skip(offset).Take(query.Limit);
+        return new HostPage([.. page], offset, found.Count);
     }
 
     private List<EnrolledHost> DescribeInOrder(IEnumerable<ClusterDecision> records) =>
@@ -60,10 +58,10 @@ internal sealed class DecisionRoutes(
         return new EnrolledHost(
             host.Id, host.Name, decision.Revoked is not null, DateTimeOffset.FromUnixTimeMilliseconds(since),
             HostInventory.GetName(host.Status), host.LastSeen, host.BacklogBytes, host.HasUndeliveredData,
-            host.IsLowerBound);
+            host.IsLowerBound, host.IsProblem || host.Status == HostStatus.Rejected);
     }
 
-    private List<EnrolledHost> FindHosts(string wanted) => DescribeInOrder(Records.Where(record =>
+    private List<EnrolledHost> FindHosts(string wanted) => DescribeInOrder(inventory.Records.Where(record =>
     {
         var (id, name) = record.Enrolled is { } host ? (host.Id, host.Name) : (record.Revoked.Id, record.Revoked.Name);
         return id == wanted || name == wanted
@@ -114,9 +112,8 @@ internal sealed class DecisionRoutes(
     private async Task ForgetHostAsync(HttpContext context, string wanted, bool isRunningWriter)
     {
         var named = FindHosts(wanted);
-        var (alive, retired) = (HostInventory.GetName(HostStatus.Alive), HostInventory.GetName(HostStatus.Retired));
-        var gone = named.FindAll(host =>
-            host.Status != alive && (host.Status != retired || inventory.Watchers.Contains(host.Id)));
+        var alive = HostInventory.GetName(HostStatus.Alive);
+        var gone = named.FindAll(CanForget);
         if (gone.Count == 0 && (isRunningWriter || named.Exists(one => one.Status == alive)))
         {
             await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
@@ -131,12 +128,37 @@ internal sealed class DecisionRoutes(
         }
         else
         {
-            var (isStored, _) =
-                await sync.PublishAsync([.. gone.Select(one => inventory.Forget(one.Id)).OfType<ClusterDecision>()]);
+            var isStored = await RetireAsync(gone);
             var host = gone.FirstOrDefault(named[^1]);
             await AdminServer.JsonAsync(
                 context, new NodeForgotten(host.Id, host.Name, isStored, gone.Sum(one => one.BacklogBytes)));
         }
+    }
+
+    /// <summary>Takes ids, which a client has listed before. A host that has returned since then is left out.</summary>
+    private async Task ForgetHostsAsync(HttpContext context)
+    {
+        var ids = context.Request.Query["id"];
+        if (ids.Count == 0)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "specify each host as id=ID");
+            return;
+        }
+
+        var records = ids.Distinct().Select(id => decisions.Find($"host/{id}")).OfType<ClusterDecision>();
+        var gone = DescribeInOrder(records).FindAll(CanForget);
+        await AdminServer.JsonAsync(context, new HostsForgotten(gone, await RetireAsync(gone)));
+    }
+
+    private bool CanForget(EnrolledHost host) => host.Status != HostInventory.GetName(HostStatus.Alive)
+        && (host.Status != HostInventory.GetName(HostStatus.Retired) || inventory.Watchers.Contains(host.Id));
+
+    /// <returns>Whether the decisions are stored.</returns>
+    private async Task<bool> RetireAsync(List<EnrolledHost> hosts)
+    {
+        var retired = hosts.Select(host => inventory.Forget(host.Id)).OfType<ClusterDecision>().ToList();
+        var (isStored, _) = await publish(retired);
+        return isStored;
     }
 
     private async Task LimitAsync(HttpContext context)

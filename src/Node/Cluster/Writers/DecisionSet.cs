@@ -22,27 +22,26 @@ internal sealed class DecisionSet : IReplicatedData<DecisionSet>
     public bool Covers(ClusterDecision decision) =>
         !Decisions.Wins(decision, _bySubject.GetValueOrDefault(Decisions.SubjectOf(decision)));
 
-    /// <summary>Leaves out expired records. Every writer does, so the sets still converge.</summary>
+    /// <summary>Leaves out the records that an expiry covers. Every writer does, so the sets still converge.</summary>
     public DecisionSet With(IEnumerable<ClusterDecision> decisions)
     {
-        var (merged, now) = (_bySubject.ToBuilder(), TimeProvider.System.GetUtcNow());
+        var merged = _bySubject.ToBuilder();
+        Func<string, ClusterDecision?> find = merged.GetValueOrDefault;
+        var hasNewExpiry = false;
         foreach (var decision in decisions)
         {
             var subject = Decisions.SubjectOf(decision);
-            var before = merged.GetValueOrDefault(subject);
-            var winner = Decisions.Wins(decision, before) ? decision : before!;
-            if (Decisions.IsExpired(winner, now)) merged.Remove(subject);
-            else if (!ReferenceEquals(winner, before)) merged[subject] = winner;
+            if (!Decisions.Wins(decision, find(subject)) || HostExpiry.IsVoid(decision, find)) continue;
+            merged[subject] = decision;
+            hasNewExpiry |= decision.Expired is not null;
         }
 
+        if (hasNewExpiry)
+            merged.RemoveRange([.. merged.Keys.Where(subject => HostExpiry.IsVoid(merged[subject], find))]);
         return merged.ToImmutable() is var result && result == _bySubject ? this : new DecisionSet(result);
     }
 
-    public DecisionSet Merge(DecisionSet other)
-    {
-        var now = TimeProvider.System.GetUtcNow();
-        return With(other.All.Concat(All.Where(own => Decisions.IsExpired(own, now))));
-    }
+    public DecisionSet Merge(DecisionSet other) => With(other.All);
 
     IReplicatedData IReplicatedData.Merge(IReplicatedData other) => Merge((DecisionSet)other);
 

@@ -129,9 +129,13 @@ internal sealed class DecisionSync(
     {
         try
         {
-            await CreateClient(address).MergeDecisionsAsync(
-                new ClusterDecisions { Decisions = { decided } },
-                deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime);
+            foreach (var page in Decisions.Paginate(decided))
+            {
+                await CreateClient(address).MergeDecisionsAsync(
+                    new ClusterDecisions { Decisions = { page } },
+                    deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime);
+            }
+
             return true;
         }
         catch (RpcException)

@@ -10,15 +10,12 @@ internal sealed class PeerService(
     string self, WriterDoor door, Decisions decisions, TokenRegistry tokens, DecisionSync sync, WriterKeys keys,
     KeyRotation rotation, Detours detours) : Peers.PeersBase
 {
-    /// <summary>Decisions in one message: about 30 KiB of enrolments.</summary>
-    private const int PageMax = 500;
-
     public override async Task ReadDecisions(
         Hello request, IServerStreamWriter<DecisionPage> responseStream, ServerCallContext context)
     {
         door.RequireWriter(context);
         var isComplete = await sync.HasDecisionsAsync().WaitAsync(context.CancellationToken);
-        foreach (var page in decisions.All.Chunk(PageMax).DefaultIfEmpty([]))
+        foreach (var page in Decisions.Paginate(decisions.All))
         {
             await responseStream.WriteAsync(
                 new DecisionPage { Writer = self, IsComplete = isComplete, Decisions = { page } },

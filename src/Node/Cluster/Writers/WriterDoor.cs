@@ -87,11 +87,11 @@ internal sealed class WriterDoor(
             "if the writer's clock is correct, run `weir cluster join` with a new token on the host");
     }
 
-    /// <summary>Lists a host that joined after the backup which this writer was restored from.</summary>
+    /// <summary>Lists a host of which this writer has no record, as after a restore from an earlier backup.</summary>
     private void Record(Caller host, DateTimeOffset issuedAt)
     {
         if (decisions.Find($"host/{host.Id}") is not null) return;
-        decisions.Merge(new ClusterDecision
+        decisions.MergeNew(new ClusterDecision
         {
             AtMs = issuedAt.ToUnixTimeMilliseconds(),
             Enrolled = new() { Id = host.Id, Name = host.Name, Lifetime = host.Lifetime },

@@ -29,6 +29,31 @@ internal static class WriterGauges
         Register(metrics, inventory);
     }
 
+    public static void Register(MetricRegistry metrics, TokenRegistry tokens, TimeProvider time)
+    {
+        var ends = metrics.Gauge("weir_fleet_token_expiry_timestamp_seconds",
+            "When a named token expires. Exported until it is revoked, or for 7 days after its end.", "name", "role");
+        var starts = metrics.Gauge(
+            "weir_fleet_token_created_timestamp_seconds", "When a named token was created.", "name", "role");
+        metrics.OnCollect(() =>
+        {
+            var watched = TokenExpiry.ListWatched(tokens, time.GetUtcNow())
+                .ToDictionary(token => (token.Name, Role: TokenRegistry.GetRoleName(token.Role)));
+            foreach (var labels in ends.Series.Select(series => series.LabelValues))
+            {
+                if (watched.ContainsKey((labels[0], labels[1]))) continue;
+                ends.Remove(labels[0], labels[1]);
+                starts.Remove(labels[0], labels[1]);
+            }
+
+            foreach (var ((name, role), token) in watched)
+            {
+                ends.With(name, role).Set(token.ExpiresAt);
+                starts.With(name, role).Set(token.CreatedAt);
+            }
+        });
+    }
+
     private static void Register(MetricRegistry metrics, HostInventory inventory)
     {
         var hosts = metrics.Gauge("weir_fleet_inventory_hosts", "Hosts of the whole fleet, by status.", "status");

@@ -66,7 +66,8 @@ internal static class DeadLettersCommand
             new Column("id") { IsWhole = true }, new Column("node") { IsWhole = true },
             new Column("at") { IsWhole = true, LeftOut = 1 }, "entries", new Column("endpoint") { LeftOut = 3 },
             "tenant", new Column("status") { LeftOut = 2 }, "reason");
-        foreach (var letter in letters.OrderBy(letter => letter.At))
+        var shown = SelectShown(letters, client.Screen);
+        foreach (var letter in shown)
         {
             table.Add(
                 Readable.Count(letter.Id), names.Of(letter.Node),
@@ -76,8 +77,21 @@ internal static class DeadLettersCommand
         }
 
         table.Print(client.Screen);
+        if (shown.Count < letters.Count)
+            client.Screen.WriteLine($"and {letters.Count - shown.Count} more of other nodes: {Screen.ListAllHint}");
         if (client.Screen.Width is not null) PrintCauses(letters, client.Screen);
         return ExitCodes.Done;
+    }
+
+    /// <summary>Of many nodes whose dead letters have the same cause, a terminal gets the first few.</summary>
+    internal static List<DeadLetterAnswer> SelectShown(List<DeadLetterAnswer> letters, Screen screen)
+    {
+        var oldestFirst = letters.OrderBy(letter => letter.At).ToList();
+        var omitted = oldestFirst
+            .GroupBy(letter => Rejections.Classify(letter.Tenant, letter.Reason, letter.Detail))
+            .Select(cause => cause.ToLookup(letter => letter.Node))
+            .SelectMany(nodes => nodes.Skip(screen.CountShown(nodes.Count))).SelectMany(node => node).ToHashSet();
+        return oldestFirst.FindAll(letter => !omitted.Contains(letter));
     }
 
     /// <summary>A long list hides the few letters with another cause.</summary>

@@ -34,7 +34,11 @@ internal sealed record CountedNode(string Id, string Name, DateTimeOffset SpoolC
 /// <param name="ByDestination">The rows before their destinations were added up.</param>
 internal sealed record WholeLedger(
     DateTimeOffset Since, IReadOnlyList<LedgerBalance> Rows, IReadOnlyList<string> Missing, DateTimeOffset Began,
-    IReadOnlyDictionary<string, string> Departed, IReadOnlyList<LedgerBalance> ByDestination);
+    IReadOnlyDictionary<string, string> Departed, IReadOnlyList<LedgerBalance> ByDestination)
+{
+    /// <summary>The entries of <see cref="Missing"/> that each name one absent node.</summary>
+    public IReadOnlyList<string> Absences { get; init; } = [];
+}
 
 /// <summary>Adds up the ledgers of all nodes.</summary>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
@@ -59,19 +63,24 @@ internal sealed class ClusterLedger(Participation cluster)
         }
 
         var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
-        var departed = DepartedLines.Sum(Inventory?.ReadLedgers(first.Since) ?? [], second.Nodes, first.Since, by);
+        // A report by tenant is compared with the endpoint's own, so it names every node that it lacks.
+        var expected = by == LedgerGrouping.Tenant ? Inventory?.ListDeparted(first.Since) : null;
+        var departed = DepartedLines.Sum(
+            Inventory?.ReadLedgers(first.Since) ?? [], second.Nodes, first.Since, by, expected);
+        List<string> absences =
+            cluster.Members.AreLinked ? [.. NodeAnswers.DescribeAbsent(cluster, departed.Names)] : [];
         return new WholeLedger(
             first.Since, LedgerView.Group(rows.Select(row => row with { Destination = null }).Concat(departed.Rows)),
             [
                 .. second.Errors, .. departed.Gaps,
                 .. silent.Select(node => $"node {cluster.Members.Names.Of(node)} is unreachable: "
                     + "its lines are counted as delivered, but not as read"),
-                .. cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster, departed.Names)
+                .. cluster.Members.AreLinked ? absences
                     : JoinedLedger.IsSettled(second.Ledgers) ? [] : second.Ledgers.SilentWriters.Select(
                         writer => $"writer {second.Writers[writer]} is unreachable: "
                             + "the lines that it delivered are counted as still in the broker"),
             ],
-            first.Began, departed.Names, [.. rows, .. departed.Rows]);
+            first.Began, departed.Names, [.. rows, .. departed.Rows]) { Absences = absences };
     }
 
     private async Task<Reading> AskAsync(

@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Text;
 
@@ -11,45 +12,73 @@ namespace Weir.Node.Operations.Ledger;
 internal sealed record DepartedLines(
     IReadOnlyList<LedgerBalance> Rows, IReadOnlyDictionary<string, string> Names, IReadOnlyList<string> Gaps)
 {
-    /// <summary>Stands for the source, destination or tenant, which the totals do not name.</summary>
+    private enum Gap { Truncated, WholeDays, NoTenants, NoTotals }
+
+    /// <summary>Stands for the source or destination, and for the tenant where the totals do not name it.</summary>
     public const string Key = "(departed hosts)";
 
     /// <param name="departed">The latest departure first.</param>
     /// <param name="running">The nodes whose own ledgers are counted.</param>
+    /// <param name="expected">The nodes that a complete ledger has to include; null if that is not checked.</param>
     public static DepartedLines Sum(
         IEnumerable<DepartedLedger> departed, IReadOnlyList<CountedNode> running, DateTimeOffset since,
-        LedgerGrouping by)
+        LedgerGrouping by, IEnumerable<InventoryHost>? expected = null)
     {
         // A host that leaves and enrols again has a new id, and its spool still has the earlier counts. The name tells
         // it from other hosts that were created from one disk image.
         var spools = running.Select(node => (node.Name, node.SpoolCreatedAt.ToUnixTimeMilliseconds())).ToHashSet();
         var ids = running.Select(node => node.Id).ToHashSet();
-        var (rows, names, truncated) = (new List<LedgerBalance>(), new Dictionary<string, string>(), 0);
+        List<LedgerBalance> rows = [];
+        Dictionary<string, string> names = [];
+        List<(Gap Gap, string Name)> gaps = [];
         foreach (var (host, summary) in departed)
         {
-            if (ids.Contains(host.Id) || !spools.Add((host.Name, summary.SpoolCreatedAt.ToUnixTimeMilliseconds())))
+            if (!ids.Add(host.Id) || !spools.Add((host.Name, summary.SpoolCreatedAt.ToUnixTimeMilliseconds())))
                 continue;
-            if (summary.Since > since && summary.Since > summary.SpoolCreatedAt) truncated++;
+            gaps.AddRange(FindGaps(summary, since, by).Select(gap => (gap, host.Name)));
+            var hasKeys = by is LedgerGrouping.Node or LedgerGrouping.Hour
+                || (by == LedgerGrouping.Tenant && summary.IsByTenant);
             foreach (var row in LedgerView.Of(summary.Rows.Where(row => row.Hour >= since), by, host.Id))
             {
                 names[host.Id] = host.Name;
-                rows.Add(DiscardForgotten(row, host) with
-                {
-                    Key = by is LedgerGrouping.Node or LedgerGrouping.Hour ? row.Key : Key, Destination = null,
-                });
+                rows.Add(DiscardForgotten(row, host) with { Key = hasKeys ? row.Key : Key, Destination = null });
             }
         }
 
-        return new DepartedLines(rows, names, truncated == 0 ? [] :
-        [
-            $"earlier lines of {Amount.Of(truncated, "departed host")} are not counted: writers keep at most the last "
-            + $"{LedgerSummary.HoursMax} hours of each",
-        ]);
+        gaps.AddRange((expected ?? []).Where(node => !ids.Contains(node.Id)).Select(node => (Gap.NoTotals, node.Name)));
+        var hostsByGap = gaps.GroupBy(found => found.Gap, found => found.Name);
+        return new DepartedLines(rows, names, [.. hostsByGap.Select(Describe)]);
     }
 
     /// <summary>Only <c>weir cluster forget</c> retires a host with a backlog, and it acknowledges the loss.</summary>
     public static bool HasDiscardedBacklog(InventoryHost host) =>
         host is { Status: HostStatus.Retired, BacklogBytes: > 0 };
+
+    private static IEnumerable<Gap> FindGaps(LedgerSummary summary, DateTimeOffset since, LedgerGrouping by)
+    {
+        if (summary.Since > since && summary.Since > summary.SpoolCreatedAt) yield return Gap.Truncated;
+        if (by == LedgerGrouping.Tenant && !summary.IsByTenant) yield return Gap.NoTenants;
+
+        var days = summary.Rows.Where(row => row.Hour >= since && row.Hour < summary.HourlySince);
+        var start = since.UtcDateTime;
+        var splitsDay = start.Hour > 0 && days.Any(row => row.Hour.UtcDateTime.Date == start.Date);
+        if (splitsDay || (by == LedgerGrouping.Hour && days.Any())) yield return Gap.WholeDays;
+    }
+
+    private static string Describe(IGrouping<Gap, string> hosts)
+    {
+        List<string> names = [.. hosts.Order(StringComparer.Ordinal)];
+        var noun = hosts.Key == Gap.NoTotals ? "departed node" : "departed host";
+        var which = $"{Amount.Of(names.Count, noun)} ({PathGroups.Abbreviate(names)})";
+        return hosts.Key switch
+        {
+            Gap.Truncated => $"earlier lines of {which} are not counted: their last reports do not reach back so far",
+            Gap.WholeDays => $"older lines of {which} are counted by whole days (UTC), in the last hour of each day",
+            Gap.NoTenants => $"the lines of {which} are counted as of their last report, in the row {Key}: "
+                + "the writers have no totals by tenant for them",
+            _ => $"the lines of {which} are not counted: the writers have no totals for them",
+        };
+    }
 
     private static LedgerBalance DiscardForgotten(LedgerBalance row, InventoryHost host) =>
         HasDiscardedBacklog(host) ? row with { Discarded = row.Discarded + row.Waiting, Waiting = default } : row;

@@ -35,22 +35,24 @@ internal static class LedgerCommand
             var answer = await client.GetAsync<LedgerAnswer>(path, token);
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
             else Print(answer, await client.GetNamesAsync(token), client.Screen);
-            foreach (var missing in answer.Missing)
+            foreach (var missing in client.Screen.Abridge(answer.Missing, answer.Absences))
                 client.Errors.WriteLine(Readable.Line($"weir: the ledger is incomplete: {missing}"));
             return DifferenceOf(answer) == 0 && !MissedIn(answer).Any() ? ExitCodes.Done : ExitCodes.Failed;
         }, cancel));
         return command;
     }
 
-    private static void Print(LedgerAnswer answer, NodeNames names, Screen screen)
+    internal static void Print(LedgerAnswer answer, NodeNames names, Screen screen)
     {
         var table = new TextTable(
             new Column(answer.By.ToString().ToLowerInvariant()) { Wanted = 40 }, "read",
             new Column("bytes") { LeftOut = 3 }, new Column("copies") { LeftOut = 2 }, "dropped", "missed", "waiting",
             new Column("with broker") { LeftOut = 1 }, "delivered", "dead letters", "discarded",
             new Column("difference") { IsWhole = true });
+        var folded = FindFoldedHosts(answer, screen);
+        var byFolding = answer.Rows.ToLookup(row => folded.Contains(row.Key!));
         // A row for each node: what one component reads is one line here.
-        foreach (var same in answer.Rows.GroupBy(row => (row.Key, row.Kind)))
+        foreach (var same in byFolding[false].GroupBy(row => (row.Key, row.Kind)))
         {
             var key = same.Key.Key!;
             if (answer.By == LedgerGrouping.Node)
@@ -58,9 +60,12 @@ internal static class LedgerCommand
             Add(table, key.Length > 0 ? key : "(none)", LedgerView.Sum(same));
         }
 
+        foreach (var same in byFolding[true].GroupBy(row => row.Kind))
+            Add(table, $"({folded.Count} departed hosts)", LedgerView.Sum(same));
         if (answer.Rows.Count != 1) Add(table, "total", answer.Total);
         if (answer.Rows.Count != 1 && answer.Samples is { } samples) Add(table, "total", samples);
         table.Print(screen);
+        if (folded.Count > 0) screen.WriteLine($"Departed hosts share a row: {Screen.ListAllHint}.");
         if (answer.Total.Read.Lines > 0)
             screen.WriteLine("Bytes are measured after processing, and exclude lines that a pipeline dropped.");
         if (answer.Departed is { Count: > 0 } departed)
@@ -82,6 +87,16 @@ internal static class LedgerCommand
             screen.WriteLine($"A difference indicates a bug. {screen.Suggest("weir ledger --by hour")} shows when it "
                 + $"arose, and {screen.Suggest("weir audit")} checks the endpoint. See docs/runbook.md.");
         }
+    }
+
+    /// <returns>The ids of the departed hosts that share a row. A host that left a problem keeps its own.</returns>
+    private static HashSet<string> FindFoldedHosts(LedgerAnswer answer, Screen screen)
+    {
+        if (answer.By != LedgerGrouping.Node || answer.Departed is null) return [];
+        var troubled = answer.Rows.Where(row => row.Missed.Count > 0
+            || row.Difference + row.Waiting.Lines + row.DeadLetters.Lines + row.Discarded.Lines > 0);
+        var settled = answer.Departed.Keys.Except(troubled.Select(row => row.Key!)).ToHashSet();
+        return screen.CountShown(settled.Count) < settled.Count ? settled : [];
     }
 
     private static void PrintUnverified(LedgerAnswer answer, Screen screen)

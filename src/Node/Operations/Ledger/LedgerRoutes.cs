@@ -9,14 +9,15 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Since">The beginning of the first hour.</param>
 /// <param name="Total">Of lines.</param>
 /// <param name="Samples">The total of samples; null where there are none.</param>
-/// <param name="Missing">Nodes whose lines are not in it, and why.</param>
+/// <param name="Missing">The hours and nodes whose lines are not in it, and why.</param>
 /// <param name="Departed">As in <see cref="WholeLedger"/>; null from an older node.</param>
 /// <param name="Signals">Null from an older node, as is <paramref name="Reads"/>.</param>
+/// <param name="Absences">As in <see cref="WholeLedger"/>; null from a node of 0.10.0.</param>
 internal sealed record LedgerAnswer(
     DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
     LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing,
     IReadOnlyDictionary<string, string>? Departed = null, IReadOnlyList<SignalBalance>? Signals = null,
-    IReadOnlyList<SignalRead>? Reads = null);
+    IReadOnlyList<SignalRead>? Reads = null, IReadOnlyList<string>? Absences = null);
 
 /// <summary>How much of one signal was read, for the key and node of a row.</summary>
 internal sealed record SignalRead(string? Key, string? Node, string Signal, long Count);
@@ -53,16 +54,25 @@ internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : I
     private async Task<LedgerAnswer> ReadAsync(
         DateTimeOffset since, DateTimeOffset now, LedgerGrouping by, CancellationToken cancel)
     {
+        var earliest = SinceParameter.HourOf(now.AddDays(-LedgerSummary.DaysMax));
         var ledger = await new ClusterLedger(cluster) { Inventory = cluster.Members.Inventory }
-            .ReadAsync(since, by, cancel);
+            .ReadAsync(since > earliest ? since : earliest, by, cancel);
+        List<string> missing = [.. ledger.Missing];
+        if (ledger.Since > since)
+        {
+            missing.Insert(0, $"it covers only the time since {ledger.Since:u}, because counts are kept for at most "
+                + $"{LedgerSummary.DaysMax} days");
+        }
+
         return new LedgerAnswer(
             ledger.Since, now, by, [.. ledger.Rows.Select(row => row.As(by))], TotalOf(LedgerKind.Lines)!,
-            TotalOf(LedgerKind.Samples), ledger.Missing, ledger.Departed, SignalBalance.Sum(ledger.ByDestination),
+            TotalOf(LedgerKind.Samples), missing, ledger.Departed, SignalBalance.Sum(ledger.ByDestination),
             [
                 .. ledger.ByDestination.GroupBy(
                     row => new SignalRead(row.Key, row.Node, SignalBalance.GetSignal(row), 0),
                     (read, same) => read with { Count = same.Sum(row => row.As(by).Read.Lines) }),
-            ]);
+            ],
+            ledger.Absences);
 
         LedgerBalance? TotalOf(LedgerKind kind)
         {

@@ -33,10 +33,10 @@ internal static class BriefCluster
         };
     }
 
-    public static bool IsTroubled(MemberView member) => member.Condition != MemberCondition.Left
-        && member is not
+    public static bool IsTroubled(MemberView member) => member.IsAbsenceProblem
+        || member is not ({ IsRetired: true } or { Condition: MemberCondition.Left } or
         {
             Condition: MemberCondition.Alive, IsHealthy: true, IsDraining: false, Degraded.Count: 0,
             Spool: null or { IsHealthy: true },
-        };
+        });
 }

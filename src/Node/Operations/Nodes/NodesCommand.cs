@@ -5,6 +5,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
 
@@ -31,7 +32,7 @@ internal static class NodesCommand
             {
                 var members = await client.GetAsync<List<MemberView>>(path, token);
                 var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster?limit=1", token);
-                Print(members, client.Screen);
+                Print(members, client.Screen, listsAll: true);
                 if (cluster.WriterCluster is { } writers) Print(writers, client.Screen);
                 PrintTroubles(members, client.Screen);
             }
@@ -41,7 +42,8 @@ internal static class NodesCommand
         return command;
     }
 
-    public static void Print(IReadOnlyList<MemberView> members, Screen screen)
+    /// <param name="listsAll">Otherwise a terminal gets only the first of many hosts in the same state.</param>
+    public static void Print(IReadOnlyList<MemberView> members, Screen screen, bool listsAll = false)
     {
         var names = AdminClient.NamesOf(members);
         // By the clock of the node that answers, which heard of itself last.
@@ -54,7 +56,8 @@ internal static class NodesCommand
             new Column("spool") { LeftOut = 2 }, new Column("of budget") { LeftOut = 1 }, "dead letters",
             new Column("read lag") { LeftOut = members.Any(one => one.ReadLagSeconds > 0) ? 0 : 8 },
             new Column("unclean restarts") { LeftOut = members.Any(one => one.UncleanRestarts > 0) ? 0 : 9 }, "health");
-        foreach (var member in members.OrderBy(member => names.Of(member.Id), StringComparer.Ordinal))
+        var (rows, summaries) = SelectRows(members, names, screen, listsAll);
+        foreach (var member in rows)
         {
             table.Add(
                 names.Of(member.Id), StateOf(member, isPiped), string.Join(',', member.Roles),
@@ -66,6 +69,7 @@ internal static class NodesCommand
         }
 
         table.Print(screen);
+        foreach (var summary in summaries) screen.WriteLine(summary);
         if (members.Any(member => member.Condition == MemberCondition.Unknown))
         {
             screen.WriteLine(members.Any(member => member.Broker is not null)
@@ -79,6 +83,42 @@ internal static class NodesCommand
                 + ": the writer is down, its ports are blocked, or it needs another "
                 + $"--cluster.advertise-addr; see {screen.Suggest("weir status")}");
         }
+    }
+
+    /// <returns>The nodes of the table, and a line for each kind of host that is left out of it.</returns>
+    private static (List<MemberView> Rows, List<string> Summaries) SelectRows(
+        IReadOnlyList<MemberView> members, NodeNames names, Screen screen, bool listsAll)
+    {
+        if (screen.Width is null) return ([.. members.OrderBy(node => names.Of(node.Id), StringComparer.Ordinal)], []);
+
+        List<MemberView> rows = [.. members.Where(node => !node.IsRetired).OrderBy(NodeOrder.GetRank)
+            .ThenBy(node => NodeOrder.GetNameKey(names.Of(node.Id)))];
+        List<string> summaries = [];
+        var runs = rows.Where(node => !listsAll && !node.Roles.Contains(NodeSelf.Writer))
+            .ToLookup(host => (Rank: NodeOrder.GetRank(host), State: DescribeRun(host)));
+        foreach (var run in runs)
+        {
+            var omitted = run.Skip(screen.CountShown(run.Count())).Select(host => host.Id).ToHashSet();
+            if (rows.RemoveAll(node => omitted.Contains(node.Id)) == 0) continue;
+            summaries.Add(
+                $"and {omitted.Count} more hosts ({run.Key.State}): {screen.Suggest("weir nodes")} lists all");
+        }
+
+        var retired = members.Count(node => node.IsRetired);
+        if (retired > 0)
+        {
+            summaries.Add($"{Amount.Of(retired, "host")} retired in the last hour: "
+                + $"{screen.Suggest("weir cluster hosts --state retired")} lists all");
+        }
+
+        return (rows, summaries);
+    }
+
+    private static string DescribeRun(MemberView host)
+    {
+        var state = StateOf(host).Text;
+        if (IsLive(host)) return $"{state}, {(HealthOf(host).Tone == Tone.Good ? "ok" : "with problems")}";
+        return host.IsAbsenceProblem ? $"{state}, with problems" : state;
     }
 
     private static void Print(WriterMembership writers, Screen screen)

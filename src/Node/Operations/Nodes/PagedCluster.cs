@@ -9,7 +9,7 @@ internal static class PagedCluster
     /// <summary>Texts ascend, numbers descend. A key is never null.</summary>
     private static readonly Dictionary<string, Func<MemberView, NodeNames, IComparable>> MemberKeys = new()
     {
-        ["node"] = (member, names) => GetNameKey(names.Of(member.Id)),
+        ["node"] = (member, names) => NodeOrder.GetNameKey(names.Of(member.Id)),
         ["state"] = (member, _) => NodesCommand.StateOf(member).Text,
         ["roles"] = (member, _) => string.Join(',', member.Roles),
         ["version"] = (member, _) => member.Version,
@@ -24,7 +24,7 @@ internal static class PagedCluster
     {
         ["endpoint"] = (lane, _) => lane.Endpoint,
         ["tenant"] = (lane, _) => lane.Tenant,
-        ["node"] = (lane, names) => GetNameKey(names.Of(lane.Node)),
+        ["node"] = (lane, names) => NodeOrder.GetNameKey(names.Of(lane.Node)),
         ["state"] = (lane, _) => LanesCommand.StateOf(lane).Text,
         ["backlog"] = (lane, _) => -lane.BacklogBytes,
         ["lag"] = (lane, _) => -lane.LagSeconds,
@@ -61,13 +61,13 @@ internal static class PagedCluster
 
     private static List<MemberView> FindMembers(ClusterAnswer all, ClusterQuery query, NodeNames names)
     {
-        var key = MemberKeys.GetValueOrDefault(query.Sort, (member, _) => GetUrgency(member));
+        var key = MemberKeys.GetValueOrDefault(query.Sort, (member, _) => NodeOrder.GetRank(member));
         return
         [
             .. all.Members.Where(member => Matches(
                     query, member.Id, names.Of(member.Id), member.Version, string.Join(',', member.Roles),
                     NodesCommand.StateOf(member).Text, NodesCommand.HealthOf(member).Text))
-                .OrderBy(member => key(member, names)).ThenBy(member => GetNameKey(names.Of(member.Id))),
+                .OrderBy(member => key(member, names)).ThenBy(member => NodeOrder.GetNameKey(names.Of(member.Id))),
         ];
     }
 
@@ -79,7 +79,7 @@ internal static class PagedCluster
             .. all.Lanes.Where(lane => Matches(
                     query, lane.Node, names.Of(lane.Node), lane.Endpoint, lane.Tenant,
                     LanesCommand.StateOf(lane).Text, lane.LastError))
-                .OrderBy(lane => key(lane, names)).ThenBy(lane => GetNameKey(names.Of(lane.Node)))
+                .OrderBy(lane => key(lane, names)).ThenBy(lane => NodeOrder.GetNameKey(names.Of(lane.Node)))
                 .ThenBy(lane => lane.Id, StringComparer.Ordinal).ThenBy(lane => lane.Partition),
         ];
     }
@@ -87,19 +87,4 @@ internal static class PagedCluster
     private static bool Matches(ClusterQuery query, string node, params string[] texts) =>
         (query.Node.Length == 0 || query.Node == node)
         && texts.Any(text => text.Contains(query.Filter, StringComparison.OrdinalIgnoreCase));
-
-    /// <summary>Gone or unhealthy nodes come first, then others in trouble, stopped ones and healthy ones.</summary>
-    private static int GetUrgency(MemberView member) => member switch
-    {
-        { Condition: MemberCondition.Gone } or { Condition: MemberCondition.Alive, IsHealthy: false } => 0,
-        { Condition: MemberCondition.Left } => 2,
-        _ => BriefCluster.IsTroubled(member) ? 1 : 3,
-    };
-
-    /// <summary>Pads a trailing number, so that web-9 sorts before web-10.</summary>
-    private static string GetNameKey(string name)
-    {
-        var stem = name.AsSpan().TrimEnd("0123456789").Length;
-        return stem == name.Length ? name : name[..stem] + name[stem..].PadLeft(10, '0');
-    }
 }

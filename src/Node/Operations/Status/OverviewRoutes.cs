@@ -61,11 +61,11 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
             SinceParameter.HourOf(now - oldest), LedgerGrouping.Source, CancellationToken.None);
         // It counts by the hour, and a new node has not run for so long.
         var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
-        var departed = cluster.Members.Inventory?.ReadLedgers(since) ?? [];
+        var departed = cluster.Members.Inventory?.ListDeparted(since) ?? [];
         return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))])
         {
             IsPartial = ledger.Missing.Count > 0,
-            ForgottenBacklogs = departed.Count(report => DepartedLines.HasDiscardedBacklog(report.Host)),
+            ForgottenBacklogs = departed.Count(DepartedLines.HasDiscardedBacklog),
             Signals = SignalBalance.Sum(ledger.ByDestination),
         };
     }

@@ -151,6 +151,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         {
             UnhealthyMore = Math.Max(state.UnhealthyCount - state.Unhealthy.Count, 0), Degraded = [.. state.Degraded],
             ReadLagSeconds = Seconds(state.ReadLagMs), UncleanRestarts = state.UncleanRestarts,
+            IsRetired = member.IsRetired, IsAbsenceProblem = member.IsProblem,
         };
     }
 

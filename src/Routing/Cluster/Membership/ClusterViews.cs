@@ -25,6 +25,12 @@ public sealed record MemberView(
 
     /// <summary>In the last ten minutes, since its last normal stop. Nodes of 0.3.0 report 0.</summary>
     public int UncleanRestarts { get; init; }
+
+    /// <summary>It has stopped, and is not expected back. Nodes of 0.10.0 do not say.</summary>
+    public bool IsRetired { get; init; }
+
+    /// <summary>It is absent, and <c>weir status</c> reports that as a problem. Nodes of 0.10.0 do not say.</summary>
+    public bool IsAbsenceProblem { get; init; }
 }
 
 /// <param name="Trouble">What ails it and what to do about it; "" where it is healthy.</param>

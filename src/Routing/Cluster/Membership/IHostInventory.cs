@@ -74,6 +74,9 @@ internal interface IHostInventory
     /// <summary>The ledgers of the hosts that departed since the given time, the latest departure first.</summary>
     IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since);
 
+    /// <summary>The nodes that are not running, and may have read lines since the given time.</summary>
+    IEnumerable<InventoryHost> ListDeparted(DateTimeOffset since) => [];
+
     /// <summary>A node has appeared, said goodbye or gone silent. Not under a lock.</summary>
     /// <param name="last">Its last goodbye; null: only its last state tells.</param>
     void Record(Member member, Goodbye? last = null);

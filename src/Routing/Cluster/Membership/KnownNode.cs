@@ -40,6 +40,9 @@ internal sealed class KnownNode(
 
     public bool HasLeft { get; set; }
 
+    /// <inheritdoc cref="Member.LastGoodbye"/>
+    public Goodbye? LastGoodbye { get; set; }
+
     public bool IsGone { get; set; }
 
     /// <summary>It went silent when this node heard nobody.</summary>

@@ -38,12 +38,21 @@ public sealed record Member(
     /// <summary>The id of the unreachable writer because of which its condition is unknown; otherwise "".</summary>
     internal string LostWriter { get; init; } = "";
 
+    /// <summary>A host's second goodbye, after its last push; null if there was none.</summary>
+    internal Goodbye? LastGoodbye { get; init; }
+
     /// <summary>Set by the <see cref="Roster"/> for each node that is not live.</summary>
     internal Absence? Absence { get; init; }
 
     /// <summary>Only the inventory knows of it, so its state has no more than its name, role, tenants and backlog.
     /// </summary>
     internal bool IsRecalled { get; init; }
+
+    /// <summary>Set in <see cref="Roster.Listed"/>: it is not expected back.</summary>
+    internal bool IsRetired { get; init; }
+
+    /// <summary>Set in <see cref="Roster.Listed"/>: the inventory reports its absence as a problem.</summary>
+    internal bool IsProblem { get; init; }
 
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
 

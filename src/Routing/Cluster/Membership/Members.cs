@@ -187,6 +187,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             known.LostWriter = known.IsWriter ? "" : message.Goodbye?.LostWriter ?? "";
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
+            known.LastGoodbye = last;
             known.IsUnheard = false;
             RecountFor(known);
         }
@@ -376,6 +377,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         {
             Age = known.IsLinked ? age : TimeSpan.Zero,
             LostWriter = known.IsUnheard ? known.LostWriter : "",
+            LastGoodbye = known.LastGoodbye,
         };
     }
 }

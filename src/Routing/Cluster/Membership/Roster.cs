@@ -49,7 +49,7 @@ internal sealed class Roster
         .. Heard.UnionBy(
                 _recorded.Values.Where(node => node.IsProblem || node.Status == HostStatus.Rejected).Select(Recall),
                 member => member.Id)
-            .OrderBy(member => member.Id, StringComparer.Ordinal),
+            .Select(AddStatus).OrderBy(member => member.Id, StringComparer.Ordinal),
     ];
 
     /// <summary>The nodes that are missing or stopped with undelivered data. A writer that is among
@@ -103,7 +103,8 @@ internal sealed class Roster
         var missed = Absences.Where(absence => absence.HidesBacklog);
         List<string> gaps = [.. missed.Select(absence => absence.Describe()).Distinct()];
         gaps.Sort(StringComparer.Ordinal);
-        if (gaps.Count > NamedMax) gaps = [.. gaps.Take(NamedMax), $"and {gaps.Count - NamedMax} more nodes"];
+        if (gaps.Count > NamedMax)
+            gaps = [.. gaps.Take(NamedMax), $"and {gaps.Count - NamedMax} more nodes, which `weir nodes` lists"];
         return [.. Gaps, .. gaps];
     }
 
@@ -128,6 +129,12 @@ internal sealed class Roster
 
         return nodes;
     }
+
+    private Member AddStatus(Member member) => member.IsLive ? member : member with
+    {
+        IsRetired = _inventory?.IsRetired(member.Id) == true,
+        IsProblem = _recorded.GetValueOrDefault(member.Id)?.IsProblem == true,
+    };
 
     /// <summary>Stands in for a node that this process has not heard, or not for an hour.</summary>
     private static Member Recall(InventoryHost node)

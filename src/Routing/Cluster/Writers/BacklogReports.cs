@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
 namespace Weir.Routing.Cluster.Writers;
@@ -14,6 +15,8 @@ internal static class BacklogReports
     /// <summary>Younger data is in transit, which a healthy fleet always has.</summary>
     private const int TransitMsMax = 30_000;
 
+    private const int KeepingUpMsMax = 5000;
+
     /// <summary>In an outage, every report of every host has a new size. Smaller changes than this are not stored.
     /// </summary>
     private const double ChangeMin = 0.1;
@@ -22,7 +25,12 @@ internal static class BacklogReports
     public static long SumOverdue(NodeState state) =>
         state.Lanes.Any(lane => lane.BacklogBytes > 0 && lane.OldestAgeMs > TransitMsMax) ? Sum(state.Lanes) : 0;
 
-    public static long Sum(IEnumerable<LaneState> lanes) =>
+    /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
+    public static long SumLeft(Member member) => Sum(member.State.Lanes
+        .Where(lane => member.Condition != MemberCondition.Left || !LaneStates.IsHealthy(LaneStates.Parse(lane.State))
+            || lane.OldestAgeMs > KeepingUpMsMax));
+
+    private static long Sum(IEnumerable<Protocol.Cluster.LaneState> lanes) =>
         lanes.Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
 
     /// <returns>The record with the host's latest report; null if it needs no update.</returns>

@@ -1,3 +1,5 @@
+using System.Text;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
@@ -7,11 +9,14 @@ namespace Weir.Routing.Cluster.Writers;
 /// thread.</summary>
 internal sealed class Decisions(TimeProvider time)
 {
-    /// <summary>The life of a certificate, and a month for wrong clocks.</summary>
-    public static readonly TimeSpan HostRecordLife = TimeSpan.FromDays(395);
+    /// <summary>Gossip sends a group whole. In so many, that of 100,000 hosts has 100 KiB.</summary>
+    public const int GroupCount = 64;
 
     /// <summary>A further rollout replaces the records of the oldest.</summary>
     public const int RolloutsMax = 50;
+
+    /// <summary>A writer accepts calls of up to 128 KiB.</summary>
+    private const int PageBytesMax = 96 << 10;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ClusterDecision> _all = new(StringComparer.Ordinal);
@@ -41,6 +46,7 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Token => $"token/{decision.Token.Id}",
         ClusterDecision.WhatOneofCase.Action => $"action/{decision.Action.WriterId}/{decision.Action.Place}",
         ClusterDecision.WhatOneofCase.Success => $"success/{decision.Success.Key}",
+        ClusterDecision.WhatOneofCase.Expired => HostExpiry.GetSubject(decision.Expired.Group),
         // One for each state, so that the progress of a rollout never overwrites its rollback.
         ClusterDecision.WhatOneofCase.Rollout =>
             $"rollout/{decision.Rollout.Number % RolloutsMax}/{(int)decision.Rollout.State}",
@@ -59,19 +65,31 @@ internal sealed class Decisions(TimeProvider time)
             || (order == 0 && !one.Equals(other) && string.CompareOrdinal(one.ToString(), other.ToString()) > 0);
     }
 
-    /// <summary>Whether it is the record of a host that went without leaving a problem, and whose certificate has
-    /// expired. A revocation stays, or the host could enrol again with its token file.</summary>
-    public static bool IsExpired(ClusterDecision decision, DateTimeOffset now) =>
-        decision.AtMs < (now - HostRecordLife).ToUnixTimeMilliseconds()
-        && decision.Enrolled is { Status: HostStatus.Unknown or HostStatus.Retired }
-            or { Lifetime: not HostLifetime.Permanent, Status: not HostStatus.Alive, BacklogBytes: 0 };
+    public static int GetGroup(string subject) => (int)(Crc32C.Of(Encoding.UTF8.GetBytes(subject)) % GroupCount);
 
-    public void RemoveExpired()
+    /// <summary>An expiry travels with the records that it covers.</summary>
+    public static int GetGroup(ClusterDecision decision) => decision.Expired?.Group ?? GetGroup(SubjectOf(decision));
+
+    /// <summary>Splits decisions into lists that each fit into one message. There is at least one list.</summary>
+    public static IEnumerable<List<ClusterDecision>> Paginate(IEnumerable<ClusterDecision> decisions)
     {
-        var now = time.GetUtcNow();
-        lock (_gate)
-            foreach (var (subject, decision) in _all)
-                if (IsExpired(decision, now) && _all.Remove(subject)) Expired?.Invoke(decision);
+        List<ClusterDecision> page = [];
+        var bytes = 0;
+        foreach (var decision in decisions)
+        {
+            var size = decision.CalculateSize();
+            if (page.Count > 0 && bytes + size > PageBytesMax)
+            {
+                yield return page;
+                page = [];
+                bytes = 0;
+            }
+
+            page.Add(decision);
+            bytes += size;
+        }
+
+        yield return page;
     }
 
     public ClusterDecision? Find(string subject)
@@ -86,8 +104,17 @@ internal sealed class Decisions(TimeProvider time)
     {
         decision.AtMs = Math.Max(
             time.GetUtcNow().ToUnixTimeMilliseconds(), (Find(SubjectOf(decision))?.AtMs ?? 0) + 1);
-        Merge(decision);
+        MergeNew(decision);
         return decision;
+    }
+
+    /// <summary>Takes a decision that this writer has just made. If it is a host's record, it is dated after the expiry
+    /// of the host's group, which can come from a clock that was ahead.</summary>
+    public void MergeNew(ClusterDecision decision)
+    {
+        var expiry = decision.Enrolled is null ? null : Find(HostExpiry.GetSubject(GetGroup(decision)));
+        if (expiry is not null) decision.AtMs = Math.Max(decision.AtMs, expiry.Expired.UntilMs + 1);
+        Merge(decision);
     }
 
     /// <summary>Takes a decision from the journal or from another writer.</summary>
@@ -97,13 +124,24 @@ internal sealed class Decisions(TimeProvider time)
         var subject = SubjectOf(decision);
         lock (_gate)
         {
-            // An expired record still replaces an earlier one, which may say that the host is alive.
             var before = _all.GetValueOrDefault(subject);
-            if (before is null ? IsExpired(decision, time.GetUtcNow()) : !Wins(decision, before)) return;
+            if (decision.Expired is not null && before is not null) decision = HostExpiry.Combine(decision, before);
+            if (!Wins(decision, before) || HostExpiry.IsVoid(decision, _all.GetValueOrDefault)) return;
             _all[subject] = decision;
+            if (decision.Expired is not null) RemoveVoid(decision.Expired.UntilMs);
         }
 
         Changed?.Invoke(decision);
+    }
+
+    private void RemoveVoid(long untilMs)
+    {
+        foreach (var (subject, record) in _all)
+        {
+            if (record.AtMs > untilMs || !HostExpiry.IsVoid(record, _all.GetValueOrDefault)) continue;
+            _all.Remove(subject);
+            Expired?.Invoke(record);
+        }
     }
 
     private static bool IsRevocation(ClusterDecision decision) =>

@@ -2,21 +2,21 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
 namespace Weir.Routing.Cluster.Writers;
 
+// Not split: the status of a host follows from its record and from the writers that are expected, under one lock.
 /// <summary>The status of every enrolled host. Changes of status are decisions, so every writer stores them. Of the
 /// reports in between, only overdue data is stored. A host that this writer hears is alive, whatever its record says.
 /// Any thread.</summary>
 internal sealed class HostInventory : IHostInventory
 {
-    private const int KeepingUpMsMax = 5000;
+    /// <summary>The life of a certificate, and a month for wrong clocks.</summary>
+    public static readonly TimeSpan RetiredRecordLife = TimeSpan.FromDays(395);
 
     private readonly Decisions _decisions;
-    private readonly StoredLedgers _ledgers;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
 
@@ -38,7 +38,8 @@ internal sealed class HostInventory : IHostInventory
     /// <param name="decisions">Still empty.</param>
     public HostInventory(Decisions decisions, TimeProvider time)
     {
-        (_decisions, _ledgers, _time) = (decisions, new StoredLedgers(decisions), time);
+        (_decisions, _time) = (decisions, time);
+        Ledgers = new StoredLedgers(decisions);
         Rejected = new RejectedHosts(decisions, time);
         Watchers = new ClusterWatchers(decisions);
         decisions.Expired += record => _current.TryRemove(record.Enrolled.Id, out _);
@@ -50,13 +51,16 @@ internal sealed class HostInventory : IHostInventory
             if (status is HostStatus.Unknown or HostStatus.Retired) _current.TryRemove(id, out _);
             else _current[id] = true;
             if (status == HostStatus.Retired) _members?.Dismiss(id);
-            if (status == HostStatus.Unknown && _members?.Find(id) is { IsLive: true } early) Record(early);
+            // An enrolment from a slow writer, or from one whose clock is ahead, can arrive after the host's goodbye.
+            if (status == HostStatus.Unknown && _members?.Find(id) is { } early) Record(early, early.LastGoodbye);
         };
     }
 
     public RejectedHosts Rejected { get; }
 
     public ClusterWatchers Watchers { get; }
+
+    public StoredLedgers Ledgers { get; }
 
     /// <summary>Gives the address of another process with this writer's id; null if there is none.</summary>
     public Func<string?> FindCopy { get; init; } = () => null;
@@ -67,6 +71,10 @@ internal sealed class HostInventory : IHostInventory
     public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}"))
         .OfType<ClusterDecision>().Select(Describe).Where(host => host.Status != HostStatus.Retired);
 
+    /// <summary>All enrolments and revocations that have not expired.</summary>
+    public IEnumerable<ClusterDecision> Records =>
+        _decisions.All.Where(record => record is not { Enrolled: null, Revoked: null } && !IsExpired(record));
+
     /// <summary>Hosts have had the time to reconnect since this writer started.</summary>
     private bool HasHeardAll => Volatile.Read(ref _readyAt) is var at and not 0
         && _time.GetElapsedTime(at) >= MembershipLimits.HeardAgainWithin;
@@ -75,7 +83,7 @@ internal sealed class HostInventory : IHostInventory
 
     /// <summary>Whether a search would miss lines of a node that stops now.</summary>
     public static bool HasLines(Member node) => node.State.HasStore || node.State.Spool?.DeadLetters > 0
-        || SumBacklog(node with { Condition = MemberCondition.Left }) > 0;
+        || BacklogReports.SumLeft(node with { Condition = MemberCondition.Left }) > 0;
 
     public void Follow(Members members)
     {
@@ -111,15 +119,34 @@ internal sealed class HostInventory : IHostInventory
         ? Describe(decision).Status == HostStatus.Retired
         : _decisions.Find($"writer/{id}")?.Writer.IsForgotten == true;
 
-    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since) => _ledgers.LatestFirst
-        // A stopping host still commits after it was last seen, perhaps in the next hour.
-        .TakeWhile(record => StoredLedgers.GetDepartureMs(record)
-            >= since.ToUnixTimeMilliseconds() - TimeSpan.MillisecondsPerHour)
-        .Select(record => LedgerSummary.Decode(StoredLedgers.GetLedger(record)) is { } summary
-            ? new DepartedLedger(Describe(record), summary) : null).OfType<DepartedLedger>();
+    /// <summary>Whether the host retired long ago, or enrolled long ago and never reported. It is not listed.</summary>
+    public bool IsExpired(ClusterDecision record)
+    {
+        // By whole days, so that a writer stores at most one expiry a day for each group.
+        var limit = new DateTimeOffset((_time.GetUtcNow() - RetiredRecordLife).UtcDateTime.Date);
+        if (record.Enrolled is null || record.AtMs >= limit.ToUnixTimeMilliseconds()) return false;
+        return record.Enrolled.Status == HostStatus.Unknown || Describe(record).Status == HostStatus.Retired;
+    }
+
+    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since)
+    {
+        foreach (var record in Ledgers.LatestFirst.TakeWhile(record => StoredLedgers.HasRunSince(record, since)))
+            if (StoredLedgers.Decode(record) is { } summary) yield return new DepartedLedger(Describe(record), summary);
+    }
+
+    public IEnumerable<InventoryHost> ListDeparted(DateTimeOffset since)
+    {
+        var sinceMs = since.ToUnixTimeMilliseconds();
+        // An ephemeral host runs as soon as it has enrolled, even if no report has arrived.
+        var hosts = Records.Where(record => StoredLedgers.HasRunSince(record, since) || (record.AtMs >= sinceMs
+            && record.Enrolled is { Status: HostStatus.Unknown, Lifetime: HostLifetime.Ephemeral }));
+        var writers = _writers.Keys.Where(id => _decisions.Find($"writer/{id}")!.Writer.LastLinesAtMs >= sinceMs);
+        return hosts.Select(Describe).Concat(writers.Select(DescribeWriter))
+            .Where(node => node.Status != HostStatus.Alive);
+    }
 
     /// <summary>The hosts that are expected to connect, and have not reported a certificate of the new key.</summary>
-    public IEnumerable<InventoryHost> FindWithoutKey(string fingerprint, DateTimeOffset rotatedAt) => _decisions.All
+    public IEnumerable<InventoryHost> FindWithoutKey(string fingerprint, DateTimeOffset rotatedAt) => Records
         .Where(one => one.Enrolled is { } host
             && (_members?.Find(host.Id)?.State.KeyFingerprint ?? host.KeyFingerprint) != fingerprint
             && (host.Status != HostStatus.Unknown
@@ -133,13 +160,17 @@ internal sealed class HostInventory : IHostInventory
             return new(decision.Revoked.Id, decision.Revoked.Name, HostStatus.Retired, null, 0);
         var member = _members?.Find(record.Id);
         if (member is { IsLive: true } live)
-            return new(record.Id, record.Name, HostStatus.Alive, live.LastSeen + live.Age, SumBacklog(live));
+        {
+            var seenAt = live.LastSeen + live.Age;
+            return new(record.Id, record.Name, HostStatus.Alive, seenAt, BacklogReports.SumLeft(live));
+        }
+
         DateTimeOffset? seen =
             record.LastSeenMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(record.LastSeenMs) : null;
         var isLowerBound = member is null && record.Status == HostStatus.Alive;
         if (FindLostWriter(record, member) is { } writer)
         {
-            var backlog = member is null ? record.BacklogBytes : SumBacklog(member);
+            var backlog = member is null ? record.BacklogBytes : BacklogReports.SumLeft(member);
             return new(record.Id, record.Name, HostStatus.Unknown, member?.LastSeen ?? seen, backlog)
             {
                 LostWriter = writer, IsBehindCopy = FindCopy() is not null, Tenants = record.GrantedTenants,
@@ -166,6 +197,7 @@ internal sealed class HostInventory : IHostInventory
         lock (_gate)
         {
             var record = FindRecord(host.Id)?.Clone() ?? new HostRecord { Id = host.Id };
+            record.WasPermanent |= record.Lifetime == HostLifetime.Permanent && host.Lifetime != record.Lifetime;
             (record.Name, record.Lifetime, record.JoinedAtMs) = (host.Name, host.Lifetime, 0);
             _decisions.Decide(new ClusterDecision { Enrolled = record });
         }
@@ -187,15 +219,18 @@ internal sealed class HostInventory : IHostInventory
 
             var status = member.IsLive ? HostStatus.Alive
                 : member.Condition == MemberCondition.Left ? HostStatus.Stopped : HostStatus.Missing;
-            var reported = member.IsLive ? BacklogReports.SumOverdue(member.State) : SumBacklog(member);
+            var reported = member.IsLive ? BacklogReports.SumOverdue(member.State) : BacklogReports.SumLeft(member);
             var record = new HostRecord(before)
             {
                 Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
                 LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(), KeyFingerprint = member.State.KeyFingerprint,
                 BacklogBytes = Math.Max(last?.BacklogBytes ?? reported, 0),
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
-                Remainder = HostRemainders.Find(member.State, last),
+                Remainder = HostRemainders.Find(member.State, last), GoneByMs = 0,
             };
+            var hasTenantLedger = last is not null && LedgerSummary.DecodeByTenant(last.TenantLedger) is not null;
+            record.TenantLedger = hasTenantLedger ? last!.TenantLedger : ByteString.Empty;
+            record.TenantLedgerRunMs = hasTenantLedger ? record.StartedAtMs : 0;
             record.Services = member.IsLive ? null : ServiceDigests.Find(member);
             record.ServicesSeenMs = record.Services is null ? 0 : record.LastSeenMs;
             record.Watch = ClusterWatchers.Update(before.Watch, member);
@@ -270,10 +305,18 @@ internal sealed class HostInventory : IHostInventory
     {
         lock (_gate)
         {
-            var ledger = StoredLedgers.GetLedger(_decisions.Find($"host/{id}"));
-            if (ledger.IsEmpty && _members?.Find(id) is { } running) ledger = Check(running.State.Ledger);
-            _decisions.Decide(new ClusterDecision { Revoked = new() { Id = id, Name = name, Ledger = ledger } });
-            _ledgers.Trim();
+            var record = _decisions.Find($"host/{id}");
+            var running = _members?.Find(id);
+            var revoked = new ClusterDecision.Types.HostRevoked
+            {
+                Id = id, Name = name, Ledger = StoredLedgers.GetLedger(record),
+                TenantLedger = StoredLedgers.GetTenantLedger(record),
+            };
+            if (revoked.Ledger.IsEmpty && running is not null) revoked.Ledger = Check(running.State.Ledger);
+            if (record is not null && record.Enrolled?.Status != HostStatus.Alive)
+                revoked.LastSeenMs = StoredLedgers.GetDepartureMs(record);
+            _decisions.Decide(new ClusterDecision { Revoked = revoked });
+            Ledgers.Trim();
         }
     }
 
@@ -292,17 +335,16 @@ internal sealed class HostInventory : IHostInventory
         if (isMoreComplete && record.Status == HostStatus.Alive) return true;
         if (isLastWord && record.StartFailure?.Error != before.StartFailure?.Error) return true;
         if (isLastWord)
-            return (record.Status, record.BacklogBytes, record.Ledger)
-                != (before.Status, before.BacklogBytes, before.Ledger) || !Equals(record.Remainder, before.Remainder);
+        {
+            return (record.Status, record.BacklogBytes, record.Ledger, record.TenantLedger)
+                    != (before.Status, before.BacklogBytes, before.Ledger, before.TenantLedger)
+                || !Equals(record.Remainder, before.Remainder);
+        }
+
         return record.Status != before.Status
             && (record.Status == HostStatus.Alive || before.Status is HostStatus.Alive or HostStatus.Unknown
                 || (record.Status, before.Status) == (HostStatus.Stopped, HostStatus.Missing));
     }
-
-    /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
-    private static long SumBacklog(Member member) => BacklogReports.Sum(member.State.Lanes
-        .Where(lane => member.Condition != MemberCondition.Left || !LaneStates.IsHealthy(LaneStates.Parse(lane.State))
-            || lane.OldestAgeMs > KeepingUpMsMax));
 
     /// <summary>Only a host that is not expected back, and that left no problem behind, retires by itself.</summary>
     private bool IsRetiring(HostRecord record, HostStatus status) =>
@@ -331,7 +373,7 @@ internal sealed class HostInventory : IHostInventory
     {
         if (record.JoinedAtMs == 0) record.JoinedAtMs = before.AtMs;
         var decision = _decisions.Decide(new ClusterDecision { Enrolled = record });
-        _ledgers.Trim();
+        if (record.Status != HostStatus.Alive) Ledgers.Trim();
         return decision;
     }
 

@@ -1,14 +1,22 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Indexes the host records that hold ledger totals, and limits their number. Any thread.</summary>
+/// <summary>Indexes the host records that hold ledger totals, and limits their number, size and age. Any thread.
+/// </summary>
 internal sealed class StoredLedgers
 {
-    /// <summary>With at most 1 KiB each, totals add at most 10 MiB to the decisions that writers replicate.</summary>
+    /// <summary>With at most 1 KiB each, summaries add at most 10 MiB to the replicated decisions.</summary>
     public const int HostsMax = 10_000;
+
+    /// <summary>Of all totals by tenant. A message of gossip has up to a quarter of all decisions, in 16 MiB.</summary>
+    public const int TenantBytesMax = 16 << 20;
+
+    /// <summary>As long as any query of the ledger can reach back to them.</summary>
+    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(LedgerSummary.DaysMax + 1);
 
     private readonly Decisions _decisions;
     private readonly ConcurrentDictionary<string, ClusterDecision> _bySubject = new(StringComparer.Ordinal);
@@ -24,8 +32,9 @@ internal sealed class StoredLedgers
             // Events of two threads can arrive in either order.
             lock (_bySubject)
             {
-                if (decisions.Find(subject) is { } current && !GetLedger(current).IsEmpty)
-                    _bySubject[subject] = current;
+                var current = decisions.Find(subject);
+                var hasTotals = !GetLedger(current).IsEmpty || !GetTenantLedger(current).IsEmpty;
+                if (hasTotals) _bySubject[subject] = current!;
                 else _bySubject.TryRemove(subject, out _);
             }
         };
@@ -36,19 +45,67 @@ internal sealed class StoredLedgers
     public static ByteString GetLedger(ClusterDecision? record) =>
         record?.Enrolled?.Ledger ?? record?.Revoked?.Ledger ?? ByteString.Empty;
 
-    public static long GetDepartureMs(ClusterDecision record) => record.Enrolled?.LastSeenMs ?? record.AtMs;
+    public static ByteString GetTenantLedger(ClusterDecision? record)
+    {
+        if (record?.Enrolled is not { } host) return record?.Revoked?.TenantLedger ?? ByteString.Empty;
+        var isOfLastRun = host.Status != HostStatus.Alive && host.TenantLedgerRunMs == host.StartedAtMs;
+        return isOfLastRun ? host.TenantLedger : ByteString.Empty;
+    }
 
-    /// <summary>Removes the totals of the earliest departures beyond the limit.</summary>
+    /// <returns>The totals by tenant if the record has them, otherwise its summary; null without either.</returns>
+    public static LedgerSummary? Decode(ClusterDecision record) =>
+        LedgerSummary.DecodeByTenant(GetTenantLedger(record)) ?? LedgerSummary.Decode(GetLedger(record));
+
+    /// <param name="record">An enrolment or a revocation.</param>
+    /// <returns>0 if the host has never reported.</returns>
+    public static long GetDepartureMs(ClusterDecision record)
+    {
+        if (record.Enrolled is not { } host)
+            return record.Revoked.HasLastSeenMs ? record.Revoked.LastSeenMs : record.AtMs;
+        return host.Status == HostStatus.Alive ? Math.Max(host.LastSeenMs, host.GoneByMs) : host.LastSeenMs;
+    }
+
+    /// <summary>A stopping host still commits after it was last seen, perhaps in the next hour.</summary>
+    public static bool HasRunSince(ClusterDecision record, DateTimeOffset since) =>
+        GetDepartureMs(record) >= since.ToUnixTimeMilliseconds() - TimeSpan.MillisecondsPerHour;
+
+    /// <summary>Removes the totals of the earliest departures beyond the limits.</summary>
     public void Trim()
     {
-        if (_bySubject.Count <= HostsMax) return;
-        foreach (var record in LatestFirst.Skip(HostsMax))
+        if (_bySubject.Count > HostsMax)
+            foreach (var record in LatestFirst.Skip(HostsMax)) Remove(record, keepsSummary: false);
+        if (_bySubject.Sum(entry => (long)GetTenantLedger(entry.Value).Length) <= TenantBytesMax) return;
+
+        long bytes = 0;
+        foreach (var record in LatestFirst.Where(record => !GetTenantLedger(record).IsEmpty))
         {
-            // One millisecond later: all writers make the same decision, and it loses against a newer one.
-            var trimmed = new ClusterDecision(record) { AtMs = record.AtMs + 1 };
-            if (trimmed.Enrolled is { } enrolled) enrolled.Ledger = ByteString.Empty;
-            else trimmed.Revoked.Ledger = ByteString.Empty;
-            _decisions.Merge(trimmed);
+            bytes += GetTenantLedger(record).Length;
+            if (bytes > TenantBytesMax) Remove(record, keepsSummary: true);
         }
+    }
+
+    public void RemoveOld(DateTimeOffset now)
+    {
+        foreach (var record in _bySubject.Values.Where(record => !HasRunSince(record, now - KeptFor)))
+            Remove(record, keepsSummary: false);
+    }
+
+    private void Remove(ClusterDecision record, bool keepsSummary)
+    {
+        // One millisecond later: all writers make the same decision, and it loses against a newer one.
+        var trimmed = new ClusterDecision(record) { AtMs = record.AtMs + 1 };
+        var summary = keepsSummary ? GetLedger(record) : ByteString.Empty;
+        if (trimmed.Enrolled is { } enrolled)
+        {
+            enrolled.Ledger = summary;
+            enrolled.TenantLedger = ByteString.Empty;
+        }
+        else
+        {
+            trimmed.Revoked.Ledger = summary;
+            trimmed.Revoked.TenantLedger = ByteString.Empty;
+        }
+
+        _decisions.Merge(trimmed);
     }
 }

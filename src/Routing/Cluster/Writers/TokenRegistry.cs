@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Foundation.Faults;
@@ -6,7 +7,7 @@ namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>The tokens of a cluster, without their secrets. They are decisions, so every writer stores them. A token
 /// that is not listed here is not accepted. Any thread.</summary>
-internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, TimeProvider time)
+internal sealed class TokenRegistry
 {
     public const int ActiveMax = 1000;
     public const int TenantsMax = 100;
@@ -21,14 +22,30 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
             .Select(role => new TokenRecord { Id = GetUnnamedId(role), Name = GetUnnamedId(role), Role = role }),
     ];
 
+    private readonly Decisions _decisions;
+    private readonly KnownWriters _writers;
+    private readonly TimeProvider _time;
     private readonly Lock _adding = new();
+    private readonly ConcurrentDictionary<string, bool> _ids = new(); // a few among the decisions about all hosts
+
+    /// <param name="decisions">Still without tokens.</param>
+    public TokenRegistry(Decisions decisions, KnownWriters writers, TimeProvider time)
+    {
+        _decisions = decisions;
+        _writers = writers;
+        _time = time;
+        decisions.Changed += decision =>
+        {
+            if (decision.Token is not null) _ids[decision.Token.Id] = true;
+        };
+    }
 
     /// <summary>Whether the cluster key that signed a named token no longer counts.</summary>
     public Func<TokenRecord, bool> IsRotatedOut { get; init; } = _ => false;
 
     public List<TokenRecord> All =>
     [
-        .. decisions.All.Select(one => one.Token).OfType<TokenRecord>().UnionBy(Unnamed, token => token.Id)
+        .. _ids.Keys.Select(Find).OfType<TokenRecord>().UnionBy(Unnamed, token => token.Id)
             .OrderBy(token => token.Name, StringComparer.Ordinal).ThenBy(token => token.CreatedAt),
     ];
 
@@ -39,10 +56,10 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
     public static bool IsUnnamed(TokenRecord token) => token.Id == GetUnnamedId(token.Role);
 
     public TokenRecord? Find(string id) =>
-        decisions.Find($"token/{id}")?.Token ?? Array.Find(Unnamed, token => token.Id == id);
+        _decisions.Find($"token/{id}")?.Token ?? Array.Find(Unnamed, token => token.Id == id);
 
     public bool IsActive(TokenRecord token) => !token.IsRevoked
-        && (IsUnnamed(token) || (token.ExpiresAt > time.GetUtcNow().ToUnixTimeSeconds() && !IsRotatedOut(token)));
+        && (IsUnnamed(token) || (token.ExpiresAt > _time.GetUtcNow().ToUnixTimeSeconds() && !IsRotatedOut(token)));
 
     /// <param name="id">Of a token whose signature is valid.</param>
     /// <returns>Null when the token is accepted.</returns>
@@ -62,13 +79,16 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
         };
     }
 
+    /// <returns>The options of <c>weir cluster token</c> that give a new token the same rights.</returns>
+    public static string DescribeOptions(TokenRecord token) => "--name NAME"
+        + (token.Role == TokenRole.Host ? "" : $" --{GetRoleName(token.Role)}")
+        + (token.Tenants.Count > 0 ? " --tenant ID" : "");
+
     private static string DescribeReplacement(TokenRecord token) =>
-        "create a new one with `weir cluster token --name NAME"
-        + (token.Role == TokenRole.Host ? "" : $" --{token.Role.ToString().ToLowerInvariant()}")
-        + (token.Tenants.Count > 0 ? " --tenant ID" : "") + "` on a writer";
+        $"create a new one with `weir cluster token {DescribeOptions(token)}` on a writer";
 
     /// <returns>Which writer would ignore a revocation, with the remedy; null when none would.</returns>
-    public Fault? FindOlderWriter() => OlderMembers.FindWithoutRevocation(writers.All);
+    public Fault? FindOlderWriter() => OlderMembers.FindWithoutRevocation(_writers.All);
 
     /// <exception cref="InvalidDataException">The token is rejected. The message has cause and remedy.</exception>
     public ClusterDecision Add(TokenRecord token)
@@ -77,7 +97,7 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
         {
             if ((FindMistake(token) ?? FindOlderWriter()?.Message) is { } problem)
                 throw new InvalidDataException(problem);
-            return decisions.Decide(new ClusterDecision { Token = token });
+            return _decisions.Decide(new ClusterDecision { Token = token });
         }
     }
 
@@ -90,7 +110,7 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
         // An older writer accepts no named token, so one that joins later must not block their revocation.
         if (named.Exists(IsUnnamed) && FindOlderWriter() is { } older) throw new InvalidDataException(older.Message);
         return named.ConvertAll(token =>
-            decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
+            _decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
     }
 
     private string? FindMistake(TokenRecord token)

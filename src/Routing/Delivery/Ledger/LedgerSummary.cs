@@ -8,7 +8,7 @@ namespace Weir.Routing.Delivery.Ledger;
 
 /// <summary>Hourly totals of a host's ledger, small enough for writers to store when the host departs.</summary>
 /// <param name="Since">Earlier hours are left out.</param>
-/// <param name="Rows">They name no source or tenant, and their destination only tells lines from samples.</param>
+/// <param name="Rows">They name no source, and their destination only tells lines from samples.</param>
 internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffset Since, IReadOnlyList<LedgerRow> Rows)
 {
     /// <summary>Hours before the current one: the default range of <c>weir ledger</c>.</summary>
@@ -17,12 +17,26 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
     /// <summary>Encoded size. A day of lines and samples fits; with many drop reasons, fewer hours do.</summary>
     public const int BytesMax = 1024;
 
+    /// <summary>Of the totals by tenant: as long as a node keeps its own ledger.</summary>
+    public const int DaysMax = 30;
+
+    /// <summary>Encoded size of the totals by tenant. A month of four busy tenants fits by the hour, and of forty by
+    /// the day.</summary>
+    public const int TenantBytesMax = 64 << 10;
+
+    private const int HoursPerDay = 24;
     private const string LinesDestination = "loki.write";
     private const string SamplesDestination = "prometheus.remote_write";
 
     /// <summary>Far above any real count of an hour, and low enough that a host cannot overflow the fleet's sums.
     /// </summary>
     private const long CountMax = 1L << 44;
+
+    /// <summary>Its rows name their tenants, and it is the host's final report.</summary>
+    public bool IsByTenant { get; private init; }
+
+    /// <summary>The counts of each day (UTC) before this time are summed into the last hour of that day.</summary>
+    public DateTimeOffset HourlySince { get; private init; }
 
     /// <returns>Empty if there are no rows, or if not even the last hour fits.</returns>
     public static ByteString Encode(LedgerRows ledger, DateTimeOffset spoolCreatedAt)
@@ -46,27 +60,84 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
         return ByteString.Empty;
     }
 
+    /// <summary>Encodes totals that name their tenants. If they are too large, the hours before the last day are
+    /// summed by day, and then the earliest days are left out.</summary>
+    /// <returns>Empty if not even the last day fits.</returns>
+    public static ByteString EncodeByTenant(LedgerRows ledger, DateTimeOffset spoolCreatedAt, DateTimeOffset now)
+    {
+        var totals = new LedgerTotals
+        {
+            SpoolCreatedAtMs = spoolCreatedAt.ToUnixTimeMilliseconds(), FirstHour = GetHour(ledger.Since),
+            LastHour = ledger.Rows.Select(row => GetHour(row.Hour)).Append(GetHour(now)).Max(),
+        };
+        var accounts = ledger.Rows.Where(row => row.Note.Outcome != LedgerOutcome.Unverified)
+            .ToLookup(row => (
+                row.Note.Tenant, row.Note.Outcome,
+                IsSamples: FragmentKinds.Of(row.Note.Destination) == FragmentKind.RemoteWrite));
+        var lastMidnight = GetMidnight(GetHour(now) - HoursMax);
+        while (totals.FirstSingleHour == 0 || totals.FirstHour <= lastMidnight)
+        {
+            totals.Outcomes.Clear();
+            foreach (var account in accounts)
+            {
+                var (tenant, outcome, isSamples) = account.Key;
+                var sums = new OutcomeTotals { Tenant = tenant, Outcome = outcome, IsSamples = isSamples };
+                AddCounts(sums, account, totals);
+                if (sums.Ages.Count > 0) totals.Outcomes.Add(sums);
+            }
+
+            if (totals.CalculateSize() <= TenantBytesMax) return totals.ToByteString();
+            if (totals.FirstSingleHour == 0) totals.FirstSingleHour = lastMidnight;
+            else totals.FirstHour = GetMidnight(totals.FirstHour) + HoursPerDay;
+        }
+
+        return ByteString.Empty;
+    }
+
     /// <param name="encoded">From a host, so it is not trusted.</param>
     /// <returns>Null if it is empty, too large or malformed.</returns>
-    public static LedgerSummary? Decode(ByteString encoded)
+    public static LedgerSummary? Decode(ByteString encoded) => Decode(encoded, isByTenant: false);
+
+    /// <inheritdoc cref="Decode(ByteString)"/>
+    public static LedgerSummary? DecodeByTenant(ByteString encoded) => Decode(encoded, isByTenant: true);
+
+    private static LedgerSummary? Decode(ByteString encoded, bool isByTenant)
     {
-        if (encoded.Length is 0 or > BytesMax) return null;
+        if (encoded.IsEmpty || encoded.Length > (isByTenant ? TenantBytesMax : BytesMax)) return null;
         try
         {
             var totals = LedgerTotals.Parser.ParseFrom(encoded);
             if (!totals.Outcomes.All(IsValid)) return null;
             var last = DateTimeOffset.UnixEpoch.AddHours(totals.LastHour);
-            var rows = totals.Outcomes.SelectMany(one => one.Lines.Select((lines, age) => new LedgerRow(
-                last.AddHours(-age), new LedgerNote(
-                    "", one.IsSamples ? SamplesDestination : LinesDestination, "", one.Outcome, lines,
-                    one.Bytes[age]))));
+            var rows = totals.Outcomes.SelectMany(sums => sums.Lines.Select((lines, place) => new LedgerRow(
+                last.AddHours(isByTenant ? -sums.Ages[place] : -place), new LedgerNote(
+                    "", sums.IsSamples ? SamplesDestination : LinesDestination, sums.Tenant, sums.Outcome, lines,
+                    sums.Bytes[place]))));
             return new LedgerSummary(
                 DateTimeOffset.FromUnixTimeMilliseconds(totals.SpoolCreatedAtMs),
-                DateTimeOffset.UnixEpoch.AddHours(totals.FirstHour), [.. rows.Where(row => row.Note.Lines != 0)]);
+                DateTimeOffset.UnixEpoch.AddHours(totals.FirstHour), [.. rows.Where(row => row.Note.Lines != 0)])
+            {
+                IsByTenant = isByTenant, HourlySince = DateTimeOffset.UnixEpoch.AddHours(totals.FirstSingleHour),
+            };
         }
         catch (Exception malformed) when (malformed is InvalidProtocolBufferException or ArgumentOutOfRangeException)
         {
             return null;
+        }
+    }
+
+    private static void AddCounts(OutcomeTotals sums, IEnumerable<LedgerRow> rows, LedgerTotals totals)
+    {
+        var periods = rows.Where(row => GetHour(row.Hour) >= totals.FirstHour).GroupBy(row =>
+        {
+            var hour = GetHour(row.Hour);
+            return hour >= totals.FirstSingleHour ? hour : GetMidnight(hour) + HoursPerDay - 1;
+        });
+        foreach (var period in periods)
+        {
+            sums.Ages.Add(totals.LastHour - period.Key);
+            sums.Lines.Add(period.Sum(row => row.Note.Lines));
+            sums.Bytes.Add(period.Sum(row => row.Note.Bytes));
         }
     }
 
@@ -95,6 +166,8 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
                 or LedgerOutcome.Discarded
             || totals.Outcome.StartsWith(LedgerOutcome.DroppedPrefix, StringComparison.Ordinal)
             || totals.Outcome.StartsWith(LedgerOutcome.MissedPrefix, StringComparison.Ordinal));
+
+    private static int GetMidnight(int hour) => hour - hour % HoursPerDay;
 
     private static int GetHour(DateTimeOffset time) => (int)(time - DateTimeOffset.UnixEpoch).TotalHours;
 }

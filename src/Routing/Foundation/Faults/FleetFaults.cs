@@ -98,6 +98,40 @@ internal static class FleetFaults
         Runbook = "WeirWriterRefusesHosts",
     };
 
+    public static readonly FaultKind TokenExpires = new("fleet.token_expires", FaultLevel.Note)
+    {
+        Meaning = "A named token that was issued for 30 days or more expires within 14 days, or has expired within the "
+            + "last 7 days.",
+        Cause = "the {role} token {subject} [[expires at {ends_at}]][[expired at {ended_at}]]"
+            + "[[{is_for_hosts:if}, and no host can join with it after that]]",
+        Remedy = "create a token under a new name with `weir cluster token {options:words}` on a writer"
+            + "[[{is_for_hosts:if}, adding --ephemeral if it is for autoscaled hosts]]; replace the old token wherever "
+            + "it is used; then run `weir cluster tokens revoke {subject}`",
+        Runbook = "WeirTokenExpires",
+    };
+
+    public static readonly FaultKind JoinRefused = new("fleet.join_refused", FaultLevel.Error)
+    {
+        Meaning = "A host tries to join with a token of this cluster that has expired, or whose record was lost in a "
+            + "restore. The problem ends when the host has joined, or ten minutes after its last attempt.",
+        Cause = "{subject}[[ and {others} more]] cannot join or deliver lines, because "
+            + "[[{is_unknown:if}this writer has no record of the token]]"
+            + "[[{is_unknown:unless}the token ]][[{token} ]][[{is_unknown:unless}has expired]]",
+        Remedy = "create a token with `weir cluster token {options:words}` on a writer, adding --expires if it is "
+            + "needed for more than a day; give it to each such host, and to whatever starts new ones",
+        Runbook = "WeirWriterRefusesHosts",
+        Summary = "hosts cannot join the fleet",
+        Effect = HealthEffect.None,
+    };
+
+    public static readonly FaultKind JoinRevoked = new("fleet.join_revoked", FaultLevel.Note)
+    {
+        Meaning = "A host has tried to join with a revoked token within the last ten minutes.",
+        Cause = "{subject}[[ and {others} more]] tried to join with the revoked token[[ {token}]]",
+        Remedy = "if the host is yours, give it a token from `weir cluster token {options:words}`",
+        Runbook = "WeirWriterRefusesHosts",
+    };
+
     public static readonly FaultKind WriterIsolated = new("fleet.writer_isolated", FaultLevel.Error)
     {
         Meaning = "A writer has not been able to join or form a cluster of writers.",

@@ -91,8 +91,8 @@ public sealed class NamedTokenTests
             Assert.Null(authority.IdentifyBearer($"{bearer[..i]}x{bearer[(i + 1)..]}"));
         }
 
-        Assert.Null(authority.Check(join, _time.GetUtcNow()));
-        Assert.NotNull(authority.Check(new TokenContent(join) { Id = "" }, _time.GetUtcNow()));
+        Assert.Null(authority.CheckSignature(join));
+        Assert.NotNull(authority.CheckSignature(new TokenContent(join) { Id = "" }));
     }
 
     private TokenRecord Create(string id) => new()

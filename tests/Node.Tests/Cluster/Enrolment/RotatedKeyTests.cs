@@ -43,9 +43,9 @@ public sealed class RotatedKeyTests
         var rotating = old.StartRotation([_writer.Id], Now);
         var finished = rotating.FinishRotation();
 
-        Assert.Equal(Refusals.RotatedToken, rotating.Check(CreateToken(old), Now));
-        Assert.NotNull(rotating.Check(CreateToken(old.StartRotation([_other.Id], Now)), Now));
-        Assert.Null(finished.Check(CreateToken(rotating), Now));
+        Assert.Equal(Refusals.RotatedToken, rotating.CheckSignature(CreateToken(old)));
+        Assert.NotNull(rotating.CheckSignature(CreateToken(old.StartRotation([_other.Id], Now))));
+        Assert.Null(finished.CheckSignature(CreateToken(rotating)));
         Assert.NotNull(rotating.IdentifyBearer(old.OperatorToken));
         Assert.Null(finished.IdentifyBearer(old.OperatorToken));
         Assert.True(finished.IsRotatedOut(old.OperatorToken));

@@ -20,7 +20,7 @@ public sealed class TrustTests : IDisposable
     {
         var other = new Authority(_authority.Key.Clone());
 
-        Assert.Null(other.Check(JoinToken.Read($" {JoinToken.Write(Token)}\r\n"), Now));
+        Assert.Null(other.CheckSignature(JoinToken.Read($" {JoinToken.Write(Token)}\r\n")));
         Assert.Equal(_authority.OperatorToken, other.OperatorToken);
         Assert.Equal(_authority.Hide("d", "loki:3100"), other.Hide("d", "loki:3100"));
         Assert.NotEqual(_authority.Hide("d", "loki:3100"), Authority.Create(16).Hide("d", "loki:3100"));
@@ -34,9 +34,9 @@ public sealed class TrustTests : IDisposable
         unlimited.Tenants.Clear();
         lasting.ExpiresAt += 1000;
 
-        Assert.Equal("expired_token", _authority.Check(Token, Now.AddHours(2))!.Reason);
-        Assert.Equal("foreign_token", Authority.Create(16).Check(Token, Now)!.Reason);
-        Assert.All([writer, unlimited, lasting, null], one => Assert.NotNull(_authority.Check(one, Now)));
+        Assert.Equal("expired_token", Authority.CheckExpiry(Token, Now.AddHours(2))!.Reason);
+        Assert.Equal("foreign_token", Authority.Create(16).CheckSignature(Token)!.Reason);
+        Assert.All([writer, unlimited, lasting, null], one => Assert.NotNull(_authority.CheckSignature(one)));
     }
 
     [Fact]

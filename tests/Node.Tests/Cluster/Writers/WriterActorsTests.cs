@@ -133,34 +133,23 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     }
 
     [Fact]
-    public void Only_records_of_hosts_that_left_no_problem_expire()
+    public async Task A_replay_puts_only_the_final_record_of_a_host_in_force()
     {
-        var old = (TimeProvider.System.GetUtcNow() - Decisions.HostRecordLife).ToUnixTimeMilliseconds() - 1000;
-        ClusterDecision[] kept =
-        [
-            Record("alive", HostStatus.Alive, old), Record("backlog", HostStatus.Stopped, old, backlogBytes: 1),
-            Record("missing", HostStatus.Missing, old, HostLifetime.Permanent),
-            Record("recent", HostStatus.Retired, old + 86_400_000), new() { AtMs = old, Revoked = new() { Id = "x" } },
-        ];
-        ClusterDecision[] all =
-        [
-            .. kept, Record("never-seen", HostStatus.Unknown, old), Record("stopped", HostStatus.Stopped, old),
-            Record("retired", HostStatus.Alive, old - 1), Record("retired", HostStatus.Retired, old),
-        ];
-        var decisions = new Decisions(TimeProvider.System);
+        var first = Start("one");
+        await RecoveredAsync(first.Health);
+        foreach (var status in (HostStatus[])[HostStatus.Alive, HostStatus.Stopped, HostStatus.Retired])
+            first.Decisions.Decide(new ClusterDecision { Enrolled = new() { Id = "h", Status = status } });
+        await first.Journal.Ask(new DecisionJournal.Flush(), Signals.Patience);
+        await first.Journal.GracefulStop(Signals.Patience);
+        var replayed = new Decisions(TimeProvider.System);
+        var health = HealthOf(new RecordingLog());
+        List<HostStatus> seen = [];
+        replayed.Changed += decision => seen.Add(decision.Enrolled.Status);
 
-        foreach (var decision in all) decisions.Merge(decision);
-        decisions.RemoveExpired();
+        first.System.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", replayed, health));
+        await RecoveredAsync(health);
 
-        Assert.Equal(kept, decisions.All.OrderBy(Decisions.SubjectOf));
-        Assert.Equal(kept, DecisionSet.Empty.With(all).All);
-
-        static ClusterDecision Record(
-            string id, HostStatus status, long atMs, HostLifetime lifetime = default, long backlogBytes = 0) => new()
-        {
-            AtMs = atMs,
-            Enrolled = new() { Id = id, Status = status, Lifetime = lifetime, BacklogBytes = backlogBytes },
-        };
+        Assert.Equal([HostStatus.Retired], seen);
     }
 
     [Fact]

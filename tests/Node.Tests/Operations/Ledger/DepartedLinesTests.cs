@@ -22,7 +22,7 @@ public sealed class DepartedLinesTests
     public void Only_the_requested_hours_count_and_hours_that_were_not_kept_are_reported(
         int hoursAgo, int counted, bool hasGap)
     {
-        var sum = DepartedLines.Sum([Depart("a", "web")], [], Now.AddHours(-hoursAgo), LedgerGrouping.Tenant);
+        var sum = DepartedLines.Sum([Depart("a", "web")], [], Now.AddHours(-hoursAgo), LedgerGrouping.Source);
 
         Assert.Equal([LedgerKind.Lines, LedgerKind.Samples], sum.Rows.Select(row => row.Kind));
         Assert.All(sum.Rows, row => Assert.Equal(

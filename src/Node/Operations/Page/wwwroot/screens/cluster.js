@@ -15,6 +15,7 @@ const conditions = {
 /** @param host its record in the inventory, which knows more about an absent host */
 function stateOf(member, host) {
   if (host && ['gone', 'left'].includes(member.condition) && host.status !== 'alive') return stateOfHost(host);
+  if (member.is_retired) return ['plain', 'Retired'];
   if (conditions[member.condition]) return conditions[member.condition];
   if (member.is_draining) return ['paused', 'Draining'];
   if (!member.is_healthy) return ['wrong', 'Unhealthy'];
@@ -33,7 +34,7 @@ function describeBacklog(member) {
   return member.spool.fragments > 0 ? many(member.spool.fragments, 'fragment') : '–';
 }
 
-/** Nodes on a page. The node sorts them: those in trouble first, then by name. */
+/** Nodes on a page. The node sorts them: those in trouble first and retired ones last. */
 const pageSize = 100;
 
 const drain = (member, refresh) => async () => {

@@ -1,0 +1,42 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Keeps the inventory from growing with the past: it removes old ledger totals, and then the records of
+/// retired hosts. It also dates the departures that no writer saw.</summary>
+internal sealed class InventoryUpkeep(Decisions decisions, HostInventory inventory, TimeProvider time)
+{
+    /// <summary>By the first run, a restarted writer has heard from the others and from its hosts.</summary>
+    private static readonly TimeSpan RunEvery = TimeSpan.FromMinutes(5);
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await Task.Delay(RunEvery, time, cancel);
+            if (inventory.IsLoaded) Run();
+        }
+    }
+
+    public void Run()
+    {
+        foreach (var record in decisions.All.Where(IsGoneUnseen))
+        {
+            // One millisecond later, so that it loses against what another writer has seen of the host.
+            var dated = new ClusterDecision(record) { AtMs = record.AtMs + 1 };
+            dated.Enrolled.GoneByMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            decisions.Merge(dated);
+        }
+
+        inventory.Ledgers.RemoveOld(time.GetUtcNow());
+        foreach (var group in decisions.All.Where(HostExpiry.IsRemovable).GroupBy(Decisions.GetGroup))
+        {
+            var before = decisions.Find(HostExpiry.GetSubject(group.Key));
+            var expiry = HostExpiry.Create(group.Key, group, inventory.IsExpired, before);
+            if (expiry is not null) decisions.Merge(expiry);
+        }
+    }
+
+    private bool IsGoneUnseen(ClusterDecision record) => record.Enrolled is { Status: HostStatus.Alive, GoneByMs: 0 }
+        && inventory.Describe(record).Status is HostStatus.Missing or HostStatus.Retired;
+}

@@ -1,0 +1,95 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The hosts that cannot join, because a token of this cluster is no longer accepted. They collect lines on
+/// their disks, and nothing else tells the writers of them. Any thread.</summary>
+internal sealed class RefusedJoins
+{
+    /// <summary>Further hosts are only counted in the metrics.</summary>
+    public const int HostsMax = 10_000;
+
+    private const int NamesMax = 3;
+
+    /// <summary>A running host tries again at least every 15 s.</summary>
+    private static readonly TimeSpan ShownFor = TimeSpan.FromMinutes(10);
+
+    /// <summary>Another writer dates the host's enrolment by its own clock.</summary>
+    private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromMinutes(1);
+
+    private readonly TokenRegistry _tokens;
+    private readonly TimeProvider _time;
+
+    /// <summary>By the host's name, because each run of <c>weir cluster join</c> has a new key.</summary>
+    private readonly Dictionary<string, Attempts> _byName = new(StringComparer.Ordinal);
+
+    public RefusedJoins(Decisions decisions, TokenRegistry tokens, TimeProvider time)
+    {
+        _tokens = tokens;
+        _time = time;
+        decisions.Changed += NoteEnrolment;
+    }
+
+    /// <param name="tokenId">Of the token's record.</param>
+    /// <param name="token">Its signature is valid.</param>
+    public void Add(string name, string tokenId, TokenContent token)
+    {
+        var now = _time.GetUtcNow();
+        lock (_byName)
+        {
+            var before = _byName.GetValueOrDefault(name);
+            if (before is null && _byName.Count >= HostsMax) return;
+            _byName[name] = new Attempts(name, tokenId, token, before?.First ?? now, now);
+        }
+    }
+
+    /// <summary>Forgets the hosts that have stopped trying.</summary>
+    /// <returns>The fault of the others, or null. Those with a revoked token have a note of their own.</returns>
+    public (Fault? Refused, Fault? Revoked) Review()
+    {
+        var now = _time.GetUtcNow();
+        List<Attempts> all;
+        lock (_byName)
+        {
+            foreach (var (name, attempts) in _byName)
+                if (now - attempts.Last >= ShownFor) _byName.Remove(name);
+            all = [.. _byName.Values];
+        }
+
+        var byRevocation = all.ToLookup(attempts => _tokens.Find(attempts.TokenId)?.IsRevoked == true);
+        return (
+            Describe(FleetFaults.JoinRefused, [.. byRevocation[false]]),
+            Describe(FleetFaults.JoinRevoked, [.. byRevocation[true]]));
+    }
+
+    private Fault? Describe(FaultKind kind, List<Attempts> hosts)
+    {
+        if (hosts.Count == 0) return null;
+        var earliest = hosts.MinBy(host => host.First)!;
+        var record = _tokens.Find(earliest.TokenId);
+        var names = hosts.Select(host => host.Name).Order(StringComparer.Ordinal).Take(NamesMax);
+        var options = TokenRegistry.DescribeOptions(new TokenRecord { Tenants = { earliest.Token.Tenants } })
+            + (earliest.Token.Lifetime == HostLifetime.Ephemeral ? " --ephemeral" : "");
+        var fault = kind.Create(string.Join(", ", names)).WithPositive("others", hosts.Count - NamesMax)
+            .With("token", earliest.Token.Id.Length > 0 ? record?.Name : null).With("is_unknown", record is null)
+            .With("options", options);
+        return fault with { Since = earliest.First };
+    }
+
+    private void NoteEnrolment(ClusterDecision decision)
+    {
+        if (decision.Enrolled is not { } host) return;
+        var joinedAtMs = host.JoinedAtMs > 0 ? host.JoinedAtMs : decision.AtMs;
+        lock (_byName)
+        {
+            // The record of an earlier host with that name can change too.
+            if (_byName.TryGetValue(host.Name, out var attempts)
+                && joinedAtMs >= (attempts.Last - ClockDifferenceMax).ToUnixTimeMilliseconds())
+                _byName.Remove(host.Name);
+        }
+    }
+
+    private sealed record Attempts(
+        string Name, string TokenId, TokenContent Token, DateTimeOffset First, DateTimeOffset Last);
+}
