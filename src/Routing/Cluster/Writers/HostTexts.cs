@@ -63,7 +63,7 @@ internal static partial class HostTexts
     {
         if (fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.TenantUnusable)
         {
-            return TenantList.CreateHold(lane.Lane.Tenant)
+            return TenantList.CreateHold(lane.Lane.Tenant).With(LaneFaults.IsSkipped, fault[LaneFaults.IsSkipped])
                 .With(LaneErrors.Answer, "the writer has no entry for this tenant at the endpoint");
         }
 
