@@ -1,5 +1,5 @@
 using Docker.DotNet.Models;
-using Weir.Routing.Pipeline.Scraping;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
@@ -14,6 +14,7 @@ namespace Weir.Node.Docker;
 /// whatever is exported in between. A reader that has begun goes on to the end of the log by itself. Containers that
 /// had
 /// stopped before discovery began are targets for the same while, so that what they logged unseen can be fetched.
+/// Whenever a container does not run, its targets have the mark of <see cref="StoppedTargets"/>.
 /// </remarks>
 public sealed class DiscoveredContainers
 {
@@ -57,7 +58,7 @@ public sealed class DiscoveredContainers
             if (!present.Contains(id) && (asked is null || asked.Contains(id)))
             {
                 known.Exists = false;
-                known.Until ??= now + StoppedHold;
+                changed |= known.TryStop(now);
             }
 
             if (!known.Expired && known.Until <= now)
@@ -106,17 +107,17 @@ public sealed class DiscoveredContainers
         if (!_known.TryGetValue(id, out var known) || !known.LacksPorts) return;
         known.LacksPorts = false;
         if (details is null || !InspectedTargets.HasPorts(details)) return;
-        known.Targets =
-        [
-            .. known.Targets.SelectMany(target => InspectedTargets.Complete(target, details))
-                .Select(target => new Dictionary<string, string>(target) { [ScrapeTarget.StoppedLabel] = "true" }),
-        ];
+        known.Targets = [.. known.Targets.SelectMany(target => InspectedTargets.Complete(target, details))];
         CollectTargets();
     }
 
     private void CollectTargets()
     {
-        Targets = [.. _known.Values.Where(known => !known.Expired).SelectMany(known => known.Targets)];
+        Targets =
+        [
+            .. _known.Values.Where(known => !known.Expired)
+                .SelectMany(known => known.IsRunning ? known.Targets : known.Targets.Select(StoppedTargets.Mark)),
+        ];
         Count = _known.Values.Count(known => !known.Expired);
     }
 
@@ -129,8 +130,7 @@ public sealed class DiscoveredContainers
         if (!container.IsRunning() && before is { Ran: true })
         {
             // Its labels stay as they were while it ran: without its addresses it would look like another target.
-            before.Until ??= now + StoppedHold;
-            return false;
+            return before.TryStop(now);
         }
 
         var targets = targetsOf(container);
@@ -147,7 +147,7 @@ public sealed class DiscoveredContainers
             Until = until,
             Expired = until <= now,
         };
-        return !same;
+        return !same || before!.IsRunning != container.IsRunning();
     }
 
     private static bool Same(
@@ -172,5 +172,15 @@ public sealed class DiscoveredContainers
         public bool Expired { get; set; }
 
         public bool Exists { get; set; } = true;
+
+        public bool IsRunning => Until is null;
+
+        /// <returns>False if it did not run.</returns>
+        public bool TryStop(DateTimeOffset now)
+        {
+            if (!IsRunning) return false;
+            Until = now + StoppedHold;
+            return true;
+        }
     }
 }

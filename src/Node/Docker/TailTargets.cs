@@ -1,6 +1,7 @@
 using Weir.Node.ContainerLogs;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
@@ -27,7 +28,7 @@ public static class TailTargets
     public static IReadOnlyDictionary<string, TailTarget> Of(
         DockerSourceOptions options, LabelSets sets, out int nameless)
     {
-        var containers = options.Targets.ToLookup(GetId, StringComparer.Ordinal);
+        var containers = GroupByContainer(options);
         nameless = containers[""].Count();
         return containers.Where(targets => targets.Key.Length > 0)
             .ToDictionary(targets => targets.Key, targets => Choose(targets, options, sets), StringComparer.Ordinal);
@@ -35,10 +36,14 @@ public static class TailTargets
 
     /// <summary>All labels of each container, hidden ones too, by its id, as Alloy has them in its positions.</summary>
     public static IEnumerable<KeyValuePair<string, IEnumerable<Label>>> LabelsOf(DockerSourceOptions options) =>
-        options.Targets.GroupBy(GetId, StringComparer.Ordinal).Where(targets => targets.Key.Length > 0)
+        GroupByContainer(options).Where(targets => targets.Key.Length > 0)
             .Select(targets => KeyValuePair.Create(targets.Key, targets.MinBy(Fingerprint)!
                 .Where(label => !options.Labels.ContainsKey(label.Key)).Concat(options.Labels)
                 .Select(label => new Label(label.Key, label.Value))));
+
+    /// <summary>The mark would change the fingerprints, and with them the stream of a container's last lines.</summary>
+    private static ILookup<string, IReadOnlyDictionary<string, string>> GroupByContainer(DockerSourceOptions options) =>
+        options.Targets.Select(StoppedTargets.Unmark).ToLookup(GetId, StringComparer.Ordinal);
 
     private static string GetId(IReadOnlyDictionary<string, string> target) => target.GetValueOrDefault(IdLabel, "");
 

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using Weir.Node.Docker;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Tests.Docker;
 
@@ -31,7 +32,23 @@ public sealed class DiscoveredContainersTests
 
         Refresh(Start, Container("a", "exited", name: "other"));
 
-        Assert.Same(before, _containers.Targets);
+        Assert.Equal(before, _containers.Targets.Select(StoppedTargets.Unmark));
+    }
+
+    [Theory]
+    [InlineData("created", true)]
+    [InlineData("exited", true)]
+    [InlineData("created running", false)]
+    [InlineData("created removed", true)]
+    [InlineData("running paused", false)]
+    [InlineData("running exited", true)]
+    [InlineData("running removed", true)]
+    [InlineData("running exited running", false)]
+    public void A_container_is_scraped_only_while_it_runs(string states, bool isMarked)
+    {
+        foreach (var state in states.Split(' ')) Refresh(Start, state == "removed" ? [] : [Container("a", state)]);
+
+        Assert.Equal(isMarked, StoppedTargets.IsMarked(Assert.Single(_containers.Targets)));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Weir.Node.Docker;
 using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Tests.Docker;
 
@@ -34,6 +35,19 @@ public sealed class TailTargetsTests
         Assert.Equal("web", target.Name);
         Assert.Equal("""{port="80"}""", target.Labels.Stdout!.ToString());
         Assert.Equal(1, target.Labels.Stdout.Count);
+    }
+
+    [Fact]
+    public void A_stop_does_not_change_which_port_labels_the_stream()
+    {
+        for (var port = 1; port <= 20; port++)
+        {
+            Dictionary<string, string>[] running = [Target("c1", "8080"), Target("c1", $"{port}")];
+
+            var stopped = Of(out _, [.. running.Select(StoppedTargets.Mark)]);
+
+            Assert.Equal(Of(out _, running)["c1"].Labels.Stdout, stopped["c1"].Labels.Stdout);
+        }
     }
 
     private static Dictionary<string, string> Target(string id, string port) => new()

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Discovery;
 using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Scraping;
@@ -31,7 +32,7 @@ internal sealed record ScrapeJob(
         var attributes = new Dictionary<ScrapeTarget, LabelSet>();
         foreach (var labels in options.Targets)
         {
-            if (labels.ContainsKey(ScrapeTarget.StoppedLabel)) continue;
+            if (StoppedTargets.IsMarked(labels)) continue;
             if (ScrapeTarget.Create(labels, defaults, sets, out var problem) is not { } target) unusable.Add(problem);
             else if (targets.Add(target) && options.PassesDiscovery)
                 attributes.Add(target, DiscoveredAttributes.Create(labels, sets));

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Routing.Pipeline.Enriching;
 
@@ -34,7 +35,7 @@ internal sealed class EnrichTable
         IReadOnlyList<string> wanted, bool copiesEmpty)
     {
         _matchLabels = Array.ConvertAll(matches, match => match.Value);
-        foreach (var target in targets)
+        foreach (var target in StoppedTargets.PreferRunning(targets))
         {
             var values = Array.ConvertAll(matches, match => target.GetValueOrDefault(match.Key, ""));
             if (Array.Exists(values, value => value.Length == 0)) continue;

@@ -1,6 +1,7 @@
 using System.Net;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Discovery;
 using Weir.Routing.Pipeline.Ottl;
 using Weir.Routing.Pipeline.Telemetry;
 
@@ -50,7 +51,7 @@ internal sealed class DiscoveryStep : ITelemetryStep
     public DiscoveryStep(DiscoveryProcessorOptions options)
     {
         _options = options;
-        foreach (var target in options.Targets)
+        foreach (var target in StoppedTargets.PreferRunning(options.Targets))
         {
             if (!target.TryGetValue("__address__", out var address)) continue;
             var colon = address.LastIndexOf(':');

@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
@@ -40,7 +41,11 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
         var changed = new Dictionary<string, string>(target.Count, StringComparer.Ordinal);
         foreach (var (name, value) in target)
             if (value.Length > 0) changed[name] = value;
-        return TryApply(changed) ? changed : null;
+
+        // Rules can neither copy the mark into a label, nor remove it, as labelkeep would.
+        var isStopped = changed.Remove(StoppedTargets.Label);
+        if (!TryApply(changed)) return null;
+        return isStopped ? StoppedTargets.Mark(changed) : changed;
     }
 
     /// <summary>Whether what becomes of labels may depend on this one's value. A source with many labels asks, and

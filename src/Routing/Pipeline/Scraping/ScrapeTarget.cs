@@ -34,9 +34,6 @@ public sealed record TargetDefaults
 public sealed record ScrapeTarget(
     string Address, string Path, Uri Url, LabelSet Labels, TimeSpan Interval, TimeSpan Timeout)
 {
-    /// <summary>Marks a container that is a target only so that the rest of its log is read.</summary>
-    internal const string StoppedLabel = "__weir_stopped__";
-
     private const string ParameterPrefix = "__param_";
 
     /// <summary>The URL for logs and the status.</summary>
