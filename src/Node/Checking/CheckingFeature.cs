@@ -33,12 +33,15 @@ internal static class CheckingFeature
         {
             Name = settings.ConfigurationName,
             Scratch = new ScratchFolder(settings.SpoolPath),
+            HostNameNote = settings.FindHostNameNote(),
         };
         yield return new XRayRoutes(running, state, reader, () =>
             settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!);
 
-        ConfigurationReader CreateReader() =>
-            new(settings.Stability, settings.Format, new HostInspection()) { Role = roles.GetRole() };
+        ConfigurationReader CreateReader() => new(settings.Stability, settings.Format, new HostInspection())
+        {
+            Role = roles.GetRole(), HostNameForm = reader.HostNameForm,
+        };
     }
 
     /// <summary>Lets writers ask this node for plans.</summary>
@@ -52,6 +55,9 @@ internal static class CheckingFeature
         return new NodePlanRoutes(planner, settings, state, cluster.Participation.Self.Name, CreateReader);
 
         ConfigurationReader CreateReader() =>
-            new(settings.Stability, settings.Format, new HostInspection(), isRunning: true);
+            new(settings.Stability, settings.Format, new HostInspection(), isRunning: true)
+            {
+                HostNameForm = settings.FindHostNameForm(),
+            };
     }
 }

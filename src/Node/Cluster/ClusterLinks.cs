@@ -1,4 +1,5 @@
 using Weir.Node.Features;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
@@ -31,7 +32,7 @@ internal sealed record ClusterLinks(
     public IHandoverLedger? Handovers { get; init; }
 
     /// <summary>What people call the node.</summary>
-    public string Name { get; init; } = Environment.MachineName;
+    public string Name { get; init; } = HostName.Short;
 
     /// <summary>The node's id in its fleet; null: that of its spool.</summary>
     public string? Id { get; init; }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Weir.Node.Configuration.Modules;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Configuration.Binding;
@@ -134,6 +135,9 @@ internal sealed class ConfigurationReader
 
     public Func<string, string?> GetVariable { get; init; } = Environment.GetEnvironmentVariable;
 
+    /// <summary>Decides <c>constants.hostname</c> in the files that are read from now on.</summary>
+    public HostNameForm HostNameForm { get; set; }
+
     /// <summary>The role of the node whose configuration is checked; null: inferred from the file.</summary>
     public FleetRole? Role { get; init; } = FleetRole.None;
 
@@ -210,7 +214,8 @@ internal sealed class ConfigurationReader
 
     private ConfigurationLoader CreateLoader(Func<string, string?> environment)
     {
-        var facts = FactsOfHost(isChecking: _host is not null && !_isRunning) with { Environment = environment };
+        var isChecking = _host is not null && !_isRunning;
+        var facts = FactsOfHost(isChecking, HostNameForm) with { Environment = environment };
         return new ConfigurationLoader(_catalog, StandardLibrary.For(facts), _least, _format.SkipsUnsupported);
     }
 
@@ -278,11 +283,11 @@ internal sealed class ConfigurationReader
         return new PlanResult(options, read.Errors) { Findings = read.Findings };
     }
 
-    public static HostFacts FactsOfHost(bool isChecking) => new()
+    public static HostFacts FactsOfHost(bool isChecking, HostNameForm form = HostNameForm.Full) => new()
     {
         IsChecking = isChecking,
         Environment = Environment.GetEnvironmentVariable,
-        Hostname = Environment.MachineName,
+        Hostname = HostName.Read(form).Value,
         Os = "linux",
         Arch = RuntimeInformation.ProcessArchitecture switch
         {

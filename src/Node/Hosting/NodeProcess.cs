@@ -63,7 +63,10 @@ internal sealed class NodeProcess(
     {
         MemoryRelease.EndPhase();
         var reader = new ConfigurationReader(
-            settings.Stability, settings.Format, new HostInspection(), isRunning: true);
+            settings.Stability, settings.Format, new HostInspection(), isRunning: true)
+        {
+            HostNameForm = settings.FindHostNameForm(),
+        };
         using var stop = new StopSignals(cancel);
         if (settings.Server is not null) StorageFolder.CloseWhatIsMade(); // the copy may hold credentials
         using var remote = settings.Server is { } server
@@ -84,6 +87,7 @@ internal sealed class NodeProcess(
             var managed = ManagedWiring.Open(settings, reader, log);
             early = managed?.Read() ?? early;
             settings = early?.ReadsInput == true ? settings.BesideService() : ChooseStorage(settings, early, log);
+            early = ApplyHostName(settings, reader, early, log);
             before = new Predecessor(settings, early, log);
             var process = new NodeProcess(settings, reader, early, remote, managed, log);
             var code = await process.BuildAsync(before, stop);
@@ -113,6 +117,19 @@ internal sealed class NodeProcess(
         log.Write(warning is null ? LogSeverity.Info : LogSeverity.Warn, Part,
             warning?.Message ?? "storage path chosen", new LogField("path", path));
         return settings with { StoragePath = path, StorageWarning = isScratch ? null : warning };
+    }
+
+    /// <summary>The storage decides the host name, and a Promtail file decides where the storage is. So such a file may
+    /// have been evaluated with the wrong name.</summary>
+    private static ReadConfiguration? ApplyHostName(
+        NodeSettings settings, ConfigurationReader reader, ReadConfiguration? early, ProcessLog log)
+    {
+        if (settings.FindHostNameNote() is { } note)
+            log.Write(LogSeverity.Info, Part, note.Message, new LogField("code", note.Code));
+        var form = settings.FindHostNameForm();
+        if (form == reader.HostNameForm) return early;
+        reader.HostNameForm = form;
+        return early is null ? null : reader.ReadFiles(early.Files);
     }
 
     /// <param name="before">Whoever collected here before.</param>
@@ -160,7 +177,7 @@ internal sealed class NodeProcess(
             Ties = new()
             {
                 Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new(), IsBuiltIn = IsBuiltIn,
-                Machine = HostMachine.Find(settings.SpoolPath),
+                Machine = HostMachine.Find(settings.SpoolPath), HostNameForm = reader.HostNameForm,
             },
             OpenFleet = (identity, spool) => Fleets.Open(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),

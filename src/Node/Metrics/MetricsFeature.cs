@@ -7,6 +7,7 @@ using Weir.Node.Metrics.Exporters.Processes;
 using Weir.Node.Metrics.Exporters.Unix;
 using Weir.Node.Metrics.Monitors;
 using Weir.Node.Metrics.Scraping;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Enriching;
@@ -15,9 +16,9 @@ using Weir.Routing.Pipeline.Relabeling;
 namespace Weir.Node.Metrics;
 
 /// <summary>Exporters, and the scraping of them and of others.</summary>
-internal sealed class MetricsFeature : Feature
+internal sealed class MetricsFeature(HostNameForm hostNameForm) : Feature
 {
-    private readonly ExporterPages _pages = new();
+    private readonly ExporterPages _pages = new(hostNameForm);
 
     public override ComponentMakers CreateMakers(ComponentContext node) => new()
     {

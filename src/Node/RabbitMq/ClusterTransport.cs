@@ -1,4 +1,5 @@
 using Weir.Node.Cluster;
+using Weir.Node.Platform;
 using Weir.Node.Spool;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
@@ -141,5 +142,5 @@ internal sealed class ClusterTransport : IFleet
     }
 
     private static string NameOf(ClusterBlockOptions options) =>
-        options.NodeName.Length > 0 ? options.NodeName : Environment.MachineName;
+        options.NodeName.Length > 0 ? options.NodeName : HostName.Short;
 }

@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Collectors;
@@ -134,15 +135,16 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     /// <returns>Null: nothing has changed.</returns>
     private async Task<CollectorAnswer?> AskAsync(RemotecfgOptions options, string id, CancellationToken cancel)
     {
+        var hostName = HostName.Read(_node.HostNameForm).Value;
         var attributes = new Dictionary<string, string>(options.Attributes, StringComparer.Ordinal)
         {
-            [RemotecfgOptions.Reserved + "hostname"] = Environment.MachineName,
+            [RemotecfgOptions.Reserved + "hostname"] = hostName,
             [RemotecfgOptions.Reserved + "os"] = "linux",
             [RemotecfgOptions.Reserved + "version"] = NodeVersion.Number,
         };
         if (!_isRegistered)
         {
-            var name = options.Name.Length > 0 ? options.Name : Environment.MachineName;
+            var name = options.Name.Length > 0 ? options.Name : hostName;
             await _client.RegisterAsync(options, new CollectorRegistration(id, name, attributes), cancel);
             _isRegistered = true;
         }

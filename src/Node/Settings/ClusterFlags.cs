@@ -81,7 +81,7 @@ internal sealed class ClusterFlags
         {
             Token = token is null ? null : new Secret(token),
             TokenFile = Of(_tokenFile, WeirVariables.ClusterTokenFile),
-            NodeName = nodeName ?? Environment.MachineName,
+            NodeName = nodeName ?? HostName.Short,
             ListenAddress = Of(_listen, WeirVariables.ClusterListenAddress),
             AdvertiseAddress = Of(_advertise, WeirVariables.ClusterAdvertiseAddress),
             ActorPort = isPort ? number : null,

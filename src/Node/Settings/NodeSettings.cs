@@ -2,6 +2,7 @@ using System.Net;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Search;
+using Weir.Node.Platform;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Managed;
@@ -80,6 +81,9 @@ internal sealed record NodeSettings(
     /// <summary>Why the storage path is unsafe, for <c>weir status</c>; null if it is safe.</summary>
     public Fault? StorageWarning { get; init; }
 
+    /// <summary>The value of <c>--hostname.form</c>; null: the storage decides.</summary>
+    public HostNameForm? GivenHostNameForm { get; init; }
+
     /// <summary>The same for a run that reads its input, to try a file of Promtail: the service that runs here with
     /// that file keeps its port, its storage and its positions.</summary>
     public NodeSettings BesideService() => this with
@@ -91,7 +95,7 @@ internal sealed record NodeSettings(
 
     /// <summary>What the node runs now; null: the built-in configuration.</summary>
     /// <remarks>Looked up at each load, because a host's own file may come later.</remarks>
-    public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, Environment.MachineName);
+    public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, HostName.Short);
 
     /// <summary>Names the configuration for people.</summary>
     public string ConfigurationName =>
@@ -102,4 +106,19 @@ internal sealed record NodeSettings(
     public string ClusterPath => System.IO.Path.Combine(StoragePath, Membership.FolderName);
 
     public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
+
+    /// <summary>Storage of an earlier release keeps the name that its series and streams have.</summary>
+    public HostNameForm FindHostNameForm() => GivenHostNameForm
+        ?? (StoragePath.Length > 0 && SpoolDefaults.KeepsShortHostName(SpoolPath)
+            ? HostNameForm.Short : HostNameForm.Full);
+
+    /// <returns>Null unless the storage makes labels differ from Alloy's, and the operator has not chosen.</returns>
+    public Fault? FindHostNameNote()
+    {
+        var used = HostName.Read(FindHostNameForm());
+        var full = HostName.Read(HostNameForm.Full);
+        if (GivenHostNameForm is not null || used == full) return null;
+        return NodeFaults.ShortHostName.Create(used.Value)
+            .With("hostname", full.Value).With("instance", full.Instance == full.Value ? null : full.Instance);
+    }
 }

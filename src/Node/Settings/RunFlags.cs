@@ -80,6 +80,12 @@ internal sealed class RunFlags
         Description = "Level of Weir's own log: debug, info, warn or error. Overrides the configuration.",
     };
 
+    private readonly Option<string?> _hostNameForm = new("--hostname.form")
+    {
+        Description = "The host name in labels: full, as in Alloy, or short, which ends at the first dot and ignores "
+            + "HOSTNAME. Default: full, but short with storage that 0.10.0 or an earlier release created.",
+    };
+
     private readonly Option<string> _spool = new("--spool.max-bytes")
     {
         Description = "Maximum disk space for the spool. A full spool applies backpressure to the sources.",
@@ -134,7 +140,11 @@ internal sealed class RunFlags
 
     private readonly ManagedFlags _managed = new();
 
-    public RunFlags() => _logLevel.AcceptOnlyFromAmong("debug", "info", "warn", "error");
+    public RunFlags()
+    {
+        _logLevel.AcceptOnlyFromAmong("debug", "info", "warn", "error");
+        _hostNameForm.AcceptOnlyFromAmong("full", "short");
+    }
 
     public void AddTo(Command command)
     {
@@ -142,7 +152,7 @@ internal sealed class RunFlags
         foreach (var option in new Option[]
         {
             _dialect, _hostFolder, _address, _token, _hosts, _publicMetrics, _spool, _store, _storeBytes, _copy,
-            _dryRun, _logLevel, _fallbackUrls, _pollFrequency, _publicKey, _watch, _pathPrefix,
+            _dryRun, _logLevel, _fallbackUrls, _pollFrequency, _publicKey, _watch, _pathPrefix, _hostNameForm,
         })
             command.Add(option);
         _storage.AddTo(command);
@@ -218,12 +228,15 @@ internal sealed class RunFlags
             Fleet = fleet, Managed = managed, Retention = retention, WatchesConfiguration = parsed.GetValue(_watch),
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             Overrides = [.. ListOverrides(parsed)],
-            PathPrefix = parsed.GetValue(_pathPrefix) ?? "",
+            PathPrefix = parsed.GetValue(_pathPrefix) ?? "", GivenHostNameForm = ReadHostNameForm(parsed),
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
         };
         return true;
     }
+
+    private HostNameForm? ReadHostNameForm(ParseResult parsed) =>
+        parsed.GetValue(_hostNameForm) is { } form ? Enum.Parse<HostNameForm>(form, ignoreCase: true) : null;
 
     private bool TryReadServer(ParseResult parsed, string? path, out ConfigurationServer? server, out string problem)
     {

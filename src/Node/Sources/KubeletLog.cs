@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Platform;
 
 namespace Weir.Node.Sources;
 
@@ -14,7 +15,7 @@ internal static class KubeletLog
     /// <summary>A pod's host name is its name, unless it uses the node's network. The chart sets the variable.
     /// </summary>
     public static string OwnPodName { get; } =
-        Environment.GetEnvironmentVariable("POD_NAME") ?? Environment.MachineName;
+        Environment.GetEnvironmentVariable("POD_NAME") ?? HostName.Short;
 
     /// <summary>Whether the log belongs to the pod in which this process runs.</summary>
     public static bool IsOfOwnPod(string path) =>

@@ -2,18 +2,30 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Spool;
 
-/// <summary>Marks a spool that began with 0.9.0 or later. An older one keeps the defaults that decide its labels, so
-/// that an upgrade changes no stream.</summary>
+/// <summary>Marks a new spool. One that an earlier release began keeps the defaults that decide its labels, so that an
+/// upgrade changes no stream or series.</summary>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class SpoolDefaults
 {
-    private const string FileName = "defaults";
+    private const string FileName = "defaults"; // since 0.9.0
+    private const string HostNameFileName = "full-host-name"; // since 0.11.0
     private const string Version = "1\n";
 
     /// <summary>Call it before the index is created, so that a crash cannot make a new spool look old.</summary>
-    public static void RecordNew(string spoolPath) =>
-        WholeFile.Replace(Path.Combine(spoolPath, FileName), Version, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    public static void RecordNew(string spoolPath)
+    {
+        if (!KeepsShortHostName(spoolPath))
+            WholeFile.Replace(Path.Combine(spoolPath, HostNameFileName), Version, WholeFile.Private);
+        WholeFile.Replace(Path.Combine(spoolPath, FileName), Version, WholeFile.Private);
+    }
 
+    /// <summary>Whether the spool began before 0.9.0.</summary>
     public static bool IsUpgraded(string spoolPath) =>
-        File.Exists(Path.Combine(spoolPath, SpoolSchema.FileName)) && !File.Exists(Path.Combine(spoolPath, FileName));
+        HasFile(spoolPath, SpoolSchema.FileName) && !HasFile(spoolPath, FileName);
+
+    /// <summary>Whether the spool began before 0.11.0. Opening the spool does not change the answer.</summary>
+    public static bool KeepsShortHostName(string spoolPath) => !HasFile(spoolPath, HostNameFileName)
+        && (HasFile(spoolPath, SpoolSchema.FileName) || HasFile(spoolPath, FileName));
+
+    private static bool HasFile(string spoolPath, string name) => File.Exists(Path.Combine(spoolPath, name));
 }

@@ -62,7 +62,7 @@ internal static class FeatureList
         new KubernetesFeature(ties.Alloy, ties.FileSystem),
         new DiscoveryFeature(),
         new ProcessingFeature(),
-        new MetricsFeature(),
+        new MetricsFeature(ties.HostNameForm),
         new TelemetryFeature(),
         new DestinationsFeature(),
 

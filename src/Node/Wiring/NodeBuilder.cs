@@ -3,6 +3,7 @@ using Weir.Node.Cluster;
 using Weir.Node.HostChecks;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RabbitMq;
@@ -107,7 +108,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
             Sharing = cluster.Participation.Members,
             Facts = new NodeFacts(
                 identity.Id, ServedPath,
-                new OwnTrouble(cluster.Participation, RemotecfgOptions.BlockName, time).ReadAsync),
+                new OwnTrouble(cluster.Participation, RemotecfgOptions.BlockName, time).ReadAsync, ties.HostNameForm),
         };
 
         var own = new OwnLogSource(Log, Labels, time, Events.Metrics);
@@ -144,7 +145,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
     private Supervisor CreateHost(params Supervisor[] parts)
     {
-        var host = new Supervisor(Environment.MachineName, "host", Events, Time);
+        var host = new Supervisor(HostName.Short, "host", Events, Time);
         foreach (var part in parts) host.Adopt(part);
         return host;
     }

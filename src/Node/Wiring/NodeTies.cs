@@ -1,6 +1,7 @@
 using Weir.Node.Alerting;
 using Weir.Node.Cluster;
 using Weir.Node.HostChecks;
+using Weir.Node.Platform;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Sources;
@@ -18,6 +19,8 @@ internal sealed record NodeTies
 
     /// <summary>Whether the node runs the built-in configuration. A reload can change that.</summary>
     public Func<bool> IsBuiltIn { get; init; } = () => false;
+
+    public HostNameForm HostNameForm { get; init; }
 
     public LogFileSystem FileSystem { get; init; } = new();
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Cluster.Tests.Support;
+using Weir.Node.Platform;
 
 namespace Weir.Cluster.Tests.Commands;
 
@@ -28,7 +29,7 @@ public sealed class FailedReloadTests : SinkTrial
         Assert.Equal(
             (HttpStatusCode.BadRequest, HttpStatusCode.InternalServerError), (refused.StatusCode, ill.StatusCode));
         Assert.Contains($"{path} failed to load", await ill.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        Assert.Matches($@"(?m)^{Environment.MachineName}: configuration, for .*\n  .*failed to load at .* is still "
+        Assert.Matches($@"(?m)^{HostName.Short}: configuration, for .*\n  .*failed to load at .* is still "
             + @"running: .*config\.alloy:\d+:\d+: error", status.Output);
         Assert.Equal(0, isInForce);
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (taken.StatusCode, well.StatusCode));

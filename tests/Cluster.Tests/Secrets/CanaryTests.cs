@@ -6,6 +6,7 @@ using Weir.Cluster.Tests.Support;
 using Weir.Cluster.Tests.Writers;
 using Weir.Node.Configuration;
 using Weir.Node.Metrics.Exporters.Blackbox;
+using Weir.Node.Platform;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
@@ -281,7 +282,7 @@ public sealed class CanaryTests(ITestOutputHelper output) : IDisposable
         var ids = components.Select(component => $"{component!["id"]}").ToList();
         // AccessTableTests keeps the table complete. A tail never ends.
         var paths = AccessTable.Routes.Where(route => route.Method is "GET" or "" && !route.Pattern.Contains("/tail"))
-            .SelectMany(route => (route.Pattern.Contains("components/") ? ids : [Environment.MachineName])
+            .SelectMany(route => (route.Pattern.Contains("components/") ? ids : [HostName.Short])
                 .Select(id => Regex.Replace(route.Pattern, "{.*?}", id)));
         foreach (var path in paths)
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Weir.Node.Cluster;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Terminal;
 using Weir.Node.Tests.Cluster;
@@ -189,7 +190,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         await using var rig = await ClusterRig.StartAsync();
 
         var unknown = await RunAsync(rig, "drain", "elsewhere");
-        var named = await RunAsync(rig, "drain", Environment.MachineName);
+        var named = await RunAsync(rig, "drain", HostName.Short);
         await rig.Stopped.Task.WaitAsync(Signals.Patience);
 
         Assert.Equal((1, 0), (unknown, named));

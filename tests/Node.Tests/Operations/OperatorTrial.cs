@@ -6,6 +6,7 @@ using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
+using Weir.Node.Platform;
 using Weir.Node.Services;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Terminal;
@@ -16,7 +17,7 @@ namespace Weir.Node.Tests.Operations;
 /// <summary>Runs the commands that ask a running node, against a real listener.</summary>
 public abstract class OperatorTrial : CommandTrial
 {
-    private protected static string Host => Environment.MachineName;
+    private protected static string Host => HostName.Short;
 
     private protected static ScriptedPushClient Always(int status) =>
         new((_, _) => ValueTask.FromResult(ScriptedPushClient.Status(status)));

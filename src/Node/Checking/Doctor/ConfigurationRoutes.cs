@@ -2,8 +2,10 @@ using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Checking.Doctor;
 
@@ -17,9 +19,10 @@ internal sealed record ConfigurationFile(string Name, string? InForce, string? O
 /// <param name="File">As it was named.</param>
 /// <param name="IsValid">A reload would take over what is on disk.</param>
 /// <param name="Findings">What is wrong with what is on disk, as <c>weir validate</c> finds it.</param>
+/// <param name="Notes">They need no action, so the status omits them. Null from a node before 0.11.0.</param>
 internal sealed record ConfigurationAnswer(
     string File, DateTimeOffset InForceSince, bool IsValid, IReadOnlyList<ConfigurationFile> Files,
-    IReadOnlyList<FindingAnswer> Findings);
+    IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<Problem>? Notes = null);
 
 /// <summary><c>/api/v1/configuration</c>: of this node. Each request reads and checks what is on disk.</summary>
 /// <param name="path">Null: the built-in configuration.</param>
@@ -32,6 +35,8 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
 
     /// <summary>Null: checks need the system's temporary folder.</summary>
     public ScratchFolder? Scratch { get; init; }
+
+    public Fault? HostNameNote { get; init; }
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/configuration", AnswerAsync);
 
@@ -54,7 +59,8 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
             : await ComponentTrial.RunAsync(reader().ReadPath(path), Scratch, context.RequestAborted);
         await AdminServer.JsonAsync(context, new ConfigurationAnswer(
             path ?? Name, state.InForceSince, onDisk.Plans is not null,
-            Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)]));
+            Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)],
+            HostNameNote is null ? [] : [Problem.Create(HostNameNote, "", "host name", "configuration", null)]));
     }
 
     private static List<ConfigurationFile> Compare(

@@ -1,5 +1,6 @@
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
+using Weir.Node.Platform;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Protocol.Cluster;
@@ -168,7 +169,7 @@ internal sealed class HostPlanner(
     /// <summary>Text that comes from the candidate rather than from log lines.</summary>
     private static IEnumerable<string> ListConfigured(ReadConfiguration candidate, ReplayGraph graph) =>
     [
-        Environment.MachineName, ServiceName.Unknown, "job REDACTED-SECRET",
+        HostName.Short, HostName.Full, ServiceName.Unknown, "job REDACTED-SECRET",
         .. candidate.Sources.Concat(graph.Components.SelectMany(one => (one.Exports as ModuleExports)?.Files ?? []))
             .Select(RedactedText.Of),
         .. graph.Components.SelectMany(one => (one.Options as WriteOptions)?.ExternalLabels.Values ?? []),

@@ -25,7 +25,10 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
     public async Task<int> RunAsync(Func<string, IEndpointOptions, IPushClient> open, CancellationToken cancel)
     {
         var reader = new ConfigurationReader(
-            settings.Stability, settings.Format, new HostInspection(), isRunning: true);
+            settings.Stability, settings.Format, new HostInspection(), isRunning: true)
+        {
+            HostNameForm = settings.FindHostNameForm(),
+        };
         var read = reader.ReadPath(settings.Configuration!);
         if (read.Plans is null) return ReadConfiguration.Refuse(read.Errors);
         foreach (var warning in read.Warnings)
@@ -37,7 +40,10 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
             new SpoolOptions { Directory = "", BytesMax = settings.SpoolBytesMax })
         {
             OpenEndpoint = open,
-            Ties = new NodeTies { Alloy = new AlloyStorage(settings.AlloyPath), Stop = stop.Cancel },
+            Ties = new NodeTies
+            {
+                Alloy = new AlloyStorage(settings.AlloyPath), Stop = stop.Cancel, HostNameForm = reader.HostNameForm,
+            },
         };
         return await builder.TryOutAsync("dry-run", async node =>
         {

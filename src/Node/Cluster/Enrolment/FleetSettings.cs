@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Values;
@@ -13,7 +14,7 @@ internal sealed record FleetSettings
     /// <summary>Holds that token. It may come later than the node starts.</summary>
     public string? TokenFile { get; init; }
 
-    public string NodeName { get; init; } = Environment.MachineName;
+    public string NodeName { get; init; } = HostName.Short;
 
     public string? ListenAddress { get; init; }
 

@@ -13,7 +13,7 @@ internal abstract class ExporterComponent<TOptions>(IComponentHost host, Exporte
     private IDisposable? _page;
 
     /// <summary>The target's <c>instance</c>.</summary>
-    protected virtual string Instance => Environment.MachineName;
+    protected virtual string Instance => pages.Instance;
 
     /// <inheritdoc/>
     public override ValueTask DisposeAsync()

@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Weir.Node.Platform;
 using Weir.Protocol.Prometheus;
 
 namespace Weir.Node.Metrics.Exporters;
 
 /// <summary>The exporters that run in this process, by the id of their component: scraped without a socket, and served
 /// by the admin endpoint.</summary>
-internal sealed class ExporterPages
+internal sealed class ExporterPages(HostNameForm hostNameForm = HostNameForm.Full)
 {
     /// <summary>The address of targets that are scraped in process, as Alloy names it.</summary>
     public const string Address = "alloy.internal:12345";
@@ -17,6 +18,9 @@ internal sealed class ExporterPages
     private const string Suffix = "/metrics";
 
     private readonly ConcurrentDictionary<string, Page> _pages = new(StringComparer.Ordinal);
+
+    /// <summary>The <c>instance</c> label of the exporters that describe this host.</summary>
+    public string Instance => HostName.Read(hostNameForm).Instance;
 
     /// <summary>Where the page of a component is found, on the in-process address and the admin endpoint.</summary>
     public static string PathOf(string id) => Prefix + id + Suffix;
@@ -31,7 +35,6 @@ internal sealed class ExporterPages
     {
         ["__address__"] = Address,
         ["__metrics_path__"] = PathOf(id),
-        ["instance"] = Environment.MachineName,
         ["job"] = job,
     };
 

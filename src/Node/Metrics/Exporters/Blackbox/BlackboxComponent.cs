@@ -90,6 +90,7 @@ internal sealed class BlackboxComponent(
         var labels = new Dictionary<string, string>(target.Labels, StringComparer.Ordinal);
         foreach (var (name, value) in ExporterPages.TargetOf(Id, "integrations/blackbox/" + target.Name))
             labels[name] = value;
+        labels["instance"] = pages.Instance;
         labels["__param_target"] = target.Address;
         if (target.Module.Length > 0) labels["__param_module"] = target.Module;
         return labels;

@@ -14,7 +14,7 @@ public sealed class AllowedHosts(IPAddress address, IEnumerable<string> names)
     private const string Localhost = "localhost";
 
     private readonly HashSet<string> _names = new(
-        [Localhost, Environment.MachineName, Dns.GetHostName(), .. names.Select(NameOf)],
+        [Localhost, HostName.Short, HostName.Full, .. names.Select(NameOf)],
         StringComparer.OrdinalIgnoreCase);
 
     public AllowedHosts(IPAddress address)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Weir.Node.Metrics.Exporters.Blackbox;
+using Weir.Node.Platform;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Pipeline.Components;
 
@@ -86,7 +87,7 @@ public sealed class BlackboxComponentTests
                 "__address__=alloy.internal:12345",
                 "__metrics_path__=/api/v0/component/prometheus.exporter.blackbox.rig/metrics",
                 "__param_module=http_2xx", "__param_target=https://example.com", "env=dev",
-                $"instance={Environment.MachineName}", "job=integrations/blackbox/web",
+                $"instance={HostName.Read(HostNameForm.Full).Instance}", "job=integrations/blackbox/web",
             ],
             exported.Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal));
     }

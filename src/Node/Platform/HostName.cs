@@ -1,0 +1,36 @@
+using System.Net;
+
+namespace Weir.Node.Platform;
+
+/// <summary>How labels name this host.</summary>
+internal enum HostNameForm
+{
+    /// <summary>As Alloy and Promtail do.</summary>
+    Full,
+
+    /// <summary>As releases up to 0.10.0 did: cut at the first dot, and regardless of <c>HOSTNAME</c>.</summary>
+    Short,
+}
+
+/// <summary>The name of this host in labels. It is read at each use, because the host can be renamed.</summary>
+/// <param name="Value">For <c>constants.hostname</c> and <c>remotecfg</c>.</param>
+/// <param name="Instance">For the <c>instance</c> label of exporters.</param>
+internal sealed record HostName(string Value, string Instance)
+{
+    /// <summary>The kernel's whole name, as Go's <c>os.Hostname</c> returns it. DNS is not asked.</summary>
+    public static string Full => Dns.GetHostName();
+
+    /// <summary>The default name of a node, in every <see cref="HostNameForm"/>.</summary>
+    public static string Short => Shorten(Full);
+
+    public static HostName Read(HostNameForm form) =>
+        Create(form, Full, Environment.GetEnvironmentVariable("HOSTNAME"));
+
+    /// <param name="variable">The value of <c>HOSTNAME</c>, which Alloy's Helm chart sets to the node's name.</param>
+    public static HostName Create(HostNameForm form, string kernelName, string? variable) =>
+        form == HostNameForm.Short
+            ? new HostName(Shorten(kernelName), Shorten(kernelName))
+            : new HostName(kernelName, string.IsNullOrEmpty(variable) ? kernelName : variable);
+
+    private static string Shorten(string name) => name.Split('.')[0];
+}
