@@ -30,7 +30,7 @@ internal static class LaneHeadline
         "endpoint.unauthorized" => $"{endpoint} rejects Weir's credentials",
         "endpoint.forbidden_via_proxy" => $"a proxy or {endpoint} denies access",
         "endpoint.wrong_url" => $"the URL of {endpoint} is wrong",
-        "endpoint.receiver_disabled" => $"the receiver of Prometheus at {endpoint} is not enabled",
+        "endpoint.receiver_disabled" => $"{endpoint} runs without its receiver",
         "endpoint.server_error" => $"{endpoint} responds with errors",
         "endpoint.stream_set_aside" => $"{endpoint} fails for some streams",
         "endpoint.rate_limited" => $"a rate limit slows the delivery to {endpoint}",
