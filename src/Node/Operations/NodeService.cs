@@ -13,6 +13,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
@@ -126,14 +127,18 @@ internal sealed class NodeService(
         var selector = LogFilter.Parse(wanted.Selector);
         var counts = await spool.CountStreamsAsync(wanted.Since, cancel);
         var (labels, sets) = (new List<Label>(), new LabelSets());
+        var streams = counts.Streams.Where(stream =>
+            LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
+            && selector.MatchesLabels(sets.Of(CollectionsMarshal.AsSpan(labels)))).ToList();
+        var letters = wanted.WithDeadLetters
+            ? await DeadLetterCounts.ReadAsync(spool, streams, wanted.Since, cancel) : null;
         return Answer(counts with
         {
             TopologySinceMs = delivery.History.TopologySinceMs,
             HasEarlierLines = delivery.History.HasEarlierLines,
             CoversLateLines = true,
-            Streams = [.. counts.Streams.Where(stream =>
-                LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
-                && selector.MatchesLabels(sets.Of(CollectionsMarshal.AsSpan(labels))))],
+            Streams = streams,
+            DeadLetters = letters,
         });
     }
 

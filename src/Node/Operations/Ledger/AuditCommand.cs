@@ -94,15 +94,16 @@ internal static class AuditCommand
     {
         if (answer.Findings.Count > 0)
         {
+            var hasNames = answer.Findings.Any(finding => finding.EndpointName is not null);
             var table = new TextTable(
                 new Column("hour") { IsWhole = true }, new Column("stream") { Wanted = 40 },
-                new Column("tenant") { LeftOut = 2 }, new Column("endpoint") { LeftOut = 1 }, "sent",
+                new Column("tenant") { LeftOut = 2 }, new Column("endpoint") { LeftOut = hasNames ? 0 : 1 }, "sent",
                 new Column("lacking") { IsWhole = true }, new Column("doubled") { IsWhole = true });
             foreach (var one in answer.Findings)
             {
                 table.Add(
                     one.Hour.ToString("yyyy-MM-dd'T'HH:mm'Z'", CultureInfo.InvariantCulture), one.Labels, one.Tenant,
-                    one.Endpoint, Readable.Count(one.Sent), new Cell(Some(one.Lacking), Tone.Bad),
+                    one.EndpointName ?? one.Endpoint, Readable.Count(one.Sent), new Cell(Some(one.Lacking), Tone.Bad),
                     new Cell(Some(one.Doubled), Tone.Warning));
             }
 

@@ -33,6 +33,21 @@ internal sealed class AuditCounts(Participation cluster, string selector, Cancel
         return new FleetCounts(nodes);
     }
 
+    /// <summary>A node that does not answer is no error, because the ledger has the total of its letters.</summary>
+    public async Task<List<CountedLetters>> CountDeadLettersAsync(DateTimeOffset since)
+    {
+        var wanted = new CountStreams
+        {
+            Selector = selector, Since = (int)(since - DateTimeOffset.UnixEpoch).TotalHours, WithDeadLetters = true,
+        };
+        var answers = await NodeAnswers.AskAllAsync(cluster, () => new Request { CountStreams = wanted }, cancel);
+        return
+        [
+            .. answers.Where(node => !node.Answer.IsError)
+                .SelectMany(node => NodeAnswers.Read<StreamCounts>(node.Answer).DeadLetters ?? []),
+        ];
+    }
+
     /// <summary>Returns counts that were taken after the call began. Callers that wait together share them.</summary>
     /// <param name="since">The same in each call.</param>
     public async Task<FleetCounts> RecountAsync(int since)

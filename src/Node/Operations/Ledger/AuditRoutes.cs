@@ -16,6 +16,7 @@ using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
 
@@ -123,7 +124,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var doubts = new AuditDoubts(counts.Nodes);
         var periods = delivery.History.GetPeriods();
         var departed = await CountDepartedAsync(since, cancel);
-        var ledger = await ReadLedgerAsync(counts, since, cancel);
+        var ledger = await new ClusterLedger(cluster)
+            .ReadAsync(AuditShortfall.GetEarliestRead(now), LedgerGrouping.Hour, cancel);
         var results = await Task.WhenAll(
             from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
@@ -139,7 +141,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         {
             Streams = streams, DepartedLines = departed, OlderNodes = counts.Nodes.Count(node => !node.CoversLateLines),
         };
-        await UpdateStatusAsync(run, answer, ledger, cancel);
+        await UpdateStatusAsync(run, answer, ledger, nodes, cancel);
         return answer;
 
         async Task<LaneResult> AuditLaneAsync(List<HourKey> lane, EndpointSettings endpoint)
@@ -155,25 +157,40 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             };
             var compared = await audit.CompareAsync(lane.Where(key => key.Hour >= 0 && key.Hour <= to), scope, cancel);
             var (result, unknown) = doubts.Separate(compared, coverage);
-            var name = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(tenant)}\"";
-            return new LaneResult(result, unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
-                .Select(problem => $"endpoint {endpoint.Host}{name}: {problem}"));
+            return NameEndpoint(lane[0], endpoint, result, unknown);
         }
     }
 
-    /// <summary>Reads as far back as the audit compares, because a backlog can be older than the period.</summary>
-    private Task<WholeLedger> ReadLedgerAsync(FleetCounts counts, DateTimeOffset since, CancellationToken cancel)
+    private LaneResult NameEndpoint(
+        HourKey lane, EndpointSettings endpoint, AuditResult result, IEnumerable<string> doubts)
     {
-        var hours = counts.Hours.Where(key => key.Hour >= 0).Select(key => DateTimeOffset.UnixEpoch.AddHours(key.Hour));
-        return new ClusterLedger(cluster).ReadAsync(hours.Append(since).Min(), LedgerGrouping.Destination, cancel);
+        var name = FindName(endpoint);
+        var others = ListEndpoints(lane.Destination).Select(other => other.Name).Except([endpoint.Name]).ToList();
+        var findings = result.Findings.Select(finding => finding with { EndpointName = name, OtherEndpoints = others });
+        var tenant = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(lane.Tenant)}\"";
+        var problems = doubts.Prepend(result.Problem).Where(problem => problem.Length > 0)
+            .Select(problem => $"endpoint {name ?? endpoint.Host}{tenant}: {problem}");
+        return new LaneResult(result with { Findings = [.. findings] }, problems);
     }
 
-    private async Task UpdateStatusAsync(Run run, AuditAnswer answer, WholeLedger ledger, CancellationToken cancel)
+    /// <returns>Null if its host identifies the endpoint. Several Lokis can be behind one gateway.</returns>
+    private string? FindName(EndpointSettings endpoint)
     {
+        var sharesHost = delivery.Destinations.Where(known => FragmentKinds.Of(known.Id) == FragmentKind.LokiPush)
+            .SelectMany(known => known.Settings.Endpoints)
+            .Any(other => other.Host == endpoint.Host && other.Name != endpoint.Name);
+        return sharesHost ? DisplayUrl.ShowEndpoint(endpoint.Name) : null;
+    }
+
+    private async Task UpdateStatusAsync(
+        Run run, AuditAnswer answer, WholeLedger ledger, AuditCounts nodes, CancellationToken cancel)
+    {
+        var lacksLines = answer.Findings.Any(finding => AuditShortfall.IsShortfall(finding, run.Now));
+        var letters = lacksLines ? await nodes.CountDeadLettersAsync(AuditShortfall.GetEarliestRead(run.Now)) : [];
         var now = time.GetUtcNow();
         var isComplete = run.Selector == "{}" && answer.IsComplete();
-        var shortfalls = AuditShortfall.Find(answer.Findings, ledger.Rows, run.Since, now);
-        delivery.Shortfalls.Record(shortfalls, isComplete ? run.Since : null, now);
+        var shortfalls = AuditShortfall.Find(answer.Findings, ledger.ByDestination, letters, run.Since, now);
+        delivery.Shortfalls.Record([.. shortfalls], isComplete ? run.Since : null, now);
         if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
             await AuditConfirmation.SendAsync(cluster, answer, now, cancel);
     }
@@ -211,21 +228,26 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     private IEnumerable<EndpointSettings> EndpointsOf(string destination, string tenant, List<string> problems)
     {
         if (FragmentKinds.Of(destination) != FragmentKind.LokiPush) return [];
-        var own = delivery.Destinations.Where(one => one.Settings.Endpoints.Count > 0).ToList();
-        var matched = DestinationMatch.Find(destination, own.Select(one => one.Id));
-        var endpoints = own.Find(one => one.Id == matched).Settings?.Endpoints ?? [];
+        var endpoints = ListEndpoints(destination);
         if (endpoints.Count == 0) problems.Add(WhereToAsk(destination));
         else if (endpoints.All(one => one.GetRule(tenant) == TenantRule.Skip))
             problems.Add($"every endpoint of {destination} skips the tenant \"{tenant}\": its lines are not compared");
         endpoints = [.. endpoints.Where(one => one.GetRule(tenant) != TenantRule.Skip)];
         foreach (var endpoint in endpoints.Where(one => one.Lookup is null))
         {
-            problems.Add($"endpoint {endpoint.Host} is not queried: reconcile is off, or its url is not Loki's "
-                + "push API; check that it ends in /loki/api/v1/push, or in Alloy syntax add a reconcile block with "
-                + "the url of query_range");
+            problems.Add($"endpoint {FindName(endpoint) ?? endpoint.Host} is not queried: reconcile is off, or its "
+                + "url is not Loki's push API; check that it ends in /loki/api/v1/push, or in Alloy syntax add a "
+                + "reconcile block with the url of query_range");
         }
 
         return endpoints.Where(one => one.Lookup is not null);
+    }
+
+    private IReadOnlyList<EndpointSettings> ListEndpoints(string destination)
+    {
+        var own = delivery.Destinations.Where(one => one.Settings.Endpoints.Count > 0).ToList();
+        var matched = DestinationMatch.Find(destination, own.Select(one => one.Id));
+        return own.Find(one => one.Id == matched).Settings?.Endpoints ?? [];
     }
 
     /// <summary>Credentials are left to writers.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>A stream and an hour of which an endpoint has not what it was sent.</summary>
@@ -10,6 +12,14 @@ public sealed record AuditFinding(
     string Destination, string Endpoint, string Tenant, string Labels, DateTimeOffset Hour, long Sent, long Lacking,
     long Doubled)
 {
+    /// <summary>The endpoint's name as the status shows it; null unless another endpoint has the same host.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? EndpointName { get; init; }
+
+    /// <summary>The names of the destination's other endpoints, whose dead letters do not explain the lacking lines.
+    /// </summary>
+    internal IReadOnlyList<string> OtherEndpoints { get; init; } = [];
+
     /// <inheritdoc cref="AuditedHour.Keys"/>
     internal IReadOnlyList<HourKey> Keys { get; init; } = [];
 

@@ -1,37 +1,64 @@
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>Lines of a destination that an audit did not find, apart from those that Weir knows it has not delivered.
-/// </summary>
-/// <param name="Backlog">So many lines were in transit when the audit began, and may have arrived since.</param>
+/// <summary>Lines of a destination that an audit did not find, apart from the dead letters of their own stream and
+/// hour.</summary>
+/// <param name="Undelivered">So many lines of unknown streams were in the backlog or discarded, and may be among them.
+/// </param>
 /// <param name="From">An audit from this time on covers all of the lines.</param>
 internal sealed record AuditShortfall(
-    string Destination, long Lines, long Backlog, DateTimeOffset From, DateTimeOffset FoundAt)
+    string Destination, long Lines, long Undelivered, DateTimeOffset From, DateTimeOffset FoundAt)
 {
     /// <summary>The shortest <c>retention_period</c> that Loki accepts.</summary>
     private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(24);
 
-    /// <summary>At least so many lines were accepted by the endpoint, and are missing there.</summary>
-    public long Lost => Math.Max(0, Lines - Backlog);
+    /// <summary>The ledger counts a line in the hour in which it was read. A wrong time zone can date it up to 14
+    /// hours later.</summary>
+    private static readonly TimeSpan DatedAheadMax = TimeSpan.FromHours(14);
 
-    /// <param name="ledger">By destination. It was read after the audit's counts, and before its queries.</param>
+    /// <summary>At least so many lines were accepted by the endpoint, and are missing there.</summary>
+    public long Lost => Math.Max(0, Lines - Undelivered);
+
+    /// <summary>Lines that were read before this time cannot explain a shortfall.</summary>
+    public static DateTimeOffset GetEarliestRead(DateTimeOffset now)
+    {
+        var earliest = now - RetentionMin - DatedAheadMax;
+        return earliest.AddTicks(-(earliest.UtcTicks % TimeSpan.TicksPerHour));
+    }
+
+    /// <summary>Whether the finding lacks lines that Loki's retention cannot have removed.</summary>
+    public static bool IsShortfall(AuditFinding finding, DateTimeOffset now) =>
+        finding.Lacking > 0 && now - finding.Hour < RetentionMin;
+
+    /// <param name="ledger">By hour and destination, from <see cref="GetEarliestRead"/> on. It was read after the
+    /// audit's counts, and before its queries.</param>
+    /// <param name="letters">From the same time on. They were counted after the queries.</param>
     /// <param name="since">The start of the audited period.</param>
     public static IEnumerable<AuditShortfall> Find(
-        IEnumerable<AuditFinding> findings, IReadOnlyList<LedgerBalance> ledger, DateTimeOffset since,
-        DateTimeOffset now)
+        IEnumerable<AuditFinding> findings, IReadOnlyList<LedgerBalance> ledger, IReadOnlyList<CountedLetters> letters,
+        DateTimeOffset since, DateTimeOffset now)
     {
-        var retained = findings.Where(finding => finding.Lacking > 0 && now - finding.Hour < RetentionMin);
-        foreach (var hours in retained.GroupBy(finding => finding.Destination))
+        var byHour = letters.ToLookup(count => new HourKey(count.Destination, count.Tenant, count.Labels, count.Hour));
+        var unexplained = findings.Where(finding => IsShortfall(finding, now))
+            .Select(finding => finding with { Lacking = finding.Lacking - CountOwnLetters(finding, byHour) })
+            .Where(finding => finding.Lacking > 0);
+        foreach (var hours in unexplained.GroupBy(finding => finding.Destination))
         {
-            var rows = ledger.Where(row => row.Key == hours.Key).ToList();
-            var lines = hours.Sum(finding => finding.Lacking) - rows.Sum(CountGivenUp);
-            if (lines <= 0) continue;
-            var backlog = rows.Sum(row => row.Waiting.Lines + row.HandedOver.Lines);
             var earliest = hours.Min(finding => finding.Hour);
-            yield return new AuditShortfall(hours.Key, lines, backlog, earliest > since ? earliest : since, now);
+            var rows = ledger.Where(row => row.Destination == hours.Key).ToList();
+            var recentRows = rows.Where(row => row.Hour is null || row.Hour >= earliest - DatedAheadMax).ToList();
+
+            // Older nodes and RabbitMQ do not tell the streams of their dead letters.
+            var known = letters.Where(count => count.Destination == hours.Key).Sum(count => count.Lines);
+            var unknown = rows.Sum(row => row.DeadLetters.Lines) - known;
+            var undelivered = recentRows.Sum(CountUndelivered)
+                + Math.Max(0, Math.Min(unknown, recentRows.Sum(row => row.DeadLetters.Lines)));
+            var lines = hours.Sum(finding => finding.Lacking);
+            yield return new AuditShortfall(hours.Key, lines, undelivered, earliest > since ? earliest : since, now);
         }
     }
 
@@ -46,7 +73,12 @@ internal sealed record AuditShortfall(
         };
     }
 
-    private static long CountGivenUp(LedgerBalance row) =>
-        row.DeadLetters.Lines + row.Discarded.Lines
-        + row.Dropped.Where(dropped => Losses.IsLoss(dropped.Reason)).Sum(dropped => dropped.Lines);
+    private static long CountOwnLetters(AuditFinding finding, ILookup<HourKey, CountedLetters> letters) =>
+        finding.Keys.SelectMany(key => letters[key]).Where(count => !finding.OtherEndpoints.Contains(count.Endpoint))
+            .Sum(count => count.Lines);
+
+    /// <summary>Other reasons drop a line before it is counted for audits.</summary>
+    private static long CountUndelivered(LedgerBalance row) =>
+        row.Waiting.Lines + row.HandedOver.Lines + row.Discarded.Lines
+        + row.Dropped.Where(drop => drop.Reason is DropReason.BacklogFull or DropReason.TooOld).Sum(drop => drop.Lines);
 }

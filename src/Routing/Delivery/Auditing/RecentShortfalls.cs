@@ -25,12 +25,13 @@ internal sealed class RecentShortfalls
         _shortfalls.Where(shortfall => (now - shortfall.FoundAt).Duration() < SpoolLosses.ShownFor);
 
     /// <param name="completeSince">The audit compared every line from this time on; null if it left some out.</param>
-    public void Record(IEnumerable<AuditShortfall> found, DateTimeOffset? completeSince, DateTimeOffset now)
+    public void Record(IReadOnlyList<AuditShortfall> found, DateTimeOffset? completeSince, DateTimeOffset now)
     {
         lock (_gate)
         {
-            var uncovered = List(now).Where(shortfall => completeSince is null || completeSince > shortfall.From);
-            var worst = found.Concat(uncovered).OrderByDescending(shortfall => shortfall.Lost)
+            var kept = List(now).Select(
+                earlier => completeSince <= earlier.From ? KeepProvenLoss(earlier, found) : earlier);
+            var worst = found.Concat(kept.OfType<AuditShortfall>()).OrderByDescending(shortfall => shortfall.Lost)
                 .DistinctBy(shortfall => shortfall.Destination).ToList();
             if (worst.SequenceEqual(_shortfalls)) return;
             _shortfalls = worst;
@@ -38,9 +39,19 @@ internal sealed class RecentShortfalls
         }
     }
 
+    /// <summary>Only finding the lines clears a proven loss. A later backlog or discard does not explain it.</summary>
+    /// <param name="found">By an audit that covers the earlier one.</param>
+    private static AuditShortfall? KeepProvenLoss(AuditShortfall earlier, IReadOnlyList<AuditShortfall> found)
+    {
+        var lacking = found.Where(later => later.Destination == earlier.Destination).Sum(later => later.Lines);
+        var lost = Math.Min(earlier.Lost, lacking);
+        return lost > 0 ? earlier with { Lines = lost, Undelivered = 0 } : null;
+    }
+
     private static string FormatRow(AuditShortfall row) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Version} {Uri.EscapeDataString(row.Destination)} {row.Lines} {row.Backlog} {row.From:O} {row.FoundAt:O}\n");
+        $"{Version} {Uri.EscapeDataString(row.Destination)} {row.Lines} {row.Undelivered} "
+        + $"{row.From:O} {row.FoundAt:O}\n");
 
     private static AuditShortfall? ParseRow(string row)
     {
@@ -48,9 +59,9 @@ internal sealed class RecentShortfalls
         var culture = CultureInfo.InvariantCulture;
         if (fields.Length != 6 || fields[0] != Version) return null;
         if (!long.TryParse(fields[2], culture, out var lines)) return null;
-        if (!long.TryParse(fields[3], culture, out var backlog)) return null;
+        if (!long.TryParse(fields[3], culture, out var undelivered)) return null;
         if (!DateTimeOffset.TryParse(fields[4], culture, out var from)) return null;
         if (!DateTimeOffset.TryParse(fields[5], culture, out var foundAt)) return null;
-        return new AuditShortfall(Uri.UnescapeDataString(fields[1]), lines, backlog, from, foundAt);
+        return new AuditShortfall(Uri.UnescapeDataString(fields[1]), lines, undelivered, from, foundAt);
     }
 }

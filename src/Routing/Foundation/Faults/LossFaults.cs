@@ -68,9 +68,11 @@ internal static class LossFaults
 
     public static readonly FaultKind NotFound = new("delivery.not_found", FaultLevel.Note)
     {
-        Meaning = "An audit did not find lines, but no more than were in the backlog. The note lasts an hour.",
-        Cause = "an audit did not find {count:line}, which may still have been in the backlog",
-        Remedy = "run `weir audit` again when the backlog is delivered",
+        Meaning = "An audit did not find lines, but no more than were in the backlog or discarded. The note lasts an "
+            + "hour.",
+        Cause = "an audit did not find {count:line}, which may have been in the backlog, rejected or discarded",
+        Remedy = "`weir ledger` shows how many lines were not delivered; if there is a backlog, run `weir audit` "
+            + "again when it is delivered",
         Runbook = "An endpoint lacks lines",
     };
 

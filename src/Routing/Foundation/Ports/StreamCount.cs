@@ -72,6 +72,13 @@ public sealed record LateDelivery(long OldestMs, long SentMs)
     }
 }
 
+/// <summary>The lines of one stream and hour that are dead letters of an endpoint.</summary>
+/// <param name="Endpoint">The name in the letters' lane.</param>
+/// <param name="Labels">As in <see cref="CountedStream"/>; "" for the streams that were not asked for.</param>
+/// <param name="Hour">By their timestamps: <see cref="StreamCount.HourOf"/>.</param>
+public sealed record CountedLetters(
+    string Destination, string Endpoint, string Tenant, string Labels, int Hour, long Lines);
+
 /// <summary>The counts of a node.</summary>
 /// <param name="Others">Entries of streams that were too many to count each.</param>
 public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others)
@@ -89,4 +96,8 @@ public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Oth
     /// <summary>The entries that no <see cref="CountedHour.Edge"/> describes were read before this time, in Unix
     /// nanoseconds. 0 from a node of 0.9.0.</summary>
     public long EdgesSince { get; init; }
+
+    /// <summary>Null unless they were requested, and from a node of 0.10.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CountedLetters>? DeadLetters { get; init; }
 }

@@ -65,6 +65,31 @@ public sealed class AuditCommandTests : OperatorTrial
     }
 
     [Fact]
+    public async Task Endpoints_behind_one_gateway_are_told_apart_by_name()
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        using var empty = new ScriptedLogQuery(() => []);
+        using var closed = new ScriptedLogQuery(() => []) { Instead = _ => ScriptedLogQuery.Status(401) };
+        var settings = DeliveryFixture.Settings(CreateEndpoint("eu", empty), CreateEndpoint("us", closed));
+        await rig.Delivery.ApplyAsync(ClusterRig.Destination, settings);
+        await SendAsync(rig, "1");
+
+        await RunAsync(rig, ["audit", .. Since]);
+        await RunAsync(rig, ["audit", "--json", .. Since]);
+
+        Assert.Matches("acme +eu +1 +1", $"{Output}");
+        Assert.Matches("\"endpoint_name\": ?\"eu\"", $"{Output}");
+        Assert.Matches("\"endpoint\": ?\"gateway\"", $"{Output}");
+        Assert.Contains("endpoint us:", $"{Errors}");
+
+        static EndpointSettings CreateEndpoint(string name, ILogQuery query) => new()
+        {
+            Name = name, Host = "gateway", Client = Always(204), BatchWait = TimeSpan.FromMilliseconds(1),
+            Lookup = new EndpointLookup(query, sharesServer: true, isInsisted: true, TimeProvider.System),
+        };
+    }
+
+    [Fact]
     public async Task What_cannot_be_compared_is_said_and_is_no_finding()
     {
         await using var rig = await ClusterRig.StartAsync();

@@ -107,6 +107,22 @@ public sealed class LateAuditTests : FaultTrial
         Assert.Equal(0, await CheckAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Dead_letters_are_no_loss_at_the_endpoint_and_discarded_ones_are_a_note(bool isDiscarded)
+    {
+        _status = 400;
+        await ReadAsync(hoursOld: 0);
+        await ExpectLedgerAsync("deadLetters");
+        if (isDiscarded) Assert.Equal(0, await AskAsync("deadletters", "discard", "--all"));
+
+        Assert.Equal(1, await AuditAsync(_query));
+
+        var faults = Running.Delivery.Shortfalls.List(Time.GetUtcNow()).Select(shortfall => shortfall.ToFault().Code);
+        Assert.Equal(isDiscarded ? ["delivery.not_found"] : [], faults);
+    }
+
     [Fact]
     [Provokes("delivery.not_found")]
     public async Task A_backlog_that_an_audit_did_not_find_is_only_a_note()
