@@ -37,20 +37,9 @@ public sealed class HistogramWriter
         Write(negative, NegativeSpans);
         Write(positive, PositiveSpans);
         _message.Number(15, (ulong)timestamp);
-        return WriteField();
-    }
-
-    /// <summary>A histogram with custom buckets as field 4 of a series. Valid until the next call.</summary>
-    /// <param name="bounds">Ascending, without +Inf.</param>
-    /// <param name="buckets">Index and count, ascending; bucket 0 ends at the first bound.</param>
-    internal ReadOnlySpan<byte> WriteCustom(
-        ulong count, double sum, List<double> bounds, IReadOnlyList<(int Index, long Count)> buckets, long timestamp)
-    {
-        Write(count, sum, CustomBucketsSchema, zeroThreshold: 0, zeroCount: 0, buckets, negative: [], timestamp);
-        _part.Clear();
-        foreach (var bound in bounds) _part.Fixed64(BitConverter.DoubleToUInt64Bits(bound));
-        _message.Bytes(16, _part.Written);
-        return WriteField();
+        _field.Clear();
+        _field.Bytes(HistogramsField, _message.Written);
+        return _field.Written;
     }
 
     /// <summary>Writes where buckets lie: each row of neighbours is one span.</summary>
@@ -71,13 +60,6 @@ public sealed class HistogramWriter
             next = buckets[end - 1].Index + 1;
             start = end;
         }
-    }
-
-    private ReadOnlySpan<byte> WriteField()
-    {
-        _field.Clear();
-        _field.Bytes(HistogramsField, _message.Written);
-        return _field.Written;
     }
 
     /// <summary>Writes where buckets lie, then the difference of each count to the one before.</summary>

@@ -48,9 +48,9 @@ public sealed class PrometheusBridgeArgumentTests
     }
 
     [Theory]
-    [InlineData("", "{__name__=\"h_count\"} 3 0|{__name__=\"h_bucket\", le=\"+Inf\"} 3 0")]
-    [InlineData("convert_classic_histograms_to_nhcb = true", "{__name__=\"h\"} histogram+wire 0")]
-    public async Task The_exporter_sends_a_histogram_as_series_or_with_custom_buckets(string argument, string expected)
+    [InlineData("")]
+    [InlineData("convert_classic_histograms_to_nhcb = true")]
+    public async Task The_exporter_keeps_the_series_of_a_classic_histogram(string argument)
     {
         var samples = new CollectingSamples();
         var exporter = new PrometheusExporterComponent(new RecordingHost("otelcol.exporter.prometheus.t"));
@@ -63,7 +63,7 @@ public sealed class PrometheusBridgeArgumentTests
                 "{'name':'h','histogram':{'aggregationTemporality':2,'dataPoints':[{'count':'3'}]}}"),
             default);
 
-        Assert.Equal(expected, string.Join('|', samples.Samples));
+        Assert.Equal(["{__name__=\"h_count\"} 3 0", "{__name__=\"h_bucket\", le=\"+Inf\"} 3 0"], samples.Samples);
     }
 
     private static Dictionary<string, string> AddDiscoveredLabels(IReadOnlyDictionary<string, string> target) =>

@@ -55,7 +55,7 @@ public sealed record PrometheusExporterOptions
     [Argument("honor_metadata")]
     public bool HonorsMetadata { get; init; }
 
-    /// <summary>Whether a histogram with explicit bounds becomes one native histogram with custom buckets.</summary>
+    /// <summary>Has no effect: buckets remain separate series.</summary>
     [Argument("convert_classic_histograms_to_nhcb")]
     public bool ConvertsHistograms { get; init; }
 

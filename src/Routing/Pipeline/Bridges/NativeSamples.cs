@@ -5,7 +5,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary>Converts exponential and explicit OTLP histograms to native ones, as field 4 of a series.</summary>
+/// <summary>Converts exponential OTLP histograms to native ones, as field 4 of a series.</summary>
 internal sealed class NativeSamples
 {
     private const int SchemaMin = -4;
@@ -18,7 +18,7 @@ internal sealed class NativeSamples
     private readonly HistogramWriter _writer = new();
 
     /// <returns>Null if its buckets are wider than any of Prometheus.</returns>
-    public byte[]? ConvertExponential(OtlpMessage point, bool isStale)
+    public byte[]? Convert(OtlpMessage point, bool isStale)
     {
         var scale = Varint.FromZigZag(point.Number(6));
         if (scale < SchemaMin) return null;
@@ -31,20 +31,6 @@ internal sealed class NativeSamples
         return _writer.Write(
             point.Number(4), point.Double(5), schema, threshold, point.Number(7),
             BucketsOf(point.Message(8), narrower), BucketsOf(point.Message(9), narrower), GetTime(point)).ToArray();
-    }
-
-    /// <returns>Null if its buckets do not fit its bounds.</returns>
-    public byte[]? ConvertExplicit(OtlpMessage point, bool isStale)
-    {
-        var bounds = point.Numbers(7, WireType.Fixed64).ConvertAll(BitConverter.UInt64BitsToDouble);
-        if (isStale) return _writer.WriteCustom(0, SampleNumber.Stale, bounds, [], GetTime(point)).ToArray();
-
-        var counts = point.Numbers(6, WireType.Fixed64);
-        if (counts.Count == 0 && bounds.Count == 0) counts.Add(point.Number(4)); // OTLP allows a point without buckets
-        if (counts.Count != bounds.Count + 1) return null;
-        var buckets = counts.Select((count, index) => (Index: index, Count: (long)count))
-            .Where(bucket => bucket.Count != 0).ToList();
-        return _writer.WriteCustom(point.Number(4), point.Double(5), bounds, buckets, GetTime(point)).ToArray();
     }
 
     private static long GetTime(OtlpMessage point) => (long)point.Number(3) / UnixNanoseconds.PerMillisecond;

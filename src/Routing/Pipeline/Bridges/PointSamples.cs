@@ -124,8 +124,8 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
             needsCheck = false; // one point of each metric is enough
             if (kind is PointKind.Gauge or PointKind.Sum) AddNumber(name, labels, point);
             else if (kind == PointKind.Summary) AddSummary(name, labels, point);
-            else if (kind == PointKind.Histogram && !options.ConvertsHistograms) AddHistogram(name, labels, point);
-            else AddNative(name, labels, point, kind);
+            else if (kind == PointKind.Histogram) AddHistogram(name, labels, point);
+            else AddNative(name, labels, point);
         }
     }
 
@@ -181,11 +181,9 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
         }
     }
 
-    private void AddNative(string name, Dictionary<string, string> labels, OtlpMessage point, PointKind kind)
+    private void AddNative(string name, Dictionary<string, string> labels, OtlpMessage point)
     {
-        var isStale = IsStale(point, 10);
-        var histogram = kind == PointKind.Histogram
-            ? _native.ConvertExplicit(point, isStale) : _native.ConvertExponential(point, isStale);
+        var histogram = _native.Convert(point, IsStale(point, 10));
         if (histogram is null)
         {
             Dropped++;
@@ -195,7 +193,7 @@ internal sealed class PointSamples(LabelSets sets, PrometheusExporterOptions opt
 
         Add(name, labels, (long)point.Number(3), 0);
         samples.Attach(histogram, isHistogram: true);
-        ExemplarConversion.Attach(samples, point.Messages(ExemplarConversion.GetField(kind)!.Value));
+        ExemplarConversion.Attach(samples, point.Messages(11));
     }
 
     private void AddSummary(string name, Dictionary<string, string> labels, OtlpMessage point)

@@ -34,8 +34,7 @@ public sealed class BridgeFuzzTests
             }
 
             using var samples = new SampleBatch();
-            var settings = options with { ConvertsHistograms = random.Next(2) == 0 };
-            new PointSamples(new LabelSets(), settings, samples, now: 1).Convert(new OtlpMessage(request));
+            new PointSamples(new LabelSets(), options, samples, now: 1).Convert(new OtlpMessage(request));
             var back = new SampleMetrics(new SampleFamilies(), origin, new LabelSets());
             back.Add(samples);
             foreach (var message in back.CreateRequests())

@@ -40,7 +40,7 @@ public sealed class BridgeRoundTripTests
     }
 
     [Fact]
-    public async Task A_round_trip_changes_no_native_histogram()
+    public async Task A_round_trip_changes_no_exponential_histogram()
     {
         using var rig = await BridgeRig.CreateAsync();
         var random = new Random(1);
@@ -49,9 +49,7 @@ public sealed class BridgeRoundTripTests
         for (var i = 0; i < 200; i++)
         {
             var buckets = CreateBuckets(random, first: 0);
-            var histogram = i % 2 == 0
-                ? writer.WriteCustom(99, i, [.. Enumerable.Range(0, 20).Select(bound => bound / 4.0)], buckets, i)
-                : writer.Write(99, i, random.Next(-4, 9), 0.001, 3, buckets, CreateBuckets(random, first: -30), i);
+            var histogram = writer.Write(99, i, random.Next(-4, 9), 0.001, 3, buckets, CreateBuckets(random, -30), i);
             Label[] labels = [new("__name__", $"m{i}"), new("job", "j"), new("instance", "i")];
             batch.Add(rig.Host.Labels.Of(labels), i, 0);
             batch.Attach(histogram, isHistogram: true);
@@ -60,7 +58,7 @@ public sealed class BridgeRoundTripTests
         var direct = Describe(batch);
         await rig.SendAsync(batch);
 
-        var options = new PrometheusExporterOptions { IncludesTargetInfo = false, ConvertsHistograms = true };
+        var options = new PrometheusExporterOptions { IncludesTargetInfo = false };
         Assert.Equal(direct, rig.Output.All<MetricsRequest>().SelectMany(request => ConvertBack(request, options)));
     }
 

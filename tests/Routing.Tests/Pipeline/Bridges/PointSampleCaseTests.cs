@@ -139,17 +139,6 @@ public sealed class PointSampleCaseTests
                 + string.Concat(exemplar.Messages(1).Select(label => $"{label.Text(1)}={label.Text(2)}"))));
     }
 
-    [Theory]
-    [InlineData("'count':'3','bucketCounts':['1','2'],'explicitBounds':[1]", "m histogram+wire")]
-    [InlineData("'count':'3'", "m histogram+wire")]
-    [InlineData("'flags':1,'explicitBounds':[1]", "m histogram+wire")]
-    [InlineData("'count':'3','bucketCounts':['3'],'explicitBounds':[1]")]
-    public void Custom_buckets_need_a_count_for_each_bound(string point, params string[] samples) => Assert.Equal(
-        samples,
-        Convert(
-            Plain with { ConvertsHistograms = true },
-            $"'histogram':{{'aggregationTemporality':2,'dataPoints':[{{{point}}}]}}"));
-
     private static byte[] ConvertExponential(string point)
     {
         using var samples = CreateSamples(

@@ -231,8 +231,8 @@ public sealed class PrometheusReceiverTests
         var batch = new SampleBatch();
         AddNative(rig, batch, "a", writer.Write(10, 2.5, 3, 0.01, 1, [(2, 3), (5, 4)], [(-1, 2)], 1000));
         AddNative(rig, batch, "b", writer.Write(0, SampleNumber.Stale, 3, 0, 0, [], [], 1000));
-        AddNative(rig, batch, "c", writer.WriteCustom(5, 9, [-1, 2], [(0, 1), (2, 4)], 1000));
-        AddNative(rig, batch, "d", writer.WriteCustom(0, SampleNumber.Stale, [1], [(0, 1)], 1000));
+        AddNative(rig, batch, "c", CreateCustomHistogram(5, 9, [-1, 2], [(0, 1), (2, 4)]));
+        AddNative(rig, batch, "d", CreateCustomHistogram(0, SampleNumber.Stale, [1], [(0, 1)]));
         AddNative(rig, batch, "e", CreateFloatHistogram());
 
         Assert.Equal(
@@ -262,10 +262,22 @@ public sealed class PrometheusReceiverTests
         var writer = new HistogramWriter();
         var batch = new SampleBatch();
         AddNative(rig, batch, "a", writer.Write(2, 2, 8, 0, 0, [(0, 1), (NativePoint.BucketsMax, 1)], [], 1000));
-        AddNative(rig, batch, "b", writer.WriteCustom(1, 1, [1], [(2, 1)], 1000));
+        AddNative(rig, batch, "b", CreateCustomHistogram(1, 1, [1], [(2, 1)]));
 
         Assert.Empty(await rig.SendAsync(batch));
         Assert.Equal(["telemetry.histogram_invalid"], rig.Host.Codes);
+    }
+
+    private static byte[] CreateCustomHistogram(ulong count, double sum, double[] bounds, (int, long)[] buckets)
+    {
+        var withoutBounds = new FieldReader(
+            new HistogramWriter().Write(count, sum, HistogramWriter.CustomBucketsSchema, 0, 0, buckets, [], 1000));
+        Assert.True(withoutBounds.TryRead());
+        var boundsField = new FieldBuffer();
+        boundsField.Bytes(16, [.. bounds.SelectMany(BitConverter.GetBytes)]);
+        var series = new FieldBuffer();
+        series.Bytes(withoutBounds.Field, [.. withoutBounds.Bytes, .. boundsField.Written]);
+        return series.Written.ToArray();
     }
 
     private static ReadOnlySpan<byte> CreateFloatHistogram()
