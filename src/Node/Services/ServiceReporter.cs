@@ -77,7 +77,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         var workloads = ListWorkloads(instances, wanted);
         var selected = ServiceSelection.SelectCandidates(wanted.Name, [.. parts.All, .. workloads]);
         report.Services.Add(selected.OrderByDescending(part => part.Containers.Count).Take(ServiceLimits.PartsMax));
-        if (_meter.IsIncomplete || selected.Count > ServiceLimits.PartsMax)
+        if (_meter.IsIncomplete || _scans.HasMoreStored || selected.Count > ServiceLimits.PartsMax)
             report.Gaps.Add($"has more than {ServiceLimits.ServicesMax} services, and lists only some");
         return new NodeAnswer("", report.ToByteArray());
 

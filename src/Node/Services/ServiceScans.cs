@@ -34,11 +34,16 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
 
     public ScanResult<long> Backlog { get; private set; } = new([], IsComplete: true);
 
+    /// <summary>The last <see cref="ListStored"/> has left out services.</summary>
+    public bool HasMoreStored { get; private set; }
+
     public List<TenantService> ListStored()
     {
         if (store is null) return [];
         var from = UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.ListedFor);
-        return [.. store.ListRecentStreams(from).Select(stream => new TenantService(
+        var (streams, isComplete) = new StoredStreams(store).SampleServices(from);
+        HasMoreStored = !isComplete;
+        return [.. streams.Select(stream => new TenantService(
             stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant,
             ServiceOrigin.Read(stream.Service, stream.Labels))).Distinct()];
     }

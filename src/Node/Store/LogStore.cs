@@ -2,7 +2,6 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store.Parts;
 using Weir.Protocol.Batches;
-using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
 
@@ -92,35 +91,6 @@ internal sealed class LogStore : IDisposable
                 Maintenance.Open();
             }
         }
-    }
-
-    /// <summary>The tenant's streams, in no order.</summary>
-    public IReadOnlyList<StreamRow> Streams(string tenant) =>
-        [.. Catalog.ListStreams().Where(stream => stream.Tenant == tenant)];
-
-    /// <summary>The streams of all parts that reach this time. It decodes nothing.</summary>
-    public List<StreamRow> ListRecentStreams(long from) =>
-        [.. List(null, from, long.MaxValue).SelectMany(Catalog.ListStreams).Distinct()];
-
-    /// <summary>The tenant's streams that have a line in this period.</summary>
-    public IReadOnlyList<StreamRow> Streams(string tenant, long from, long to)
-    {
-        from = Math.Max(from, GetKeptFrom());
-        var isWithin = List(tenant, from, to).ToLookup(part => part.Oldest >= from && part.Newest < to);
-        var found = isWithin[true].SelectMany(Catalog.ListStreams).ToHashSet();
-        using var reader = new PartReader(Catalog);
-        foreach (var edge in isWithin[false].Where(part => !found.IsSupersetOf(Catalog.ListStreams(part))))
-        {
-            var lines = new PushRequestReader(reader.ReadLines(edge, stream => !found.Contains(stream), from, to));
-            for (var token = lines.Read(); token == PushToken.Stream;)
-            {
-                var stream = reader.GetStream(tenant, lines.Labels);
-                for (token = lines.Read(); token == PushToken.Entry; token = lines.Read())
-                    if (lines.Timestamp >= from && lines.Timestamp < to) found.Add(stream);
-            }
-        }
-
-        return [.. found];
     }
 
     /// <summary>The parts that overlap a period, in their order of arrival.</summary>

@@ -1,4 +1,3 @@
-using Weir.Node.Store.Indexing;
 using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
 using Weir.Routing.Expressions.Filters;
@@ -8,27 +7,29 @@ namespace Weir.Node.Store;
 /// <summary>The streams that one query selects, and its access to their parts. Not thread-safe.</summary>
 internal sealed class PartSelection : IDisposable
 {
+    /// <summary>Streams whose selection is remembered, in about 2 MB.</summary>
+    private const int DecisionsMax = 70_000;
+
     private readonly LogStore _store;
-    private readonly Func<StreamRow, bool> _selects;
-    private readonly Dictionary<StreamRow, bool> _isSelected = [];
-    private readonly HashSet<ulong> _sources;
     private readonly StoreLoss _loss;
+    private readonly string? _tenant;
+    private readonly LogFilter _filter;
+    private readonly Dictionary<ulong, bool> _isSelected = [];
+    private SelectedStreams? _ofStore;
+    private List<StorePart> _entered = [];
+    private SelectedStreams? _ofEntered;
 
     /// <param name="tenant">Null: all.</param>
     /// <param name="from">Inclusive, ns since the epoch.</param>
     /// <param name="to">Exclusive.</param>
-    public PartSelection(LogStore store, string? tenant, long from, long to, Func<StreamRow, bool> selects)
+    public PartSelection(LogStore store, string? tenant, long from, long to, LogFilter filter)
     {
         _store = store;
-        _selects = selects;
         _loss = store.Recovery.Loss;
+        _tenant = tenant;
+        _filter = filter;
         Reader = new PartReader(store.Catalog);
         Parts = store.List(tenant, from, to);
-        Streams =
-        [
-            .. store.Catalog.ListStreams().Where(stream => (tenant is null || stream.Tenant == tenant) && Has(stream)),
-        ];
-        _sources = [.. Streams.Select(stream => stream.SourceKey)];
     }
 
     public PartReader Reader { get; }
@@ -36,11 +37,11 @@ internal sealed class PartSelection : IDisposable
     /// <summary>Those of the period, in their order of arrival.</summary>
     public List<StorePart> Parts { get; }
 
-    /// <summary>Of all times.</summary>
-    public List<StreamRow> Streams { get; }
+    /// <summary>Covers the parts that were entered last. Their labels are read only if the store has too many streams
+    /// to know them all.</summary>
+    public SelectedStreams Streams => _ofEntered ??= SelectStreams();
 
-    /// <summary>Set if the filter tells the lines of some streams apart by the pod in their metadata.</summary>
-    public LogFilter? PodFilter { get; set; }
+    private KnownStreams Known => field ??= _store.Catalog.ListStreams();
 
     /// <summary>Widens a period by the time that an entry can span.</summary>
     public static (long From, long To) AddReach(long from, long to) => (
@@ -63,27 +64,46 @@ internal sealed class PartSelection : IDisposable
     public IEnumerable<StorePart> ListNearestFirst(bool isForward) =>
         isForward ? Parts.OrderBy(part => part.Oldest) : Parts.OrderByDescending(part => part.Newest);
 
+    /// <summary>Call it before parts are read whose lines can form entries together.</summary>
+    public void Enter(List<StorePart> parts)
+    {
+        _entered = parts;
+        _ofEntered = null;
+    }
+
     public bool Has(StreamRow stream)
     {
-        if (!_isSelected.TryGetValue(stream, out var isSelected)) _isSelected[stream] = isSelected = _selects(stream);
-        return isSelected;
+        if (_isSelected.TryGetValue(stream.Key, out var isSelected)) return isSelected;
+        if (_isSelected.Count >= DecisionsMax) _isSelected.Clear();
+        return _isSelected[stream.Key] = _filter.Selects(stream.Labels);
     }
 
     /// <summary>The level and the entry of a line can depend on a stream that is not selected itself.</summary>
-    public bool Needs(StreamRow stream) => _sources.Contains(stream.SourceKey) || Has(stream);
+    public bool Needs(StreamRow stream) => Has(stream) || Streams.Sources.Contains(stream.SourceKey);
 
-    public bool Needs(StorePart part) => part.HasLostLines || _store.Catalog.ListStreams(part).Any(Needs);
+    public bool Needs(StorePart part) => Reader.MayHave(part, Needs);
 
-    /// <returns>Valid until the next call. Empty if the part lacks a required text.</returns>
-    public ReadOnlySpan<byte> Read(StorePart part, long from, long to, RequiredTexts required)
+    /// <summary>Enters a part, and checks its streams and its words.</summary>
+    /// <returns>False if it has no line of the answer.</returns>
+    public bool TryEnter(StorePart part)
     {
-        if (!Reader.MayHave(part, required)) return [];
+        Enter([part]);
+        // Labels that are not in memory cost more than the words.
+        return _store.Catalog.Labels.Find(part) is null
+            ? Reader.MayHave(part, Streams.Required) && Reader.MayHave(part, Has)
+            : Reader.MayHave(part, Has) && Reader.MayHave(part, Streams.Required);
+    }
+
+    /// <summary>Reads the part that was entered.</summary>
+    /// <returns>Valid until the next call. Empty if the part lacks a required text.</returns>
+    public ReadOnlySpan<byte> Read(StorePart part, long from, long to)
+    {
         var sources = FindSourcesOfPods(part);
         if (sources?.Count == 0) return [];
         var reach = AddReach(from, to);
         var request = Reader.ReadLines(
             part, stream => sources?.Contains(stream.SourceKey) ?? Needs(stream), reach.From, reach.To);
-        return required.MayBeIn(request) ? request : [];
+        return Streams.Required.MayBeIn(request) ? request : [];
     }
 
     /// <summary>Call it after all parts were read.</summary>
@@ -98,15 +118,23 @@ internal sealed class PartSelection : IDisposable
 
     public void Dispose() => Reader.Dispose();
 
+    private SelectedStreams SelectStreams()
+    {
+        if (!Known.IsCompleteFrom(_entered.Min(part => part.Oldest)))
+            return new(_filter, () => _entered.SelectMany(part => Reader.ReadLabels(part).Streams).Where(Has));
+        return _ofStore ??= new SelectedStreams(
+            _filter, () => Known.Rows.Where(stream => (_tenant is null || stream.Tenant == _tenant) && Has(stream)));
+    }
+
     /// <returns>The sources that have a wanted pod in the part; null if all selected ones have to be read.</returns>
     private HashSet<ulong>? FindSourcesOfPods(StorePart part)
     {
-        if (PodFilter is null || Reader.ReadGroups(part) is not var (block, groups)) return null;
+        if (!Streams.DependsOnPod || Reader.ReadGroups(part) is not var (streams, groups)) return null;
         var sources = new HashSet<ulong>();
         foreach (var group in groups)
         {
-            var stream = block.Streams[group.Stream];
-            if (Has(stream) && PodFilter.SelectsPod(stream.Labels, group.Pod)) sources.Add(stream.SourceKey);
+            var stream = streams[group.Stream];
+            if (Has(stream) && _filter.SelectsPod(stream.Labels, group.Pod)) sources.Add(stream.SourceKey);
         }
 
         return sources;

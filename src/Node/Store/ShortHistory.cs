@@ -13,13 +13,13 @@ internal sealed class ShortHistory
     private volatile Eviction? _last;
 
     /// <param name="newest">Of the evicted lines; like <paramref name="now"/>, in ns since the epoch.</param>
-    public void NoteEviction(StreamRow stream, long newest, StreamRow heaviest, long now)
+    public void NoteEviction(StoredService service, long newest, StoredService heaviest, long now)
     {
         if (newest <= now - Hour) return;
         // That a service loses lines to another is more important than that the other loses its own.
         var last = _last;
-        if (last is { IsOwn: false } && last.Until > now - Hour && stream.ServiceKey == heaviest.ServiceKey) return;
-        _last = new Eviction(stream, heaviest, Math.Min(newest, now));
+        if (last is { IsOwn: false } && last.Until > now - Hour && service == heaviest) return;
+        _last = new Eviction(service, heaviest, Math.Min(newest, now));
     }
 
     public Fault? FindNote(DateTimeOffset now)
@@ -27,16 +27,16 @@ internal sealed class ShortHistory
         var last = _last;
         if (last is null) return null;
         var history = UnixNanoseconds.Of(now) - last.Until;
-        return history >= Hour ? null : OwnPod.Fit(NodeFaults.StoreHistoryShort.Create(Describe(last.Stream)))
+        return history >= Hour ? null : OwnPod.Fit(NodeFaults.StoreHistoryShort.Create(Describe(last.Service)))
             .With("history", Math.Max(1, history / UnixNanoseconds.PerSecond))
             .With("heaviest", Describe(last.Heaviest));
     }
 
-    private static string Describe(StreamRow stream) =>
-        stream.Tenant == StoreRoutes.DefaultTenant ? stream.Service : $"{stream.Service} (tenant {stream.Tenant})";
+    private static string Describe(StoredService service) =>
+        service.Tenant == StoreRoutes.DefaultTenant ? service.Name : $"{service.Name} (tenant {service.Tenant})";
 
-    private sealed record Eviction(StreamRow Stream, StreamRow Heaviest, long Until)
+    private sealed record Eviction(StoredService Service, StoredService Heaviest, long Until)
     {
-        public bool IsOwn => Stream.ServiceKey == Heaviest.ServiceKey;
+        public bool IsOwn => Service == Heaviest;
     }
 }

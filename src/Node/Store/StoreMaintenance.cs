@@ -65,6 +65,7 @@ internal sealed class StoreMaintenance : IDisposable
             new("shorten its log", ShortenLog, getNow),
             _expiry,
             _merging,
+            new("join small blocks", TryJoin, getNow),
             new("evict lines", TryEvict, getNow),
             new("delete its damaged file", TryExpireDamage, getNow),
             new("recover lines", TryRecover, getNow) { CleanUp = recovery.Dispose },
@@ -237,6 +238,13 @@ internal sealed class StoreMaintenance : IDisposable
         var segment = _catalog.List().Find(IsSealed);
         if (segment is not null) GetRewriter().Rebuild(segment);
         return segment is not null;
+    }
+
+    private bool TryJoin()
+    {
+        var pair = new StoreReserve(_catalog, _catalog.List()).FindSmallPair();
+        if (pair is not null) GetRewriter().Join(pair);
+        return pair is not null;
     }
 
     private bool TryEvict()

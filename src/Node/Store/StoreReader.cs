@@ -95,14 +95,18 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     public StoreStatistics Measure(string tenant, StreamSelector selector, long from, long to, CancellationToken cancel)
     {
         var (pushes, last, bytes, entries) = (0L, 0L, 0L, 0L);
+        // Grafana asks for it while a query is typed, so streams outside the period count only if they are in memory.
+        var streams = store.Catalog.ListStreams().Rows
+            .Where(stream => stream.Tenant == tenant && selector.IsMatch(stream.Labels))
+            .Select(stream => stream.Labels.Hash).ToHashSet();
         Read(tenant, new EntryQuery(new LogQuery(selector, []), from, to) { CountsAlike = (_, _) => true }, entry =>
         {
             if (entry.Push != last) (pushes, last) = (pushes + 1, entry.Push);
+            streams.Add(entry.Stream!.Hash);
             bytes += entry.Group?.Bytes ?? Encoding.UTF8.GetByteCount(entry.Line);
             entries += entry.Group?.Lines ?? 1;
         }, cancel);
-        return new StoreStatistics(
-            store.Streams(tenant).Count(stream => selector.IsMatch(stream.Labels)), pushes, bytes, entries);
+        return new StoreStatistics(streams.Count, pushes, bytes, entries);
     }
 
     /// <summary>Runs a log query over a push as it arrives, whatever its timestamps.</summary>
@@ -122,17 +126,15 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     {
         query = query with { From = Math.Max(query.From, store.GetKeptFrom()) };
         if (query.From >= query.To) return;
-        using var parts = new PartSelection(
-            store, tenant, query.From, query.To, stream => query.Lines.Selector.IsMatch(stream.Labels));
+        using var parts = new PartSelection(store, tenant, query.From, query.To, new LogFilter { Query = query.Lines });
         var reading = Begin(query, selection, found);
-        var required = RequiredTexts.Of(query.Lines);
         var isForward = selection?.IsForward != false;
         foreach (var part in selection is null ? parts.Parts : parts.ListNearestFirst(isForward))
         {
             cancel.ThrowIfCancellationRequested();
             if (selection?.Wants(isForward ? part.Oldest : part.Newest) == false) break;
-            if (!parts.Needs(part) || TryCount(part, query, parts, reading)) continue;
-            var request = parts.Read(part, query.From, query.To, required);
+            if (!parts.TryEnter(part) || TryCount(part, query, parts, reading)) continue;
+            var request = parts.Read(part, query.From, query.To);
             var split = isForward ? query.From : PartSelection.SplitNewest(part, query.From, query.To);
             reading.Entries?.Reset();
             Walk(request, parts.Reader.LastPush, query with { From = split }, reading, cancel);
@@ -147,9 +149,9 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     private static bool TryCount(StorePart part, EntryQuery query, PartSelection parts, Reading reading)
     {
         if (query.Lines.ReadsLines || query.CountsAlike is null) return false;
-        if (parts.Reader.ReadGroups(part) is not var (block, groups)) return false;
+        if (parts.Reader.ReadGroups(part) is not var (streams, groups)) return false;
         groups.RemoveAll(group =>
-            group.Newest < query.From || group.Oldest >= query.To || !parts.Has(block.Streams[group.Stream]));
+            group.Newest < query.From || group.Oldest >= query.To || !parts.Has(streams[group.Stream]));
         foreach (var group in groups)
         {
             if (group.HasMetadata || group.Oldest < query.From || group.Newest >= query.To) return false;
@@ -159,12 +161,12 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
         var pipeline = reading.Pipeline;
         foreach (var group in groups)
         {
-            var stream = block.Streams[group.Stream].Labels;
+            var stream = streams[group.Stream].Labels;
             Label[] level = query.DetectsLevel ? [new(DetectedLevel.Name, LineLevels.NameOf(group.Level))] : [];
             if (!pipeline.Run(stream, level, [], [])) continue;
             reading.Found(new FoundEntry(pipeline.Labels.ToDictionary(StringComparer.Ordinal), group.Newest, "")
             {
-                Stream = stream, Push = block.LastPush, Group = group,
+                Stream = stream, Push = parts.Reader.LastPush, Group = group,
             });
         }
 

@@ -1,9 +1,8 @@
-using System.Runtime.InteropServices;
 using Weir.Node.Store.Parts;
 
 namespace Weir.Node.Store;
 
-/// <summary>A view of the parts that have only the lines of small services. It chooses, and changes nothing.</summary>
+/// <summary>A view of the parts that have only the lines of small services. It chooses, and changes no part.</summary>
 /// <param name="parts">All parts of the store, in their order of arrival.</param>
 internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
 {
@@ -13,20 +12,30 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
 
     private readonly List<StorePart> _reserved = parts.FindAll(part => part.IsReserved);
 
-    public long Bytes => _reserved.Sum(part => part.Bytes);
+    public bool IsOverfull => Bytes > catalog.Limits.ReservedBytesMax || Streams.Count > catalog.Limits.StreamsMax;
 
-    /// <summary>Divides the stored size of a part among its streams.</summary>
-    public static IEnumerable<(StreamRow Stream, long Bytes)> ListShares(PartCatalog catalog, StorePart part)
+    private long Bytes => _reserved.Sum(part => part.Bytes);
+
+    private List<KnownStream> Streams =>
+        field ??= [.. catalog.ListStreams().OfBlocks.Where(stream => stream.Reserved is not null)];
+
+    /// <summary>The oldest reserved block with one of these streams. It continues where the last search for them has
+    /// ended, so it reads few blocks.</summary>
+    public StorePart? FindOldest(HashSet<StreamRow> wanted)
     {
-        var streams = catalog.ListStreams(part);
-        if (part is not StoreBlock block) return streams.Select(stream => (stream, part.Bytes / streams.Length));
-        var total = Math.Max(1, block.StreamBytes.Sum());
-        return streams.Zip(block.StreamBytes, (stream, bytes) => (stream, (part.Bytes * bytes + total - 1) / total));
-    }
+        var streams = Streams.FindAll(stream => wanted.Contains(stream.Row));
+        if (streams.Count == 0) return null;
+        var firstPush = streams.Min(stream => stream.Reserved!.FirstPush);
+        var oldest = _reserved.Find(part =>
+            part is StoreBlock && part.LastPush >= firstPush && wanted.Overlaps(catalog.ReadLabels(part).Streams));
+        foreach (var stream in streams)
+        {
+            if (oldest is null) stream.Reserved = null; // its blocks were damaged
+            else stream.Reserved!.FirstPush = Math.Max(stream.Reserved.FirstPush, oldest.FirstPush);
+        }
 
-    /// <summary>The oldest reserved part with one of these streams.</summary>
-    public StorePart? FindOldest(HashSet<StreamRow> streams) =>
-        _reserved.Find(part => streams.Overlaps(catalog.ListStreams(part)));
+        return oldest;
+    }
 
     /// <summary>Two consecutive blocks of a tenant that are worth joining.</summary>
     public StoreBlock[]? FindSmallPair()
@@ -47,17 +56,18 @@ internal sealed class StoreReserve(PartCatalog catalog, List<StorePart> parts)
     /// <summary>The streams that have to shrink for the reserve to fit: the largest of the largest services.</summary>
     public HashSet<StreamRow> ListLargest()
     {
-        var sizes = new Dictionary<StreamRow, long>();
-        foreach (var (stream, bytes) in _reserved.SelectMany(part => ListShares(catalog, part)))
-            CollectionsMarshal.GetValueRefOrAddDefault(sizes, stream, out _) += bytes;
-        var services = sizes.Keys.GroupBy(stream => stream.ServiceKey, StringComparer.Ordinal).ToList();
-        var serviceMax = FindCap(
-            services.Select(service => service.Sum(stream => sizes[stream])), catalog.Limits.ReservedBytesMax);
+        // A reserve that has too many streams, and not too many bytes, shrinks the services with the most streams.
+        var countsBytes = Bytes > catalog.Limits.ReservedBytesMax;
+        var total = countsBytes ? catalog.Limits.ReservedBytesMax : catalog.Limits.StreamsMax;
+        long GetSize(KnownStream stream) => countsBytes ? stream.Reserved!.Bytes : 1;
+
+        var services = Streams.GroupBy(stream => stream.Row.ServiceKey).ToList();
+        var serviceMax = FindCap(services.Select(service => service.Sum(GetSize)), total);
         var largest = new HashSet<StreamRow>();
         foreach (var service in services)
         {
-            var streamMax = FindCap(service.Select(stream => sizes[stream]), serviceMax);
-            largest.UnionWith(service.Where(stream => sizes[stream] > streamMax));
+            var streamMax = FindCap(service.Select(GetSize), serviceMax);
+            largest.UnionWith(service.Where(stream => GetSize(stream) > streamMax).Select(stream => stream.Row));
         }
 
         return largest;

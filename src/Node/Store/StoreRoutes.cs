@@ -116,7 +116,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
     private async Task ListAsync(HttpContext context, Func<StreamRow, IEnumerable<string>> valuesOf)
     {
         if (await StreamSelection.ReadAsync(context, store, time, "query") is not { } streams) return;
-        var values = new SortedSet<string>(streams.SelectMany(valuesOf), StringComparer.Ordinal);
+        var values = streams.SelectMany(valuesOf).Distinct().Order(StringComparer.Ordinal);
         await LokiAnswer.WriteAsync(context, json =>
         {
             json.WriteStartArray();

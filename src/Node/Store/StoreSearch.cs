@@ -21,14 +21,16 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         if (from == 0 || WithoutExpired(query).From >= from) return null;
         var reserved = FindReservedStarts(query);
         var services = new List<ServiceHistory>();
-        using var selection = Select(query);
-        foreach (var streams in selection.Streams.GroupBy(stream => stream.ServiceKey, StringComparer.Ordinal))
+        var known = store.Catalog.ListStreams();
+        var selected = reserved.Count == 0 ? [] : known.Rows.Where(
+            stream => (query.Tenant is null || stream.Tenant == query.Tenant) && query.Filter.Selects(stream.Labels));
+        foreach (var streams in selected.GroupBy(stream => stream.ServiceKey))
         {
             long[] starts = [.. streams.Select(stream => reserved.GetValueOrDefault(stream, long.MaxValue))];
             if (starts.Min() >= from) continue;
-            var first = streams.First();
-            var tenant = first.Tenant == StoreRoutes.DefaultTenant ? "" : first.Tenant;
-            services.Add(new ServiceHistory(tenant, first.Service, starts.Min(), starts.Contains(long.MaxValue)));
+            var tenant = streams.Key.Tenant == StoreRoutes.DefaultTenant ? "" : streams.Key.Tenant;
+            var isPartial = starts.Contains(long.MaxValue) || !known.IsCompleteFrom(from);
+            services.Add(new ServiceHistory(tenant, streams.Key.Name, starts.Min(), isPartial));
         }
 
         return new StoreHistory(
@@ -67,13 +69,11 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 
         query = WithoutExpired(query);
         using var selection = Select(query);
-        var required = GetRequired(query, selection);
-        var isByLevel = selection.Streams.All(stream => query.Filter.IsDecidedByLevelAndPod(stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
         foreach (var part in ListCandidates(query, selection, null, cancel))
         {
-            if (isByLevel && TryCount(part, query, selection, counts)) continue;
-            scan.Walk(selection.Read(part, query.From, query.To, required), default, null, counts);
+            if (selection.Streams.IsDecidedByLevelAndPod && TryCount(part, query, selection, counts)) continue;
+            scan.Walk(selection.Read(part, query.From, query.To), default, null, counts);
         }
 
         selection.ThrowIfDamaged(query);
@@ -84,10 +84,9 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         query = WithoutExpired(query);
         using var selection = Select(query);
         selection.Parts.RemoveAll(part => part.IsReserved);
-        var required = GetRequired(query, selection);
         var scan = new PushScan(query, labelSets, cancel) { Visit = visit };
         foreach (var part in ListCandidates(query, selection, null, cancel))
-            scan.Walk(selection.Read(part, query.From, query.To, required), default, null, null);
+            scan.Walk(selection.Read(part, query.From, query.To), default, null, null);
         selection.ThrowIfDamaged(query);
     }
 
@@ -96,9 +95,6 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         using var errors = new StoredErrors(store, WithoutExpired(query), visit, cancel);
         errors.Read(null);
     }
-
-    private static RequiredTexts GetRequired(LineQuery query, PartSelection selection) =>
-        RequiredTexts.Of(query.Filter, selection.Streams.Select(stream => stream.Labels));
 
     /// <param name="lines">Decides the direction and when to stop; null lists all, from the newest.</param>
     private static IEnumerable<StorePart> ListCandidates(
@@ -111,27 +107,28 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
             if (lines?.Wants(part.Oldest, part.Newest) == false) yield break;
             query.Progress?.Reach(part.Oldest, part.Newest, isForward);
             cancel.ThrowIfCancellationRequested();
-            if (!selection.Needs(part)) continue;
+            if (!selection.TryEnter(part)) continue;
             if (!filtersLevels || FindGroups(part, query, selection)?.Groups.Count != 0) yield return part;
         }
     }
 
     /// <returns>The groups that can have lines of the answer; null without a summary.</returns>
-    private static (StoreBlock Block, List<LineGroup> Groups)? FindGroups(
+    private static (StreamRow[] Streams, List<LineGroup> Groups)? FindGroups(
         StorePart part, LineQuery query, PartSelection selection)
     {
-        if (selection.Reader.ReadGroups(part) is not var (block, groups)) return null;
-        var isSelected = Array.ConvertAll(block.Streams, selection.Has);
+        if (selection.Reader.ReadGroups(part) is not var (streams, groups)) return null;
+        var isSelected = Array.ConvertAll(streams, selection.Has);
+        var dependsOnPod = selection.Streams.DependsOnPod;
         groups.RemoveAll(group => !isSelected[group.Stream] || !query.Filter.Wants(group.Level)
             || !query.Overlaps(group.Oldest, group.Newest)
-            || selection.PodFilter?.SelectsPod(block.Streams[group.Stream].Labels, group.Pod) == false);
-        return (block, groups);
+            || (dependsOnPod && !query.Filter.SelectsPod(streams[group.Stream].Labels, group.Pod)));
+        return (streams, groups);
     }
 
     /// <returns>False if the lines have to be read, because the edge of a bucket divides a group.</returns>
     private static bool TryCount(StorePart part, LineQuery query, PartSelection selection, LineCounts counts)
     {
-        if (FindGroups(part, query, selection) is not var (block, groups)) return false;
+        if (FindGroups(part, query, selection) is not var (streams, groups)) return false;
         foreach (var group in groups)
         {
             if (group.Oldest < query.From || group.Newest >= query.To) return false;
@@ -140,7 +137,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 
         foreach (var group in groups)
         {
-            counts.Add(block.Streams[group.Stream].Labels, group.Level, group.Newest, group.Lines, group.Pod);
+            counts.Add(streams[group.Stream].Labels, group.Level, group.Newest, group.Lines, group.Pod);
             counts.TraceLines[counts.BucketOf(group.Newest)] += group.TraceLines;
         }
 
@@ -150,11 +147,10 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
     private void FindMatches(LineQuery query, NearestLines lines, CancellationToken cancel)
     {
         using var selection = Select(query);
-        var required = GetRequired(query, selection);
         var scan = new PushScan(query, labelSets, cancel);
         foreach (var part in ListCandidates(query, selection, lines, cancel))
         {
-            var request = selection.Read(part, query.From, query.To, required);
+            var request = selection.Read(part, query.From, query.To);
             var origin = PartSelection.GetOrigin(part);
             if (lines.IsForward) scan.Walk(request, origin, lines, null);
             else scan.FindNewest(request, origin, lines, PartSelection.SplitNewest(part, query.From, query.To));
@@ -183,7 +179,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
                 var keys = sources.Where(source => source.Windows.Overlaps(part.Oldest, part.Newest))
                     .Select(source => source.StreamKey).ToHashSet();
                 bool IsNear(StreamRow stream) => keys.Contains(stream.SourceKey);
-                if (keys.Count == 0 || !store.Catalog.ListStreams(part).Any(IsNear)) continue;
+                if (keys.Count == 0 || !reader.MayHave(part, IsNear)) continue;
                 scan.Walk(reader.ReadLines(part, IsNear, from, to), PartSelection.GetOrigin(part), lines, null);
             }
         }
@@ -195,11 +191,20 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
     {
         var keptFrom = store.GetKeptFrom();
         var starts = new Dictionary<StreamRow, long>();
-        foreach (var part in store.List(query.Tenant, keptFrom, long.MaxValue).Where(part => part.IsReserved))
+        foreach (var stream in store.Catalog.ListStreams().OfBlocks)
         {
-            var streams = store.Catalog.ListStreams(part);
-            for (var i = 0; i < streams.Length; i++)
-                starts.TryAdd(streams[i], Math.Max(keptFrom, (part as StoreBlock)?.StreamStarts[i] ?? part.Oldest));
+            var reserved = stream.Reserved;
+            if (reserved is null || reserved.Newest < keptFrom) continue;
+            if (query.Tenant is null || stream.Row.Tenant == query.Tenant)
+                starts[stream.Row] = Math.Max(keptFrom, reserved.From);
+        }
+
+        // The reserve of a release up to 0.9.0 is in the head until it is converted.
+        var segments = store.List(query.Tenant, keptFrom, long.MaxValue).OfType<HeadSegment>();
+        foreach (var segment in segments.Where(segment => segment.IsReserved))
+        {
+            foreach (var stream in store.Catalog.ReadLabels(segment).Streams)
+                starts.TryAdd(stream, Math.Max(keptFrom, segment.Oldest));
         }
 
         return starts;
@@ -208,12 +213,5 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
     private LineQuery WithoutExpired(LineQuery query) =>
         query with { From = Math.Max(query.From, store.GetKeptFrom()) };
 
-    private PartSelection Select(LineQuery query)
-    {
-        var filter = query.Filter;
-        var selection = new PartSelection(
-            store, query.Tenant, query.From, query.To, stream => filter.Selects(stream.Labels));
-        if (selection.Streams.Exists(stream => filter.DependsOnPod(stream.Labels))) selection.PodFilter = filter;
-        return selection;
-    }
+    private PartSelection Select(LineQuery query) => new(store, query.Tenant, query.From, query.To, query.Filter);
 }

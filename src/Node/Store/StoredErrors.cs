@@ -23,9 +23,7 @@ internal sealed class StoredErrors : IDisposable
     private readonly PartSelection _selection;
     private readonly ErrorScan _scan;
     private readonly KindTable _kinds;
-    private readonly RequiredTexts _required;
     private readonly LineLevel _least;
-    private readonly bool _readsText;
     private readonly ErrorEntry _entry = new();
     private readonly Dictionary<SummarizedKind, ErrorTotal> _sums = [];
     private readonly Dictionary<SummarizedKind, ErrorTotal> _ofRun = [];
@@ -46,18 +44,14 @@ internal sealed class StoredErrors : IDisposable
         _visit = visit;
         _kinds = kinds;
         _cancel = cancel;
-        var filter = query.Filter;
-        _selection = new PartSelection(
-            store, query.Tenant, long.MinValue, long.MaxValue, stream => filter.Selects(stream.Labels));
+        _selection = new PartSelection(store, query.Tenant, long.MinValue, long.MaxValue, query.Filter);
         _scan = new ErrorScan(query, store.Catalog.LabelSets, visit, cancel);
         _least = _scan.Wants(LineLevel.Warn) ? LineLevel.Warn : LineLevel.Error;
-        _required = RequiredTexts.Of(
-            query.IgnoresText ? LogFilter.All : filter, _selection.Streams.Select(stream => stream.Labels));
-        // The service of a line follows from its labels and its pod, and summaries have both.
-        var others = filter with { Fields = [.. filter.Fields.Where(field => field.Name != "service")] };
-        var filtersText = others.ReadsText || !_selection.Streams.All(stream => others.IsDecidedByLevel(stream.Labels));
-        _readsText = query.ErrorDetail == ErrorDetail.Text || (filtersText && !query.IgnoresText);
     }
+
+    /// <summary>Whether the errors of the current run have to be decoded.</summary>
+    private bool ReadsText =>
+        _query.ErrorDetail == ErrorDetail.Text || !(_query.IgnoresText || _selection.Streams.IsDecidedWithoutText);
 
     /// <param name="lines">Decides the direction and when to stop; null reads everything, from the newest.</param>
     public void Read(NearestLines? lines)
@@ -73,6 +67,7 @@ internal sealed class StoredErrors : IDisposable
                 if (lines?.Wants(run.Oldest, run.Newest) == false) break;
                 _query.Progress?.Reach(run.Oldest, Math.Min(run.Newest, _query.To), isForward);
                 _cancel.ThrowIfCancellationRequested();
+                _selection.Enter(run.ListWithNeighbours());
                 if (!TryAddTotals(run)) ReadRun(run);
             }
         }
@@ -100,7 +95,7 @@ internal sealed class StoredErrors : IDisposable
     /// <summary>Uses the cache for a run that lies wholly in the period.</summary>
     private bool TryAddTotals(PartRun run)
     {
-        if (_readsText || _query.ErrorDetail != ErrorDetail.Totals || _kinds.IsFull) return false;
+        if (_query.ErrorDetail != ErrorDetail.Totals || _kinds.IsFull || ReadsText) return false;
         if (run.Oldest < _query.From || run.Newest >= _query.To) return false;
         if (run.Parts.Exists(part => part.HasLostLines || part is HeadSegment { State: SegmentState.Open }))
             return false;
@@ -111,6 +106,7 @@ internal sealed class StoredErrors : IDisposable
             var all = ErrorSummary.CreateQuery(_least) with { ErrorDetail = ErrorDetail.Totals };
             _unfiltered ??= new StoredErrors(_store, all, AddToRun, _kinds, _cancel);
             _ofRun.Clear();
+            _unfiltered._selection.Enter(run.ListWithNeighbours());
             _unfiltered.ReadRun(run);
             _unfiltered.FlushSums();
             // Where nearly every error has its own kind, the totals would be as large as the entries.
@@ -145,11 +141,11 @@ internal sealed class StoredErrors : IDisposable
     }
 
     /// <returns>Whether the query wants the kind, as far as that shows without its text.</returns>
-    private bool TryLoad(SummarizedKind kind, ErrorTotal total)
+    private bool TryLoad(SummarizedKind kind, ErrorTotal total, bool readsText = false)
     {
         if (!_scan.Wants(kind.Level) || !_query.Filter.Selects(kind.Stream)) return false;
         _entry.Load(kind, total);
-        return (_readsText || _scan.MatchesTerms(_entry)) && _scan.MatchesKind(_entry);
+        return (readsText || _scan.MatchesTerms(_entry)) && _scan.MatchesKind(_entry);
     }
 
     private void ReadRun(PartRun run)
@@ -175,18 +171,19 @@ internal sealed class StoredErrors : IDisposable
         if (_selection.Reader.ReadSummary(part, Section.Errors) is not var (block, content)) return false;
         using (content)
         {
-            if (content.Length == 0) return false;
+            var streams = _selection.Reader.FindStreams(block);
+            if (content.Length == 0 || streams is null) return false;
             var summary = new ErrorSummaryReader(content.Span, block.Oldest);
             var origin = PartSelection.GetOrigin(block);
-            var decoded = _scan.IsContext ? [] : ReadKinds(ref summary, block);
-            if (decoded.Count > 0 && !_selection.Reader.MayHave(block, _required)) decoded.Clear();
+            var decoded = _scan.IsContext ? [] : ReadKinds(ref summary, origin.Tenant, streams);
+            if (decoded.Count > 0 && !MayHaveWords(block)) decoded.Clear();
             if (decoded.Count > 0)
             {
                 var request = _selection.Reader.ReadLines(block, stream => decoded.Contains(stream.SourceKey));
                 _scan.Walk(request, origin, null);
             }
 
-            var others = block.Streams.Where(_selection.Needs).Select(stream => stream.SourceKey).ToHashSet();
+            var others = streams.Where(_selection.Needs).Select(stream => stream.SourceKey).ToHashSet();
             others.ExceptWith(decoded);
             _scan.Walk(summary.Leading, origin, others);
             _scan.Walk(summary.Trailing, origin, others, followsGap: true);
@@ -194,20 +191,23 @@ internal sealed class StoredErrors : IDisposable
         }
     }
 
+    private bool MayHaveWords(StoreBlock block) =>
+        _query.IgnoresText || _selection.Reader.MayHave(block, _selection.Streams.Required);
+
     /// <returns>The sources that have to be decoded for the text of their errors.</returns>
-    private HashSet<ulong> ReadKinds(ref ErrorSummaryReader summary, StoreBlock block)
+    private HashSet<ulong> ReadKinds(ref ErrorSummaryReader summary, string tenant, StreamRow[] streams)
     {
         var sources = new HashSet<ulong>();
-        var tenant = PartSelection.GetOrigin(block).Tenant;
+        var readsText = ReadsText;
         while (summary.TryReadStream(out var index))
         {
-            var stream = block.Streams[index];
+            var stream = streams[index];
             var kind = summary.ReadKind(_kinds, tenant, stream.Labels);
             if (kind.Level < _least) break;
             if (!summary.TryReadEntry(_query, out var total)) continue;
-            if (_readsText)
+            if (readsText)
             {
-                if (TryLoad(kind, total)) sources.Add(stream.SourceKey);
+                if (TryLoad(kind, total, readsText)) sources.Add(stream.SourceKey);
             }
             else if (_query.ErrorDetail == ErrorDetail.Totals)
             {

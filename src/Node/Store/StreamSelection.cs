@@ -9,8 +9,9 @@ internal static class StreamSelection
 {
     /// <summary>The tenant's streams that any selector of these parameters matches; without one, all. Without a start
     /// they are those of all times.</summary>
-    /// <returns>Null when the request is malformed: the answer is given.</returns>
-    public static async Task<IReadOnlyList<StreamRow>?> ReadAsync(
+    /// <returns>They are read as they are enumerated. Null when the request is malformed: the answer is given.
+    /// </returns>
+    public static async Task<IEnumerable<StreamRow>?> ReadAsync(
         HttpContext context, LogStore store, TimeProvider time, params string[] parameters)
     {
         var request = await QueryRequest.ReadAsync(context, time, span: 0);
@@ -24,10 +25,11 @@ internal static class StreamSelection
             if (request is { From: >= 0, To: >= 0 })
             {
                 var (tenant, to) = (StoreRoutes.TenantOf(context), QueryRequest.Behind(request.To));
-                var streams = hasStart || hasEnd
-                    ? store.Streams(tenant, hasStart ? request.From : long.MinValue, to) : store.Streams(tenant);
-                return [.. streams.Where(stream =>
-                    selectors.Count == 0 || selectors.Exists(selector => selector.IsMatch(stream.Labels)))];
+                var from = hasStart ? request.From : long.MinValue;
+                var streams = new StoredStreams(store).List(
+                    tenant, from, hasStart || hasEnd ? to : long.MaxValue, damage => LokiAnswer.Warn(context, damage));
+                return streams.Where(stream =>
+                    selectors.Count == 0 || selectors.Exists(selector => selector.IsMatch(stream.Labels)));
             }
         }
         catch (LogQlException malformed)

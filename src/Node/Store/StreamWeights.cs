@@ -4,7 +4,8 @@ namespace Weir.Node.Store;
 
 /// <summary>Tells the streams that fill the store from the small ones, by their share of recent input. Not
 /// thread-safe.</summary>
-internal sealed class StreamWeights(long bytesMax)
+/// <param name="countMax">Of streams, and of services. Beyond it, those that ended first are forgotten.</param>
+internal sealed class StreamWeights(long bytesMax, int countMax)
 {
     /// <summary>A service is small below this fraction of the typical one, and so is a stream within a heavy service.
     /// Among equals none is small, and eviction costs nothing extra.</summary>
@@ -17,65 +18,81 @@ internal sealed class StreamWeights(long bytesMax)
     /// history.</summary>
     private const double HalfLife = 0.25;
 
-    private readonly Dictionary<StreamRow, Weight> _streams = [];
+    private readonly Dictionary<ulong, Weight> _streams = [];
+    private readonly Dictionary<StoredService, Weight> _services = [];
     private long _roundBytes;
+    private long _additions;
 
-    /// <summary>The stream with the most input, of the service with the most; null before the first round.</summary>
-    public StreamRow? Heaviest { get; private set; }
-
-    public bool IsHeavy(StreamRow stream) => _streams.TryGetValue(stream, out var weight) && weight.IsHeavy;
-
-    public void Add(StreamRow stream, long bytes)
-    {
-        if (!_streams.TryGetValue(stream, out var weight)) _streams[stream] = weight = new Weight(stream);
-        weight.Bytes += bytes;
-        _roundBytes += bytes;
-    }
+    /// <summary>The service with the most input; null before the first round.</summary>
+    public StoredService? Heaviest { get; private set; }
 
     public bool IsRoundOver => _roundBytes >= bytesMax / Rounds;
 
-    /// <param name="stored">Other streams are forgotten.</param>
-    public void Classify(HashSet<StreamRow> stored)
+    public bool Has(StreamRow stream) => _streams.ContainsKey(stream.Key);
+
+    /// <summary>A forgotten stream counts as its service does, and a forgotten service as heavy.</summary>
+    public bool IsHeavy(StreamRow stream) =>
+        (_streams.GetValueOrDefault(stream.Key) ?? _services.GetValueOrDefault(stream.ServiceKey))?.IsHeavy ?? true;
+
+    public void Add(StreamRow stream, long bytes)
     {
-        foreach (var stream in _streams.Keys.Where(stream => !stored.Contains(stream))) _streams.Remove(stream);
-        if (_streams.Count == 0) return;
-        var services = _streams.Values.GroupBy(one => one.Stream.ServiceKey, StringComparer.Ordinal).ToList();
-        var serviceMin = SmallShare * FindTypical(services.Select(Sum));
-        foreach (var service in services)
+        _additions++;
+        _roundBytes += bytes;
+        Add(_streams, stream.Key, stream.ServiceKey, bytes);
+        Add(_services, stream.ServiceKey, stream.ServiceKey, bytes);
+    }
+
+    public void Classify()
+    {
+        if (_services.Count == 0) return;
+        var serviceMin = SmallShare * FindTypical(_services.Values);
+        foreach (var service in _services.Values) service.IsHeavy = service.Bytes >= serviceMin;
+        foreach (var streams in _streams.Values.GroupBy(stream => stream.Service))
         {
-            var isHeavy = Sum(service) >= serviceMin;
-            var streamMin = SmallShare * FindTypical(service.Select(one => one.Bytes));
-            foreach (var one in service)
+            var isHeavy = _services.GetValueOrDefault(streams.Key)?.IsHeavy ?? true;
+            var streamMin = SmallShare * FindTypical(streams);
+            foreach (var stream in streams)
             {
-                one.Peak = Math.Max(one.Peak, one.Bytes);
-                one.IsHeavy = isHeavy && one.Peak >= streamMin;
+                stream.Peak = Math.Max(stream.Peak, stream.Bytes);
+                stream.IsHeavy = isHeavy && stream.Peak >= streamMin;
             }
         }
 
-        Heaviest = services.MaxBy(Sum)!.MaxBy(one => one.Bytes)!.Stream;
+        Heaviest = _services.Values.MaxBy(service => service.Bytes)!.Service;
         var turnovers = (double)_roundBytes / bytesMax;
         _roundBytes = 0;
-        foreach (var one in _streams.Values)
+        foreach (var weight in _streams.Values.Concat(_services.Values))
         {
-            one.Bytes *= Math.Pow(0.5, turnovers / HalfLife);
-            one.Peak *= Math.Pow(0.5, turnovers);
+            weight.Bytes *= Math.Pow(0.5, turnovers / HalfLife);
+            weight.Peak *= Math.Pow(0.5, turnovers);
         }
     }
 
-    private static double Sum(IEnumerable<Weight> streams) => streams.Sum(one => one.Bytes);
-
-    /// <summary>Half of all bytes are in sizes of at least this one.</summary>
-    private static double FindTypical(IEnumerable<double> sizes)
+    /// <summary>Half of all bytes are in weights of at least this size.</summary>
+    private static double FindTypical(IEnumerable<Weight> weights)
     {
-        double[] sorted = [.. sizes.OrderDescending()];
+        double[] sorted = [.. weights.Select(weight => weight.Bytes).OrderDescending()];
         var at = 0;
         for (var left = sorted.Sum() / 2; left > sorted[at]; at++) left -= sorted[at];
         return sorted[at];
     }
 
-    private sealed class Weight(StreamRow stream)
+    private void Add<TKey>(Dictionary<TKey, Weight> weights, TKey key, StoredService service, long bytes)
+        where TKey : notnull
     {
-        public StreamRow Stream => stream;
+        if (!weights.TryGetValue(key, out var weight)) weights[key] = weight = new Weight(service);
+        weight.Bytes += bytes;
+        weight.LastAddition = _additions;
+        if (weights.Count <= countMax) return;
+
+        var lastForgotten = weights.Values.Select(other => other.LastAddition).Order().ElementAt(countMax / 4);
+        foreach (var (otherKey, other) in weights)
+            if (other.LastAddition <= lastForgotten) weights.Remove(otherKey);
+    }
+
+    private sealed class Weight(StoredService service)
+    {
+        public StoredService Service => service;
 
         public double Bytes { get; set; }
 
@@ -83,5 +100,7 @@ internal sealed class StreamWeights(long bytesMax)
         public double Peak { get; set; }
 
         public bool IsHeavy { get; set; }
+
+        public long LastAddition { get; set; }
     }
 }

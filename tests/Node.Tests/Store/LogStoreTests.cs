@@ -24,7 +24,8 @@ public sealed class LogStoreTests : IDisposable
 
         for (var i = 0; i < 400; i++) store.Add("t", Push($"{{service_name=\"a\", part=\"{i / 200}\"}}", i));
 
-        Assert.Equal("{part=\"1\", service_name=\"a\"}", $"{Assert.Single(store.Streams("t")).Labels}");
+        var stream = Assert.Single(new StoredStreams(store).List("t"));
+        Assert.Equal("{part=\"1\", service_name=\"a\"}", $"{stream.Labels}");
     }
 
     [Fact]
@@ -90,7 +91,7 @@ public sealed class LogStoreTests : IDisposable
 
         Assert.Equal((1, 1), kept);
         Assert.Equal((1, 2), (Count(reopened, "t"), Count(reopened, "u")));
-        Assert.Single(reopened.Streams("u"));
+        Assert.Single(new StoredStreams(reopened).List("u"));
         Assert.InRange(reopened.Catalog.Bytes, push.Body.Length * 2.9, push.Body.Length * 3.1);
     }
 
@@ -132,7 +133,7 @@ public sealed class LogStoreTests : IDisposable
 
         Assert.Throws<DatabaseException>(() => store.Add("t", Push("{service_name=\"other\"}", 2)));
 
-        Assert.Equal(["{service_name=\"web\"}"], store.Streams("t").Select(stream => stream.Labels.ToString()));
+        Assert.Equal("{service_name=\"web\"}", $"{Assert.Single(new StoredStreams(store).List("t")).Labels}");
         Assert.Equal(1, Count(store, "t"));
     }
 

@@ -68,7 +68,7 @@ public sealed class PlainTextSearchTests : SearchTrial
             ];
             var filter = filters[i % filters.Length];
             var matcher = new FilterMatcher(LogFilter.Parse(filter));
-            var stream = store.Streams(StoreRoutes.DefaultTenant)[0].Labels;
+            var stream = new StoredStreams(store).List(StoreRoutes.DefaultTenant).First().Labels;
 
             var found = Find(store, filter);
 

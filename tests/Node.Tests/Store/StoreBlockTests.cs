@@ -23,11 +23,13 @@ public sealed class StoreBlockTests : StoreTrial
     [InlineData(1, 1 << 30)]
     [InlineData(2, 300 << 10)]
     [InlineData(3, 200 << 10)]
-    public void Answers_are_those_of_a_plain_scan_across_merges_evictions_and_kills(int seed, int bytesMax)
+    [InlineData(4, 300 << 10, 4)]
+    public void Answers_are_those_of_a_plain_scan_across_merges_evictions_and_kills(
+        int seed, int bytesMax, int streamsMax = 100)
     {
         var random = new Random(seed);
         Model = new StoreModel(seed);
-        Limits = Limits with { BytesMax = bytesMax };
+        Limits = Limits with { BytesMax = bytesMax, StreamsMax = streamsMax };
 
         for (var round = 0; round < 8; round++)
         {

@@ -78,7 +78,7 @@ public sealed class StoreConversionTests : StoreTrial
         Model.AcceptEviction(Store);
         Close();
         Assert.Equal(0, Model.Compare(Store, queries: 4));
-        Assert.Equal(Blocks.Count * 5, Execute("SELECT COUNT(*) FROM sections"));
+        Assert.Equal(Blocks.Count * 6, Execute("SELECT COUNT(*) FROM sections"));
     }
 
     [Fact]

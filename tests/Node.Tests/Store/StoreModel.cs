@@ -219,7 +219,7 @@ internal sealed class StoreModel(int seed)
 
             var streams = new HashSet<LabelSet>();
             Scan(all, entry => streams.Add(entry.Stream!));
-            var series = store.Streams(tenant, query.From, query.To).Select(stream => stream.Labels);
+            var series = new StoredStreams(store).List(tenant, query.From, query.To).Select(stream => stream.Labels);
             if (store.Catalog.DamagedParts == 0) AssertSame("series", Sort(streams), Sort(series));
 
             var metric = LogQlParser.Parse(isForward

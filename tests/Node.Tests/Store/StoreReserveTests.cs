@@ -69,6 +69,53 @@ public sealed class StoreReserveTests : SearchTrial
         Assert.InRange(CountReservedBytes(), BytesMax / 8, BytesMax / 4 + BytesMax / 32);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_storm_of_more_streams_than_the_store_remembers_leaves_small_services_their_reserve(bool areServices)
+    {
+        for (var round = 0; round < 2; round++)
+        {
+            using var store = Open(streamsMax: 30);
+            for (var i = round * 100; i < round * 100 + 100; i++)
+            {
+                var storm = new Lines(areServices ? $"mailer{i}" : "mailer", 100, $"{i}");
+                Add(store, 1, i % 10 == 0 ? [new("pay", 1), storm] : [storm]);
+            }
+
+            Assert.InRange(ReadSeconds(store, "job=~\"mailer.*\"")[0], round * 100 + 30, round * 100 + 100);
+            Assert.Equal(round * 10 + 10, ReadSeconds(store, "job=\"pay\"").Count);
+        }
+    }
+
+    [Fact]
+    public void In_a_reserve_with_too_many_streams_the_service_with_the_most_loses_its_oldest()
+    {
+        using var store = Open(streamsMax: 30);
+
+        for (var i = 1; i <= 150; i++) Add(store, 1, new("pay", 1), new("cron", 1, $"run{i}"), new("mailer", 100));
+
+        Assert.Equal(Enumerable.Range(1, 150), ReadSeconds(store, "job=\"pay\""));
+        var runs = ReadSeconds(store, "job=\"cron\"");
+        Assert.Equal(Enumerable.Range(151 - runs.Count, runs.Count), runs);
+        Assert.InRange(ReadSeconds(store, "job=\"mailer\"")[0] - runs[0], 5, 31);
+        var history = new StoreSearch(store, Labels).FindHistory(new LineQuery(LogFilter.All, 0, long.MaxValue))!;
+        Assert.Equal(Sent + runs[0] * Second, history.Services.Single(service => service.Service == "cron").From);
+    }
+
+    [Fact]
+    public void After_its_oldest_reserved_lines_were_evicted_a_service_does_not_claim_their_period()
+    {
+        using var store = Open();
+        Add(store, 100, new Lines("web", 40));
+
+        Add(store, 200, new Lines("mailer", 100));
+
+        var history = new StoreSearch(store, Labels).FindHistory(new LineQuery(LogFilter.All, 0, long.MaxValue))!;
+        var oldest = Sent + ReadSeconds(store, "job=\"web\"")[0] * Second;
+        Assert.InRange(history.GetCompleteFrom("", "web"), oldest - Second + 40, oldest);
+    }
+
     [Fact]
     public void Whoever_is_loud_and_whenever_it_restarts_each_stream_has_its_newest_lines_once_without_a_gap()
     {
@@ -157,7 +204,8 @@ public sealed class StoreReserveTests : SearchTrial
         Assert.Null(search.FindHistory(all with { From = Sent + 190 * Second }));
     }
 
-    private LogStore Open() => new(StorePath, Labels, new StoreLimits(BytesMax), _time);
+    private LogStore Open(int streamsMax = 1000) =>
+        new(StorePath, Labels, new StoreLimits(BytesMax) { StreamsMax = streamsMax }, _time);
 
     private long CountReservedBytes()
     {

@@ -47,8 +47,9 @@ internal sealed class StoreCoverage(
         var sources = LinePaths.Find(components, sent).GroupBy(path => path.Source, path => path.Destination);
         if (sources.Any(destinations => !stored.Overlaps(destinations))) return true;
         // A source with a path to the store can still lose whole services to the rules on that path.
-        var services = store.Tenants.SelectMany(store.Streams).Select(stream => ServiceName.Of(stream.Labels));
         var forking = FindForking(components, stored);
+        if (forking.Count == 0) return false;
+        var services = store.Catalog.ListStreams().Rows.Select(stream => ServiceName.Of(stream.Labels));
         return sent.Where(source => forking.Contains(source.Key)).SelectMany(source => source).Except(services).Any();
     }
 

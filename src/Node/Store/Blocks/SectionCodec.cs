@@ -4,9 +4,9 @@ using ZstdSharp;
 
 namespace Weir.Node.Store.Blocks;
 
-/// <summary>The pieces of a block that are read separately. The last three are its summary. The numbers are stored.
-/// </summary>
-internal enum Section { Labels, Lines, Words, Counts, Errors }
+/// <summary>The pieces of a block that are read separately. All but the first two are its summary. The numbers are
+/// stored.</summary>
+internal enum Section { Labels, Lines, Words, Counts, Errors, QuietStreams }
 
 /// <summary>Compresses and checks the sections of blocks. Not thread-safe.</summary>
 /// <seealso href="docs/formats/store-blocks.md"/>

@@ -33,7 +33,7 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
     private readonly BlockEncoder _encoder = new();
     private readonly LineSummary _lines = new(labelSets);
     private readonly ErrorSummary _errors = new(labelSets);
-    private readonly BlockLabels _labels = new(labelSets);
+    private readonly StreamCache<LabelSet> _streams = new(labelSets, pushed => ServiceName.AddTo(pushed, labelSets));
 
     /// <param name="sources">The parts that the lines come from, in their order.</param>
     /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
@@ -53,9 +53,7 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
             Oldest = oldest, Newest = newest, Unpacked = request.Length, IsReserved = sources[0].IsReserved,
             HasLostLines = sources.Any(source => source.HasLostLines), HasSummary = true,
         };
-        _labels.Read(labels.Span, block);
-        var indexes = new Dictionary<LabelSet, int>();
-        foreach (var (index, stream) in block.Streams.Index()) indexes[stream.Labels] = index;
+        var indexes = IndexStreams(labels.Span);
         int GetIndex(LabelSet stream) => indexes[ServiceName.AddTo(stream, labelSets)];
 
         var packed = _codec.Pack(lines.Span);
@@ -69,46 +67,24 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         _errors.Write(request.Span, oldest, GetIndex, errors);
         var packedErrors = _codec.Pack(errors.Span);
         if (packedErrors.Length > ErrorBytesAllowed + packed.Length * errorsShare) packedErrors = _codec.Pack([]);
+        using var quiet = new PooledBytes();
+        QuietStreams.Write(labels.Span, lines.Span, quiet);
         block.Sections =
         [
             _codec.Pack(labels.Span), packed, _codec.Pack(words.Shrink().Bytes, compresses: false),
-            _codec.Pack(counts.Span), packedErrors,
+            _codec.Pack(counts.Span), packedErrors, _codec.Pack(quiet.Span),
         ];
         block.Bytes = block.Sections.Sum(section => section.Length);
         return block;
     }
 
     public void Dispose() => _codec.Dispose();
-}
 
-/// <summary>Gives a block the streams of its labels section. Not thread-safe.</summary>
-internal sealed class BlockLabels(LabelSets labelSets)
-{
-    private readonly Dictionary<string, StreamCache<StreamRow>> _tenants = new(StringComparer.Ordinal);
-
-    public StreamRow GetStream(string tenant, ReadOnlySpan<byte> labels)
+    private Dictionary<LabelSet, int> IndexStreams(ReadOnlySpan<byte> labels)
     {
-        if (!_tenants.TryGetValue(tenant, out var streams)) _tenants[tenant] = streams = CreateCache(tenant);
-        return streams.Get(labels);
+        var indexes = new Dictionary<LabelSet, int>();
+        var reader = new LabelsReader(labels);
+        for (var index = 0; reader.TryRead(); index++) indexes[_streams.Get(reader.Text)] = index;
+        return indexes;
     }
-
-    public void Read(ReadOnlySpan<byte> section, StoreBlock block)
-    {
-        var streams = new List<StreamRow>();
-        var bytes = new List<int>();
-        var starts = new List<long>();
-        for (var reader = new SectionReader(section); !reader.IsAtEnd;)
-        {
-            streams.Add(GetStream(block.Tenant, reader.ReadBytes()));
-            bytes.Add((int)reader.ReadNumber());
-            starts.Add(reader.ReadNumber());
-        }
-
-        block.Streams = [.. streams];
-        block.StreamBytes = [.. bytes];
-        block.StreamStarts = [.. starts];
-    }
-
-    private StreamCache<StreamRow> CreateCache(string tenant) =>
-        new(labelSets, pushed => new StreamRow(tenant, ServiceName.AddTo(pushed, labelSets)));
 }

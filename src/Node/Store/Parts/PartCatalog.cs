@@ -19,8 +19,8 @@ internal sealed class PartCatalog : IDisposable
 
     private readonly Lock _gate = new();
     private readonly List<StorePart> _parts = []; // in their order of arrival
-    private readonly Dictionary<StreamRow, SharedStream> _blockStreams = [];
     private readonly Func<long> _getNow;
+    private StreamDirectory _streams;
     private HeadSegments _head;
     private StoreFile? _file;
 
@@ -31,6 +31,8 @@ internal sealed class PartCatalog : IDisposable
         Path = path;
         LabelSets = labelSets;
         Limits = limits;
+        Labels = new LabelCache(labelSets, limits.LabelCacheBytes);
+        _streams = new StreamDirectory(limits.StreamsMax);
         _head = new HeadSegments(limits, Insert);
     }
 
@@ -40,6 +42,8 @@ internal sealed class PartCatalog : IDisposable
     public string Path { get; }
 
     public LabelSets LabelSets { get; }
+
+    public LabelCache Labels { get; }
 
     public StoreLimits Limits { get; }
 
@@ -82,21 +86,30 @@ internal sealed class PartCatalog : IDisposable
         lock (_gate) return [.. _parts];
     }
 
-    public HashSet<StreamRow> ListStreams()
+    public KnownStreams ListStreams()
     {
-        lock (_gate) return [.. _blockStreams.Keys, .. _file?.Pushes.Streams ?? []];
+        lock (_gate) return _streams.List([.. _file?.Pushes.Streams ?? []]);
     }
 
-    public StreamRow[] ListStreams(StorePart part)
+    /// <returns>Those of the part that now has the lines. Damaged labels are empty, and their part is marked.</returns>
+    public PartLabels ReadLabels(StorePart listed)
     {
-        if (part is StoreBlock block) return block.Streams;
+        if (Labels.Find(listed) is { } cached) return cached;
+        using var stored = new PooledBytes();
+        StorePart? part;
         lock (_gate)
         {
-            if (part.IsRemoved) return part.Successor?.Streams ?? [];
-            var segment = (HeadSegment)part;
-            segment.Streams ??= GetFile().Pushes.ListStreams(segment.Rows);
-            return [.. segment.Streams];
+            part = Resolve(listed);
+            if (part is null) return PartLabels.CreateEmpty(listed);
+            if (part is HeadSegment segment)
+                return PartLabels.Create(segment, [.. segment.Streams ??= GetFile().Pushes.ListStreams(segment.Rows)]);
+            CopySection((StoreBlock)part, Section.Labels, stored);
         }
+
+        var labels = Labels.Parse((StoreBlock)part, new SectionReader(stored.Span).ReadBytes());
+        if (labels is null) MarkDamaged(part);
+        else Labels.Add(labels);
+        return labels ?? PartLabels.CreateEmpty(part);
     }
 
     public StoreSpace Measure()
@@ -188,11 +201,13 @@ internal sealed class PartCatalog : IDisposable
 
     public void MoveToReserve(StoreBlock block)
     {
+        var labels = ReadLabels(block);
         lock (_gate)
         {
             var file = GetFile();
             file.Change(() => file.Blocks.MarkReserved(block));
             block.IsReserved = true;
+            _streams.MoveToReserve(labels);
         }
     }
 
@@ -201,30 +216,41 @@ internal sealed class PartCatalog : IDisposable
     /// <param name="evictedUntil">See <see cref="EvictedUntil"/>.</param>
     public void Replace(StorePart part, StoreBlock? successor, long evictedUntil = 0)
     {
+        var removed = part is StoreBlock ? ReadLabels(part) : PartLabels.CreateEmpty(part);
+        var added = ParseLabels(successor);
         lock (_gate)
         {
             Seal(part);
             Exchange([part], successor, Math.Max(evictedUntil, EvictedUntil));
+            _streams.Exchange([removed], added);
             part.Successor = successor;
         }
+
+        Labels.Remove(part);
     }
 
     /// <summary>Replaces small blocks by one that has all their lines.</summary>
     public void Join(StoreBlock[] blocks, StoreBlock? joined)
     {
+        var removed = Array.ConvertAll(blocks, ReadLabels);
+        var added = ParseLabels(joined);
         lock (_gate)
         {
             var table = GetFile().Blocks;
             var sections = Array.ConvertAll(
                 blocks, block => Array.ConvertAll(Enum.GetValues<Section>(), name => table.ReadSection(block, name)));
             Exchange(blocks, joined, EvictedUntil);
+            _streams.Exchange(removed, added);
             for (var i = 0; i < blocks.Length; i++) blocks[i].Sections = sections[i];
         }
+
+        foreach (var block in blocks) Labels.Remove(block);
     }
 
     /// <summary>Adds a block from a damaged file, in one transaction with the progress of the recovery.</summary>
     public void Restore(StoreBlock? block, StoreLoss loss, long evictedUntil)
     {
+        var labels = ParseLabels(block);
         lock (_gate)
         {
             var file = GetFile();
@@ -239,6 +265,7 @@ internal sealed class PartCatalog : IDisposable
             if (block is null) return;
             Insert(block);
             Register(block);
+            _streams.Exchange([], labels);
         }
     }
 
@@ -274,6 +301,8 @@ internal sealed class PartCatalog : IDisposable
             _file = null;
             while (_parts.Count > 0) Forget(_parts[0]);
             _head = new HeadSegments(Limits, Insert);
+            _streams = new StreamDirectory(Limits.StreamsMax);
+            Labels.Clear();
         }
     }
 
@@ -284,6 +313,9 @@ internal sealed class PartCatalog : IDisposable
     }
 
     private StoreFile GetFile() => _file ?? throw new StoreClosedException();
+
+    private PartLabels? ParseLabels(StoreBlock? built) =>
+        built is null ? null : Labels.Parse(built, built.Sections![(int)Section.Labels]);
 
     private void CopySection(StoreBlock block, Section section, PooledBytes stored)
     {
@@ -312,12 +344,6 @@ internal sealed class PartCatalog : IDisposable
         block.Sections = null;
         Bytes += block.Bytes;
         if (block.HasLostLines) DamagedParts++;
-        foreach (ref var stream in block.Streams.AsSpan())
-        {
-            if (!_blockStreams.TryGetValue(stream, out var shared)) _blockStreams[stream] = shared = new(stream);
-            shared.Blocks++;
-            stream = shared.Stream;
-        }
     }
 
     private void Forget(StorePart part)
@@ -326,26 +352,20 @@ internal sealed class PartCatalog : IDisposable
         _parts.Remove(part);
         Bytes -= part.Bytes;
         if (part.HasLostLines) DamagedParts--;
-        foreach (var stream in (part as StoreBlock)?.Streams ?? [])
-            if (--_blockStreams[stream].Blocks == 0) _blockStreams.Remove(stream);
     }
 
     private void LoadBlocks()
     {
         var table = GetFile().Blocks;
-        var labels = new BlockLabels(LabelSets);
-        using var codec = new SectionCodec();
         EvictedUntil = table.ReadEvictedUntil();
         foreach (var block in table.List())
         {
-            using var section = codec.Unpack(table.ReadSection(block, Section.Labels));
-            if (section is not null) labels.Read(section.Span, block);
             _parts.Add(block);
             Register(block);
-            if (section is not null) continue;
-            block.HasSummary = false;
-            MarkDamaged(block);
         }
+
+        // The newest come first, so that their streams are those that stay in memory.
+        for (var i = _parts.Count - 1; i >= 0; i--) _streams.Add(ReadLabels(_parts[i]));
     }
 
     private void LoadHead()
@@ -365,11 +385,5 @@ internal sealed class PartCatalog : IDisposable
         // Releases up to 0.9.0 did not record their evictions.
         var wasFull = hasReserve || (!hasBlocks && Bytes >= Limits.BytesMax * FullShare);
         if (wasFull && first?.Id > 1) EvictedUntil = Math.Max(EvictedUntil, first.Value.Oldest);
-    }
-
-    /// <summary>All blocks refer to one object for a stream.</summary>
-    private sealed record SharedStream(StreamRow Stream)
-    {
-        public int Blocks { get; set; }
     }
 }

@@ -12,10 +12,10 @@ namespace Weir.Node.Store.Parts;
 internal sealed class PartReader(PartCatalog catalog) : IDisposable
 {
     private readonly SectionCodec _codec = new();
-    private readonly BlockLabels _labels = new(catalog.LabelSets);
     private readonly PooledBytes _stored = new();
     private readonly PooledBytes _request = new();
     private readonly List<LineGroup> _groups = [];
+    private PartLabels? _labels; // of the last block
     private long _damagedFrom = long.MaxValue;
     private long _damagedTo = long.MinValue;
 
@@ -35,15 +35,41 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
         _damagedTo = Math.Max(_damagedTo, part.Newest);
     }
 
-    public StreamRow GetStream(string tenant, ReadOnlySpan<byte> labels) => _labels.GetStream(tenant, labels);
+    public StreamRow GetStream(string tenant, ReadOnlySpan<byte> labels) => catalog.Labels.GetStream(tenant, labels);
+
+    /// <inheritdoc cref="PartCatalog.ReadLabels"/>
+    public PartLabels ReadLabels(StorePart listed)
+    {
+        if (_labels?.Part == listed) return _labels;
+        var labels = catalog.ReadLabels(listed);
+        if (labels.Part is StoreBlock) _labels = labels;
+        return labels;
+    }
+
+    /// <returns>True also for a part with lost lines, so that the caller reads it and the answer reports the loss.
+    /// </returns>
+    public bool MayHave(StorePart listed, Func<StreamRow, bool> isWanted)
+    {
+        var labels = ReadLabels(listed);
+        return labels.Part.HasLostLines || labels.Streams.Any(isWanted);
+    }
+
+    /// <returns>The streams that the block's summary refers to; null if they are damaged, or it has been replaced.
+    /// </returns>
+    public StreamRow[]? FindStreams(StoreBlock block)
+    {
+        var labels = ReadLabels(block);
+        return labels.Part == block && labels.Streams.Length > 0 ? labels.Streams : null;
+    }
 
     /// <returns>A <c>PushRequest</c> of the wanted streams. It can have lines outside the period.</returns>
     /// <exception cref="IOException">The disk failed.</exception>
     public ReadOnlySpan<byte> ReadLines(
         StorePart listed, Func<StreamRow, bool> isWanted, long from = long.MinValue, long to = long.MaxValue)
     {
-        _stored.Clear();
         _request.Clear();
+        if (listed is StoreBlock quiet && TryReadQuietStreams(quiet, isWanted)) return _request.Span;
+        _stored.Clear();
         var part = catalog.CopyLines(listed, from, to, _stored, out var lastPush);
         if (part is null) return [];
         LastPush = lastPush;
@@ -59,19 +85,23 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
         _stored.Clear();
         var block = catalog.CopySummary(listed, section, _stored);
         if (block is null) return null;
-        var content = _codec.Unpack(new SectionReader(_stored.Span).ReadBytes());
+        var stored = new SectionReader(_stored.Span).ReadBytes();
+        if (stored.IsEmpty && section == Section.QuietStreams) return null; // 0.10.0 did not write it
+        var content = _codec.Unpack(stored);
         if (content is not null) return (block, content);
         catalog.DiscardSummary(block);
         return null;
     }
 
     /// <returns>Null if the lines have to be read instead.</returns>
-    public (StoreBlock Block, List<LineGroup> Groups)? ReadGroups(StorePart listed)
+    public (StreamRow[] Streams, List<LineGroup> Groups)? ReadGroups(StorePart listed)
     {
         if (listed.HasLostLines || ReadSummary(listed, Section.Counts) is not var (block, content)) return null;
         _groups.Clear();
         using (content) LineSummary.ReadGroups(content.Span, block.Oldest, block.Newest, _groups);
-        return (block, _groups);
+        LastPush = block.LastPush;
+        var streams = FindStreams(block);
+        return streams is null ? null : (streams, _groups);
     }
 
     /// <returns>False if the part's summary shows that it lacks a word.</returns>
@@ -97,16 +127,47 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
         return token == PushToken.End;
     }
 
+    /// <returns>False if the block's lines have to be decoded.</returns>
+    private bool TryReadQuietStreams(StoreBlock block, Func<StreamRow, bool> isWanted)
+    {
+        var labels = ReadLabels(block);
+        if (labels.Part != block || block.HasLostLines) return false;
+        var wanted = new List<int>();
+        var bytes = 0L;
+        foreach (var (index, stream) in labels.Streams.Index())
+        {
+            if (!isWanted(stream)) continue;
+            wanted.Add(index);
+            bytes += labels.Bytes[index];
+            if (!QuietStreams.MayHave(bytes, block.Bytes)) return false;
+        }
+
+        if (ReadSummary(block, Section.QuietStreams) is not var (current, content)) return false;
+        using (content)
+        {
+            if (current != block || !QuietStreams.TryRead(content.Span, wanted, out var request)) return false;
+            var copy = _request.Reserve(request.Length)[..request.Length];
+            request.CopyTo(copy);
+            _request.Advance(KeepWanted(block.Tenant, copy, isWanted));
+            LastPush = block.LastPush;
+            return true;
+        }
+    }
+
     private bool TryDecode(StoreBlock block, Func<StreamRow, bool> isWanted)
     {
         var sections = new SectionReader(_stored.Span);
-        using var labels = _codec.Unpack(sections.ReadBytes());
+        var storedLabels = sections.ReadBytes();
+        // The block can have been replaced since it was copied, so its labels are not read again.
+        if (_labels?.Part != block || _labels.Streams.Length == 0) _labels = catalog.Labels.Parse(block, storedLabels);
+        var streams = _labels?.Streams;
+        using var labels = _codec.Unpack(storedLabels);
         using var lines = _codec.Unpack(sections.ReadBytes());
-        if (labels is null || lines is null || block.Streams.Length == 0) return false;
+        if (labels is null || lines is null || streams is null) return false;
         try
         {
             _request.Reserve(lines.Length);
-            BlockDecoder.Decode(labels.Span, lines.Span, index => isWanted(block.Streams[index]), _request);
+            BlockDecoder.Decode(labels.Span, lines.Span, index => isWanted(streams[index]), _request);
             return true;
         }
         catch (InvalidDataException)

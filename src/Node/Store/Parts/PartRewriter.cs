@@ -33,7 +33,7 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
     public void Evict(StorePart part, Func<StreamRow, bool> isKept, long keptFrom, long evictedUntil = 0)
     {
         catalog.Seal(part);
-        var keepsLines = part.Newest >= keptFrom && catalog.ListStreams(part).Any(isKept);
+        var keepsLines = part.Newest >= keptFrom && _reader.ReadLabels(part).Streams.Any(isKept);
         var block = keepsLines ? Build(part, isKept, keptFrom) : null;
         block?.IsReserved = true;
         try

@@ -50,7 +50,6 @@ internal sealed class SalvageView(string path, bool readsLog, LabelSets labelSet
         using var labels = codec.Unpack(sections[(int)Section.Labels]);
         using var lines = codec.Unpack(sections[(int)Section.Lines]);
         if (labels is null || lines is null) return false;
-        new BlockLabels(labelSets).Read(labels.Span, block);
         block.Sections = sections;
         block.Bytes = sections.Sum(section => section.Length);
         return true;

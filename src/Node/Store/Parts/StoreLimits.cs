@@ -28,6 +28,13 @@ internal sealed record StoreLimits(long BytesMax)
     /// </summary>
     public long BlockBytes { get; init; } = Math.Min(BytesMax / 32, 2 << 20);
 
+    /// <summary>The memory budget for streams and blocks, in streams of about 1 KiB. It limits the
+    /// <see cref="StreamDirectory"/>, the streams of the reserve, their weights and the <see cref="LabelCache"/>. Loki
+    /// allows a tenant 5,000 active streams by default.</summary>
+    public int StreamsMax { get; init; } = 10_000;
+
+    public long LabelCacheBytes => StreamsMax * 1024L;
+
     /// <summary>For the pages in use. The rest of the limit is for the log, free pages and reserved disk space.
     /// </summary>
     public long UsedBytesMax => BytesMax - Math.Min(BytesMax / 8, 16 << 20);

@@ -1,7 +1,12 @@
+using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Parts;
+
+/// <summary>Services of different tenants are different, whatever their names.</summary>
+internal readonly record struct StoredService(string Tenant, string Name);
 
 /// <summary>A stream that the store has seen.</summary>
 /// <param name="Labels">With its <see cref="ServiceName"/>.</param>
@@ -9,15 +14,17 @@ internal sealed record StreamRow(string Tenant, LabelSet Labels)
 {
     public string Service { get; } = ServiceName.OfErrors(Labels);
 
-    /// <summary>Services of different tenants are different, whatever their names.</summary>
-    public string ServiceKey => $"{Tenant}\n{Service}";
+    public StoredService ServiceKey => new(Tenant, Service);
+
+    /// <summary>Stands for the stream in tables that must not keep its labels in memory. It is never stored.</summary>
+    public ulong Key { get; } = TableHash.Of(MemoryMarshal.AsBytes(Tenant.AsSpan()), Labels.Hash);
 
     /// <summary>Equal for the streams of a tenant whose lines can form one entry.</summary>
     public ulong SourceKey { get; } = EntrySource.GetKey(Labels);
 
     public bool Equals(StreamRow? other) => other is not null && Labels.Equals(other.Labels) && Tenant == other.Tenant;
 
-    public override int GetHashCode() => Labels.GetHashCode() ^ StringComparer.Ordinal.GetHashCode(Tenant);
+    public override int GetHashCode() => (int)Key;
 }
 
 /// <summary>Consecutive pushes of one tenant: the unit in which the store is read, merged and evicted. Only
@@ -88,14 +95,8 @@ internal sealed class StoreBlock : StorePart
 {
     public long Id { get; set; }
 
-    /// <summary>In the order of its labels section. Empty if that is damaged.</summary>
-    public StreamRow[] Streams { get; set; } = [];
-
-    /// <summary>The uncompressed bytes of each stream.</summary>
-    public int[] StreamBytes { get; set; } = [];
-
-    /// <summary>The time of the oldest line of each stream.</summary>
-    public long[] StreamStarts { get; set; } = [];
+    /// <summary>Grows with each block that the <see cref="StreamDirectory"/> counts.</summary>
+    public long Sequence { get; set; }
 
     /// <summary>False if the summary is damaged, or has another version.</summary>
     public bool HasSummary { get; set; }

@@ -1,0 +1,163 @@
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Parts;
+
+/// <summary>What the blocks hold of one stream. Only the thread that replaces parts changes it. Times are ns since the
+/// epoch.</summary>
+/// <param name="FirstCounted">The <see cref="StoreBlock.Sequence"/> of the first block that it counts.</param>
+internal sealed record KnownStream(StreamRow Row, long FirstCounted)
+{
+    public int Blocks { get; set; }
+
+    /// <summary>None of its lines is newer.</summary>
+    public long Newest { get; set; } = long.MinValue;
+
+    /// <summary>The latest time at which its lines begin in a block.</summary>
+    public long LatestStart { get; set; } = long.MinValue;
+
+    /// <summary>Null if it has no lines in the reserve.</summary>
+    public ReservedLines? Reserved { get; set; }
+}
+
+/// <summary>What the reserve holds of one stream.</summary>
+internal sealed class ReservedLines
+{
+    public int Blocks { get; set; }
+
+    public long Bytes { get; set; }
+
+    /// <summary>The reserve has all lines that it got from this time on.</summary>
+    public long From { get; set; } = long.MaxValue;
+
+    /// <summary>None of the lines is newer.</summary>
+    public long Newest { get; set; } = long.MinValue;
+
+    /// <summary>No block that ends before this push has any of the lines.</summary>
+    public long FirstPush { get; set; } = long.MaxValue;
+}
+
+/// <summary>The streams that the store knows without reading a block.</summary>
+/// <param name="MissingUntil">Streams can be missing that have no line after this time.</param>
+/// <param name="ServicesMissingUntil">The same for all streams of a service.</param>
+internal sealed record KnownStreams(
+    KnownStream[] OfBlocks, StreamRow[] OfHead, long MissingUntil, long ServicesMissingUntil)
+{
+    /// <summary>A stream can come twice.</summary>
+    public IEnumerable<StreamRow> Rows => OfBlocks.Select(stream => stream.Row).Concat(OfHead);
+
+    public bool IsCompleteFrom(long time) => MissingUntil == long.MinValue || MissingUntil < time;
+}
+
+/// <summary>Counts the streams of the blocks, up to a limit. Beyond it, it forgets those that ended first, but keeps
+/// the streams of the reserve and one of each service. Not thread-safe.</summary>
+/// <param name="streamsMax">Besides those of the reserve, which the eviction limits.</param>
+internal sealed class StreamDirectory(int streamsMax)
+{
+    private readonly Dictionary<StreamRow, KnownStream> _streams = [];
+    private KnownStream[]? _listed;
+    private long _sequence;
+    private int _pinned;
+    private long _missingUntil = long.MinValue;
+    private long _servicesMissingUntil = long.MinValue;
+
+    public KnownStreams List(StreamRow[] ofHead) =>
+        new(_listed ??= [.. _streams.Values], ofHead, _missingUntil, _servicesMissingUntil);
+
+    /// <param name="removed">The labels are empty if they could not be read. Their streams then stay known.</param>
+    public void Exchange(IEnumerable<PartLabels> removed, PartLabels? added)
+    {
+        var kept = new HashSet<StreamRow>(added?.Part.IsReserved == true ? added.Streams : []);
+        if (added is not null) Add(added);
+        foreach (var labels in removed)
+            if (labels.Part is StoreBlock block) Remove(labels, block.Sequence, block.IsReserved, kept);
+    }
+
+    /// <summary>Call it after the block was marked as reserved.</summary>
+    public void MoveToReserve(PartLabels labels)
+    {
+        var sequence = ((StoreBlock)labels.Part).Sequence;
+        Add(labels);
+        Remove(labels, sequence, isReserved: false, []);
+    }
+
+    public void Add(PartLabels labels)
+    {
+        var block = (StoreBlock)labels.Part;
+        block.Sequence = ++_sequence;
+        foreach (var (index, row) in labels.Streams.Index())
+        {
+            if (!_streams.TryGetValue(row, out var stream))
+            {
+                _streams[row] = stream = new KnownStream(row, block.Sequence);
+                _listed = null;
+            }
+
+            stream.Blocks++;
+            stream.Newest = Math.Max(stream.Newest, block.Newest);
+            stream.LatestStart = Math.Max(stream.LatestStart, labels.Starts[index]);
+            if (!block.IsReserved) continue;
+
+            var reserved = stream.Reserved ??= new ReservedLines();
+            reserved.Blocks++;
+            reserved.Bytes += labels.Bytes[index];
+            reserved.From = Math.Min(reserved.From, labels.Starts[index]);
+            reserved.Newest = Math.Max(reserved.Newest, block.Newest);
+            reserved.FirstPush = Math.Min(reserved.FirstPush, block.FirstPush);
+        }
+
+        if (_streams.Count > streamsMax + _pinned) Trim();
+    }
+
+    /// <param name="kept">The streams whose lines stay in the reserve, in another block.</param>
+    private void Remove(PartLabels labels, long sequence, bool isReserved, HashSet<StreamRow> kept)
+    {
+        var end = Math.Min(labels.Part.Newest, long.MaxValue - 1) + 1;
+        if (isReserved && labels.Streams.Length == 0)
+        {
+            // Any stream can have had lines in it.
+            foreach (var stream in _streams.Values) stream.Reserved?.From = Math.Max(stream.Reserved.From, end);
+        }
+
+        foreach (var (index, row) in labels.Streams.Index())
+        {
+            if (!_streams.TryGetValue(row, out var stream) || sequence < stream.FirstCounted) continue;
+            if (--stream.Blocks == 0)
+            {
+                _streams.Remove(row);
+                _listed = null;
+            }
+
+            var reserved = stream.Reserved;
+            if (!isReserved || reserved is null) continue;
+            reserved.Bytes -= labels.Bytes[index];
+            if (!kept.Contains(row)) reserved.From = Math.Max(reserved.From, end);
+            if (--reserved.Blocks == 0) stream.Reserved = null;
+        }
+    }
+
+    /// <summary>Frees a quarter, so that it is rarely needed.</summary>
+    private void Trim()
+    {
+        var services = new HashSet<(string Tenant, ServiceOrigin Origin, string Name)>();
+        var newestOfService = new List<KnownStream>();
+        var others = new List<KnownStream>();
+        foreach (var stream in _streams.Values.OrderByDescending(stream => stream.Newest))
+        {
+            var row = stream.Row;
+            var service = (row.Tenant, ServiceOrigin.Read(row.Service, row.Labels), ServiceName.Of(row.Labels));
+            var isNewest = services.Add(service);
+            if (stream.Reserved is null) (isNewest ? newestOfService : others).Add(stream);
+        }
+
+        _pinned = _streams.Count - newestOfService.Count - others.Count;
+        _listed = null;
+        var keptMax = streamsMax - streamsMax / 4;
+        if (newestOfService.Count > keptMax)
+            _servicesMissingUntil = Math.Max(_servicesMissingUntil, newestOfService[keptMax].Newest);
+        foreach (var stream in newestOfService.Concat(others).Skip(keptMax))
+        {
+            _streams.Remove(stream.Row);
+            _missingUntil = Math.Max(_missingUntil, stream.Newest);
+        }
+    }
+}
