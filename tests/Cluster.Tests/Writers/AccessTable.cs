@@ -44,7 +44,7 @@ internal static class AccessTable
             "pause resume retry accept discard discard-streams move tenant"),
         .. Rows(Control, "POST", "/api/v1/", "nodes/{id}/drain nodes/{id}/files/restart shards/rebalance"),
         .. Rows(Control, "POST", "/api/v1/", "deadletters/resend deadletters/discard tenants/{name}/limit"),
-        .. Rows(Control, "POST", "/api/v1/", "hosts/{id}/revoke hosts/{id}/forget tokens/{name}/revoke"),
+        .. Rows(Control, "POST", "/api/v1/", "hosts/{id}/revoke hosts/{id}/forget hosts/forget tokens/{name}/revoke"),
         .. Rows(Control, "", "/api/v1/", "hosts/{**rest} tokens/{**rest} history tenants/{name}/limit"),
         .. Rows(Roles.NodeToken, "GET", "/", "metrics targets config service-discovery"),
         .. Rows(Roles.NodeToken, "GET POST", "/", "-/reload"),

@@ -180,7 +180,7 @@ internal sealed class SimulatedFleet : IHostInventory
 
     public bool IsRetired(string id) => Retired.Contains(id);
 
-    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since) => [];
+    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since, bool needsTenants) => [];
 
     public void Record(Member member, Goodbye? last = null) => throw new NotSupportedException();
 

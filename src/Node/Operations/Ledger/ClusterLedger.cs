@@ -64,9 +64,10 @@ internal sealed class ClusterLedger(Participation cluster)
 
         var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
         // A report by tenant is compared with the endpoint's own, so it names every node that it lacks.
-        var expected = by == LedgerGrouping.Tenant ? Inventory?.ListDeparted(first.Since) : null;
+        var isByTenant = by == LedgerGrouping.Tenant;
+        var expected = isByTenant ? Inventory?.ListDeparted(first.Since) : null;
         var departed = DepartedLines.Sum(
-            Inventory?.ReadLedgers(first.Since) ?? [], second.Nodes, first.Since, by, expected);
+            Inventory?.ReadLedgers(first.Since, isByTenant) ?? [], second.Nodes, first.Since, by, expected);
         List<string> absences =
             cluster.Members.AreLinked ? [.. NodeAnswers.DescribeAbsent(cluster, departed.Names)] : [];
         return new WholeLedger(

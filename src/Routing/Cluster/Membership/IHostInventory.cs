@@ -72,7 +72,7 @@ internal interface IHostInventory
     string? FindWriterAddress(string id);
 
     /// <summary>The ledgers of the hosts that departed since the given time, the latest departure first.</summary>
-    IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since);
+    IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since, bool needsTenants = false);
 
     /// <summary>The nodes that are not running, and may have read lines since the given time.</summary>
     IEnumerable<InventoryHost> ListDeparted(DateTimeOffset since) => [];

@@ -128,10 +128,13 @@ internal sealed class HostInventory : IHostInventory
         return record.Enrolled.Status == HostStatus.Unknown || Describe(record).Status == HostStatus.Retired;
     }
 
-    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since)
+    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since, bool needsTenants = false)
     {
         foreach (var record in Ledgers.LatestFirst.TakeWhile(record => StoredLedgers.HasRunSince(record, since)))
-            if (StoredLedgers.Decode(record) is { } summary) yield return new DepartedLedger(Describe(record), summary);
+        {
+            var summary = StoredLedgers.Decode(record, since, needsTenants);
+            if (summary is not null) yield return new DepartedLedger(Describe(record), summary);
+        }
     }
 
     public IEnumerable<InventoryHost> ListDeparted(DateTimeOffset since)

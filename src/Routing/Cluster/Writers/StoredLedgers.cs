@@ -52,9 +52,14 @@ internal sealed class StoredLedgers
         return isOfLastRun ? host.TenantLedger : ByteString.Empty;
     }
 
-    /// <returns>The totals by tenant if the record has them, otherwise its summary; null without either.</returns>
-    public static LedgerSummary? Decode(ClusterDecision record) =>
-        LedgerSummary.DecodeByTenant(GetTenantLedger(record)) ?? LedgerSummary.Decode(GetLedger(record));
+    /// <returns>The summary if it is enough, because it is much smaller; otherwise the totals by tenant, if the record
+    /// has them. Null without either.</returns>
+    public static LedgerSummary? Decode(ClusterDecision record, DateTimeOffset since, bool needsTenants)
+    {
+        var summary = LedgerSummary.Decode(GetLedger(record));
+        if (!needsTenants && summary?.Since <= since) return summary;
+        return LedgerSummary.DecodeByTenant(GetTenantLedger(record)) ?? summary;
+    }
 
     /// <param name="record">An enrolment or a revocation.</param>
     /// <returns>0 if the host has never reported.</returns>

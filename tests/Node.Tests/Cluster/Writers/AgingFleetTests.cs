@@ -14,6 +14,7 @@ using Xunit.Abstractions;
 namespace Weir.Node.Tests.Cluster.Writers;
 
 /// <summary>10,000 ephemeral hosts come and go over two years. The last 200 of them go within the last hour.</summary>
+[Trait("Kind", "Slow")]
 public sealed class AgingFleetTests(ITestOutputHelper output)
 {
     private const int Hosts = 10_000, LastHosts = 200, Weeks = 104;
@@ -53,6 +54,7 @@ public sealed class AgingFleetTests(ITestOutputHelper output)
         Assert.InRange(cluster.Members.Count(node => node.IsRetired), LastHosts * 9 / 10, LastHosts);
         Assert.InRange($"{terminal}".Count('\n'), 1, 14);
         AssertLedger(month);
+        Assert.Equal(month.Total.Delivered, byNode.Total.Delivered);
         Assert.Equal((month.Since, month.Missing.Count + 1), (quarter.Since, quarter.Missing.Count));
 
         // Records are kept for 395 days, so the level is reached in week 57.
