@@ -22,6 +22,9 @@ internal sealed record AuditAnswer(
     IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
     int OlderNodes = 0, long OverdueLines = 0, long? CountedLines = null, long OpenLines = 0, long SharedLines = 0)
 {
+    /// <summary>The entries of <see cref="Problems"/> that each name one absent node. Null from 0.10.0.</summary>
+    public IReadOnlyList<string>? Absences { get; init; }
+
     /// <param name="results">Of each endpoint and tenant.</param>
     /// <param name="problems">Including those of the results.</param>
     public static AuditAnswer Create(

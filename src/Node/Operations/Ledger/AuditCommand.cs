@@ -53,7 +53,8 @@ internal static class AuditCommand
                 if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
                 else Print(answer, client.Screen);
                 SuggestedCommand[] suggested = [CommandCatalogue.Ledger, CommandCatalogue.Audit];
-                var problems = answer.Problems.Select(text => client.Screen.Caller.AddToMessage(text, suggested));
+                var problems = client.Screen.Abridge(answer.Problems, answer.Absences)
+                    .Select(text => client.Screen.Caller.AddToMessage(text, suggested));
                 foreach (var problem in problems) client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
                 code = answer.GetExitCode();
                 return ExitCodes.Done;

@@ -140,6 +140,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var answer = AuditAnswer.Create(since, now, [.. results.Select(lane => lane.Result)], problems) with
         {
             Streams = streams, DepartedLines = departed, OlderNodes = counts.Nodes.Count(node => !node.CoversLateLines),
+            Absences = [.. DescribeAbsences().Intersect(problems)],
         };
         await UpdateStatusAsync(run, answer, ledger, nodes, cancel);
         return answer;
@@ -205,10 +206,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     }
 
     private List<string> ListAbsent(DateTimeOffset since) =>
-    [
-        .. cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster) : [],
-        .. AuditGaps.Describe(cluster.Members, Writers?.All ?? [], since),
-    ];
+        [.. DescribeAbsences(), .. AuditGaps.Describe(cluster.Members, Writers?.All ?? [], since)];
+
+    private IEnumerable<string> DescribeAbsences() =>
+        cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster) : [];
 
     /// <param name="to">The last hour that is compared.</param>
     private static IEnumerable<string> ListUncounted(FleetCounts counts, int to)
