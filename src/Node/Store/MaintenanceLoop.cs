@@ -2,6 +2,8 @@ using Weir.Node.Store.Search;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Store;
 
@@ -17,12 +19,15 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly LogStore _store;
     private readonly TimeProvider _time;
+    private readonly IProcessLog _log;
     private readonly Task _running;
+    private HashSet<string> _loggedCodes = [];
     private long? _totalledAt;
 
-    public MaintenanceLoop(LogStore store, Supervisor parent, TimeProvider time)
+    public MaintenanceLoop(LogStore store, Supervisor parent, IProcessLog log, TimeProvider time)
     {
         _store = store;
+        _log = log;
         _time = time;
         store.Catalog.NeedsWork += _needsWork.Set;
         var supervisor = parent.CreateChild("store", "loop");
@@ -51,10 +56,20 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
 
     private void Work(CancellationToken cancel)
     {
+        LogNewWarnings();
         _store.Maintenance.Run(cancel);
+        LogNewWarnings();
         if (_store.IsEmpty || (_totalledAt is not null && _time.GetElapsedTime(_totalledAt.Value) < TotalEvery)) return;
         _totalledAt = _time.GetTimestamp();
         TotalErrors(cancel);
+    }
+
+    private void LogNewWarnings()
+    {
+        var warnings = _store.ListNotes(_time.GetUtcNow()).Where(note => note.Level > FaultLevel.Note).ToList();
+        foreach (var warning in warnings.ExceptBy(_loggedCodes, note => note.Code))
+            _log.Write(LogSeverity.Warn, "store", warning.Message);
+        _loggedCodes = [.. warnings.Select(note => note.Code)];
     }
 
     /// <summary>Fills the <see cref="ErrorTotalsCache"/>, so that even the first list of errors costs only what its

@@ -81,7 +81,8 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         delivery.History = await AuditFiles.OpenHistoryAsync(Spool.Directory, spool, links, Log, time);
         delivery.Shortfalls = AuditFiles.OpenShortfalls(Spool.Directory, Log);
         copy?.Follow(delivery, new OwnEndpoint(Address, links.Roles));
-        await using var maintenance = Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, time);
+        await using var maintenance =
+            Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, Log, time);
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
