@@ -191,6 +191,20 @@ public sealed class StoreRecoveryTests : StoreTrial
     }
 
     [Fact]
+    public void A_damaged_push_at_the_end_of_a_block_still_makes_its_time_partial_after_the_merge()
+    {
+        Push(2);
+        var segment = Store.Catalog.List().Single();
+        Execute("UPDATE pushes SET body = 0 WHERE id = 2");
+        Store.Catalog.Seal(segment);
+
+        Store.Maintenance.Run();
+
+        Assert.Single(Blocks);
+        Assert.True(IsPartial(from: segment.Newest));
+    }
+
+    [Fact]
     public void A_backup_of_a_running_store_restores_its_lines()
     {
         Fill();

@@ -44,6 +44,13 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         using var lines = new PooledBytes(pushes.Length);
         if (_encoder.Encode(pushes, keptFrom, labels, lines) is not var (oldest, newest)) return null;
 
+        // Lost lines can be the first or the last, and a query of their time has to meet the block.
+        foreach (var damaged in sources.Where(source => source.HasLostLines))
+        {
+            oldest = Math.Min(oldest, Math.Max(damaged.Oldest, keptFrom));
+            newest = Math.Max(newest, damaged.Newest);
+        }
+
         // The summary describes the lines in the form in which queries read them.
         using var request = new PooledBytes(pushes.Length);
         BlockDecoder.Decode(labels.Span, lines.Span, null, request);
