@@ -29,8 +29,11 @@ public sealed class StoreDamageTests : StoreTrial
     {
         var moments = RecordMoments();
         var lines = Model.Lines.ToList();
+        var limits = Limits;
         for (var seed = 1; seed <= Seeds; seed++)
         {
+            // Without room in memory, each query reads the labels of blocks from the file.
+            Limits = seed % 2 == 0 ? limits : limits with { StreamsMax = 1 };
             var random = new Random(seed);
             var moment = Apply(damage, moments, random);
             Model.Lines.Clear();
