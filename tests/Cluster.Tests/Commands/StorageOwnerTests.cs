@@ -59,8 +59,8 @@ public sealed class StorageOwnerTests : SinkTrial
         Assert.Equal(["new"], Sink.Arrivals.Select(arrival => arrival.Line));
 
         WeirProcess StartAsUser() => WeirProcess.RunAs(
-            "setpriv", "/", "--reuid=12345", "--clear-groups", WeirProcess.Binary, "run", configuration,
-            $"--storage.path={Data}", "--server.http.listen-addr=127.0.0.1:0");
+            "setpriv", "/", "--reuid=12345", "--regid=12345", "--clear-groups", WeirProcess.Binary, "run",
+            configuration, $"--storage.path={Data}", "--server.http.listen-addr=127.0.0.1:0");
     }
 
     /// <summary>As Kubernetes prepares a volume for <c>fsGroup</c>.</summary>
