@@ -11,6 +11,9 @@ internal static class SpoolDefaults
     private const string HostNameFileName = "full-host-name"; // since 0.11.0
     private const string Version = "1\n";
 
+    // The index alone is not enough, because it can be lost and rebuilt.
+    private static readonly string[] SignsOfUse = [SpoolSchema.FileName, FileName, "node-id"];
+
     /// <summary>Call it before the index is created, so that a crash cannot make a new spool look old.</summary>
     public static void RecordNew(string spoolPath)
     {
@@ -24,8 +27,8 @@ internal static class SpoolDefaults
         HasFile(spoolPath, SpoolSchema.FileName) && !HasFile(spoolPath, FileName);
 
     /// <summary>Whether the spool began before 0.11.0. Opening the spool does not change the answer.</summary>
-    public static bool KeepsShortHostName(string spoolPath) => !HasFile(spoolPath, HostNameFileName)
-        && (HasFile(spoolPath, SpoolSchema.FileName) || HasFile(spoolPath, FileName));
+    public static bool KeepsShortHostName(string spoolPath) =>
+        !HasFile(spoolPath, HostNameFileName) && Array.Exists(SignsOfUse, name => HasFile(spoolPath, name));
 
     private static bool HasFile(string spoolPath, string name) => File.Exists(Path.Combine(spoolPath, name));
 }

@@ -110,6 +110,7 @@ public sealed partial class RemedySettingsTests
     /// <summary>Names in other programs, and words before "block" that are no names.</summary>
     private static readonly string[] Foreign =
     [
+        "--web.enable-remote-write-receiver", "--web.enable-otlp-receiver", "--enable-feature",
         "limits_config", "shard_streams", "time_sharding_enabled", "reject_old_samples_max_age",
         "max_global_streams_per_user", "out_of_order_time_window", "past_grace_period", "prometheus.yml", "add_vhost",
         "set_permissions", "quorum_status", "node_exporter", "delete_key", "--group-add", "--add", "--consumer",

@@ -22,4 +22,20 @@ public sealed class SpoolDefaultsTests
         rig.Open();
         Assert.Equal(isUpgraded, SpoolDefaults.IsUpgraded(rig.Directory));
     }
+
+    [Theory]
+    [InlineData("lock", false)]
+    [InlineData("defaults", true)]
+    [InlineData("node-id", true)]
+    public async Task Opening_a_spool_without_an_index_does_not_change_its_host_name(string file, bool isShort)
+    {
+        await using var rig = new SpoolRig();
+        Directory.CreateDirectory(rig.Directory);
+        File.WriteAllText(Path.Combine(rig.Directory, file), "");
+        Assert.Equal(isShort, SpoolDefaults.KeepsShortHostName(rig.Directory));
+
+        rig.Open();
+
+        Assert.Equal(isShort, SpoolDefaults.KeepsShortHostName(rig.Directory));
+    }
 }
