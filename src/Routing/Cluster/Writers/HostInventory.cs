@@ -52,7 +52,9 @@ internal sealed class HostInventory : IHostInventory
             else _current[id] = true;
             if (status == HostStatus.Retired) _members?.Dismiss(id);
             // An enrolment from a slow writer, or from one whose clock is ahead, can arrive after the host's goodbye.
-            if (status == HostStatus.Unknown && _members?.Find(id) is { } early) Record(early, early.LastGoodbye);
+            var heard = _members?.Find(id);
+            if (status == HostStatus.Unknown && heard is not null) Record(heard, heard.LastGoodbye);
+            else if (heard?.LastGoodbye is not null) Ledgers.AddTenantLedger(heard);
         };
     }
 

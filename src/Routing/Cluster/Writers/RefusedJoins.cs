@@ -69,11 +69,11 @@ internal sealed class RefusedJoins
         var earliest = hosts.MinBy(host => host.First)!;
         var record = _tokens.Find(earliest.TokenId);
         var names = hosts.Select(host => host.Name).Order(StringComparer.Ordinal).Take(NamesMax);
-        var options = TokenRegistry.DescribeOptions(new TokenRecord { Tenants = { earliest.Token.Tenants } })
+        var arguments = TokenRegistry.DescribeArguments(new TokenRecord { Tenants = { earliest.Token.Tenants } })
             + (earliest.Token.Lifetime == HostLifetime.Ephemeral ? " --ephemeral" : "");
         var fault = kind.Create(string.Join(", ", names)).WithPositive("others", hosts.Count - NamesMax)
             .With("token", earliest.Token.Id.Length > 0 ? record?.Name : null).With("is_unknown", record is null)
-            .With("options", options);
+            .With("arguments", arguments);
         return fault with { Since = earliest.First };
     }
 

@@ -34,7 +34,7 @@ internal static class TokenExpiry
         var days = (token.ExpiresAt - token.CreatedAt) / TimeSpan.SecondsPerDay;
         var note = FleetFaults.TokenExpires.Create(token.Name).With("role", TokenRegistry.GetRoleName(token.Role))
             .With(end > now ? "ends_at" : "ended_at", $"{end:u}").With("is_for_hosts", token.Role == TokenRole.Host)
-            .With("options", $"{TokenRegistry.DescribeOptions(token)} --expires {days}d");
+            .With("arguments", $"{TokenRegistry.DescribeArguments(token)} --expires {days}d");
         return note with { Since = end - NoticeBefore };
     }
 }

@@ -79,13 +79,13 @@ internal sealed class TokenRegistry
         };
     }
 
-    /// <returns>The options of <c>weir cluster token</c> that give a new token the same rights.</returns>
-    public static string DescribeOptions(TokenRecord token) => "--name NAME"
+    /// <returns>What follows <c>weir cluster token --name</c> for a new token with the same rights.</returns>
+    public static string DescribeArguments(TokenRecord token) => "NAME"
         + (token.Role == TokenRole.Host ? "" : $" --{GetRoleName(token.Role)}")
         + (token.Tenants.Count > 0 ? " --tenant ID" : "");
 
     private static string DescribeReplacement(TokenRecord token) =>
-        $"create a new one with `weir cluster token {DescribeOptions(token)}` on a writer";
+        $"create a new one with `weir cluster token --name {DescribeArguments(token)}` on a writer";
 
     /// <returns>Which writer would ignore a revocation, with the remedy; null when none would.</returns>
     public Fault? FindOlderWriter() => OlderMembers.FindWithoutRevocation(_writers.All);

@@ -104,9 +104,9 @@ internal static class FleetFaults
             + "last 7 days.",
         Cause = "the {role} token {subject} [[expires at {ends_at}]][[expired at {ended_at}]]"
             + "[[{is_for_hosts:if}, and no host can join with it after that]]",
-        Remedy = "create a token under a new name with `weir cluster token {options:words}` on a writer"
-            + "[[{is_for_hosts:if}, adding --ephemeral if it is for autoscaled hosts]]; replace the old token wherever "
-            + "it is used; then run `weir cluster tokens revoke {subject}`",
+        Remedy = "create a token under a new name with `weir cluster token --name {arguments:words}` on a writer"
+            + "[[{is_for_hosts:if}, adding `--ephemeral` if it is for autoscaled hosts]]; replace the old token "
+            + "wherever it is used; then run `weir cluster tokens revoke {subject}`",
         Runbook = "WeirTokenExpires",
     };
 
@@ -117,8 +117,8 @@ internal static class FleetFaults
         Cause = "{subject}[[ and {others} more]] cannot join or deliver lines, because "
             + "[[{is_unknown:if}this writer has no record of the token]]"
             + "[[{is_unknown:unless}the token ]][[{token} ]][[{is_unknown:unless}has expired]]",
-        Remedy = "create a token with `weir cluster token {options:words}` on a writer, adding --expires if it is "
-            + "needed for more than a day; give it to each such host, and to whatever starts new ones",
+        Remedy = "create a token with `weir cluster token --name {arguments:words}` on a writer, adding `--expires` "
+            + "if it is needed for more than a day; give it to each such host, and to whatever starts new ones",
         Runbook = "WeirWriterRefusesHosts",
         Summary = "hosts cannot join the fleet",
         Effect = HealthEffect.None,
@@ -128,7 +128,7 @@ internal static class FleetFaults
     {
         Meaning = "A host has tried to join with a revoked token within the last ten minutes.",
         Cause = "{subject}[[ and {others} more]] tried to join with the revoked token[[ {token}]]",
-        Remedy = "if the host is yours, give it a token from `weir cluster token {options:words}`",
+        Remedy = "if the host is yours, give it a token from `weir cluster token --name {arguments:words}`",
         Runbook = "WeirWriterRefusesHosts",
     };
 
