@@ -36,10 +36,6 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         CREATE INDEX IF NOT EXISTS occurrences_by_push ON occurrences(push);
         """;
 
-    /// <summary>The checksum shares the column <c>entries</c>, because earlier releases cannot copy a wider table.
-    /// </summary>
-    private const int ChecksumShift = 32;
-
     private readonly SqliteStatement _insertPush = database.Prepare(
         "INSERT INTO pushes(tenant, oldest, newest, bytes, unpacked, entries, body) VALUES(?, ?, ?, ?, ?, ?, ?)");
     private readonly SqliteStatement _insertStream =
@@ -75,7 +71,7 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
             try
             {
                 if (!_read.Bind(1, push).Step()) bodies.WriteBytes([]);
-                else if (!_read.IsNull(0)) bodies.WriteBytes(Verify(tenant, _read.Bytes(0), _read.Long(1)));
+                else if (!_read.IsNull(0)) bodies.WriteBytes(Verify(tenant, _read.Bytes(0), _read.Text(1)));
                 _read.Reset();
             }
             catch (DatabaseException failure) when (failure.IsDamage || failure.IsUnreadable)
@@ -88,7 +84,8 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
     /// <param name="streams">Gets the streams of the push.</param>
     public StoredPush Insert(string tenant, DecodedPush push, List<StreamRow> streams)
     {
-        var entries = ComputeChecksum(tenant, push.Body.Span) << ChecksumShift | (uint)push.Entries;
+        // Earlier releases cannot copy a wider table. SQL still reads this text as the number that it begins with.
+        var entries = $"{push.Entries} {ComputeChecksum(tenant, push.Body.Span)}";
         _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
             .Bind(5, push.Unpacked).Bind(6, entries).Bind(7, push.Body.Span).Run();
         var id = database.InsertedId;
@@ -130,15 +127,15 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
         }
     }
 
-    /// <returns>Never 0, which marks the pushes of releases up to 0.10.0.</returns>
-    private static long ComputeChecksum(string tenant, ReadOnlySpan<byte> body) =>
-        (int)Crc32C.Append(Crc32C.Of(MemoryMarshal.AsBytes(tenant.AsSpan())), body) | 1;
+    private static string ComputeChecksum(string tenant, ReadOnlySpan<byte> body) =>
+        $"{Crc32C.Append(Crc32C.Of(MemoryMarshal.AsBytes(tenant.AsSpan())), body):x8}";
 
     /// <summary>Snappy has no checksum, so a damaged page could otherwise change the text of a line.</summary>
-    private static ReadOnlySpan<byte> Verify(string tenant, ReadOnlySpan<byte> body, long entries)
+    private static ReadOnlySpan<byte> Verify(string tenant, ReadOnlySpan<byte> body, string entries)
     {
-        var checksum = entries >> ChecksumShift;
-        return checksum == 0 || checksum == ComputeChecksum(tenant, body) ? body : [];
+        var separator = entries.IndexOf(' ', StringComparison.Ordinal);
+        if (separator < 0) return body; // releases up to 0.10.0 wrote no checksum
+        return entries[(separator + 1)..] == ComputeChecksum(tenant, body) ? body : [];
     }
 
     private List<long> ListStreamIds(List<long> pushes)
