@@ -33,10 +33,12 @@ public sealed partial class RemedySettingsTests
             tls_config: {ca_file: /ca, cert_file: /cert, key_file: /key, server_name: loki}
         scrape_configs:
           - job_name: a
-            syslog: {listen_address: "127.0.0.1:1", idle_timeout: 1m, use_incoming_timestamp: true}
+            syslog: {listen_address: "127.0.0.1:1", idle_timeout: 1m, use_incoming_timestamp: true,
+              syslog_format: rfc3164}
             pipeline_stages:
               - structured_metadata: {id: id}
               - geoip: {db: /city.mmdb, source: ip, db_type: city, set_labels: always}
+              - timestamp: {source: t, format: Unix, fallback_formats: [RFC3339], action_on_failure: skip}
           - job_name: k
             kubernetes_sd_configs: [{role: pod, api_server: "https://api"}, {role: pod, kubeconfig_file: /k}]
           - job_name: b
@@ -63,10 +65,11 @@ public sealed partial class RemedySettingsTests
         ["destination. endpoint. lane. rejected. loss.dropped", $"{Writes} {Otlp}"],
         ["file.archive file.positions spool.stranded", "loki.source.file"],
         ["file.", Files],
-        ["listener.too_many", "loki.source.syslog"],
+        ["listener.too_many listener.format", "loki.source.syslog"],
         ["listener.", Listeners],
         ["source.", $"{Files} {Listeners} loki.source.journal loki.source.docker loki.source.kafka"],
         ["component.geoip", "stage.geoip"],
+        ["component.timestamp", "stage.timestamp"],
         ["journal.", "loki.source.journal"],
         ["kafka.", "loki.source.kafka"],
         ["docker.", "loki.source.docker discovery.docker"],
@@ -98,7 +101,7 @@ public sealed partial class RemedySettingsTests
     [
         "", "loki.write", "loki.source.file", "loki.source.api", "loki.source.syslog", "loki.source.gelf",
         "loki.source.heroku", "loki.source.journal", "loki.source.docker", "loki.source.kafka", "discovery.docker",
-        "discovery.kubernetes", "stage.geoip",
+        "discovery.kubernetes", "stage.geoip", "stage.timestamp",
     ];
 
     /// <summary>These need a setting or a feature that no Promtail file has.</summary>
