@@ -23,6 +23,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Settings;
+using Weir.Node.Sources;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Node.Wiring;
@@ -171,6 +172,7 @@ internal sealed class NodeProcess(
             Store = store,
             Copy = settings.Retention is { } retention
                 ? new CopySettings(retention, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
+            IsFirstRun = !StoppedSpool.Exists(settings.SpoolPath) && !MayFollowCollector(before.Alloy),
             Access = access,
             ExpectsPeers = settings.ExpectsPeers,
             IsPromtail = () => reader.IsPromtail,
@@ -305,6 +307,11 @@ internal sealed class NodeProcess(
         .. node.Cluster.Routes,
         store is null || !settings.ServesStore ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time),
     ];
+
+    /// <summary>Whether sources may resume where Promtail or Alloy stopped.</summary>
+    private bool MayFollowCollector(AlloyStorage alloy) =>
+        reader.IsPromtail || early?.Plans?.Any(plan => alloy.TryFind(plan.Id, out _)) == true
+        || early?.Sources.Any(source => source.Text.Contains("legacy_position", StringComparison.Ordinal)) == true;
 
     private bool IsBuiltIn() => managed is null && settings.Configuration is null;
 

@@ -15,6 +15,9 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 
     public long FindOldest(string? tenant) => store.FindOldest(tenant, includesReserve: true);
 
+    public bool HadLines(long from, long keptFrom) =>
+        store.Catalog.EvictedUntil > from || store.List(null, from, keptFrom).Count > 0;
+
     public StoreHistory? FindHistory(LineQuery query)
     {
         var from = store.Catalog.EvictedUntil;

@@ -54,6 +54,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>Null: the store gets only what is pushed to it.</summary>
     public CopySettings? Copy { get; init; }
 
+    /// <summary>The storage is new, and the sources continue from no other collector's positions.</summary>
+    public bool IsFirstRun { get; init; }
+
     /// <summary>The operator expects other nodes to share the work of clustered components.</summary>
     public bool ExpectsPeers { get; init; }
 
@@ -73,7 +76,8 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         spool.Committed = Committed;
         var identity = NodeIdentity.ReadOrMake(Spool.Directory);
         await using var fleet = OpenFleet(identity, spool);
-        var gaps = new StoreGaps(Path.GetDirectoryName(Spool.Directory)!, Store, Copy is not null, time.GetUtcNow());
+        var gaps = new StoreGaps(
+            Path.GetDirectoryName(Spool.Directory)!, Store, Copy is not null, time.GetUtcNow(), IsFirstRun);
         await using var copy = OpenCopy(gaps);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         spool.ReleasePositions(); // the committer has them now, and those that it forgets must be freed

@@ -47,6 +47,6 @@ public sealed class FleetSearchTests(ITestOutputHelper output)
         await other.Process.KillAsync();
         var errors = await writer.GetAsync("/api/v1/logs/errors");
         Assert.Equal("store", $"{JsonNode.Parse(errors.Text)!["basis"]!["source"]}");
-        (await keeper.AskAsync("logs", "--since", "45d", "--until", "30d")).Expect(1, "does not cover");
+        (await keeper.AskAsync("logs", "--since", "45d", "--until", "30d")).Expect(1, "newer than this period");
     }
 }

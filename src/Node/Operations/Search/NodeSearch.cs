@@ -164,8 +164,9 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var hasSources = components.Count == 0 || delivery.Taps.Sources.List().Count > 0
             || ComponentEdges.List(components).Any(edge => edge.Signal == SignalNames.Lines);
         var copyAge = GetCopyAge();
-        var hasExpired = UnixNanoseconds.ToTime(query.From) < time.GetUtcNow() - copyAge;
-        var keptFrom = hasExpired ? UnixNanoseconds.Of(time.GetUtcNow() - copyAge!.Value) : query.From;
+        var limit = copyAge is null ? long.MinValue : UnixNanoseconds.Of(time.GetUtcNow() - copyAge.Value);
+        var hasExpired = query.From < limit && store?.HadLines(query.From, limit) == true;
+        var keptFrom = hasExpired ? limit : query.From;
         return part with
         {
             Gaps = Gaps?.List(Math.Max(keptFrom, part.History?.From ?? 0), query.To),

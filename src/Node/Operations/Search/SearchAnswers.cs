@@ -138,7 +138,7 @@ internal sealed record ServiceCount(string Service, string Scope, long Lines)
 /// <param name="HasErrorKinds">False from an older node, which reads <c>error_kind=ID</c> as a field.</param>
 /// <param name="Feed">Null without a store, and from an older node.</param>
 /// <param name="TraceLines">See <see cref="LineCounts.TraceLines"/>.</param>
-/// <param name="ExpiresAfterSeconds">The age limit of its copy, if the period begins before that; otherwise 0.</param>
+/// <param name="ExpiresAfterSeconds">The age limit of its copy, if lines of the period have expired; or 0.</param>
 /// <param name="BeginsLater">All its stored lines are newer than the period.</param>
 /// <param name="Gaps">The parts of the period that were not stored. Null from a node before 0.10.0.</param>
 /// <param name="HasScopes">False from a node before 0.10.0. See <see cref="LogFilter.HasScopedService"/>.</param>

@@ -45,11 +45,13 @@ internal sealed class StoreGaps
 
     /// <summary>Records how this run stores its lines. A node that never had a store gets no file.</summary>
     /// <param name="store">Null if this run has none.</param>
-    public StoreGaps(string folder, LogStore? store, bool isCopy, DateTimeOffset startedAt)
+    /// <param name="isFirstRun">Neither this node nor a collector that it replaces has sent lines before.</param>
+    public StoreGaps(string folder, LogStore? store, bool isCopy, DateTimeOffset startedAt, bool isFirstRun = false)
     {
         var now = UnixNanoseconds.Of(startedAt);
         var storePath = store?.Catalog.Path ?? Path.Combine(folder, "store.db");
         _path = storePath + "-gaps";
+        if (isFirstRun && isCopy) _mode = WithCopy; // so the copy has no start that lines could precede
         if (!File.Exists(storePath)) return;
         if (store?.Recovery.IsNew != true) Load();
         if (store is not null) AddPreviousRun(store, isCopy, now);

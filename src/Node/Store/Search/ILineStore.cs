@@ -70,6 +70,9 @@ internal interface ILineStore
     /// <param name="tenant">Null: all.</param>
     long FindOldest(string? tenant);
 
+    /// <summary>Whether the store may have had lines between two times, the later of which is its age limit.</summary>
+    bool HadLines(long from, long keptFrom) => true;
+
     /// <summary>How far back the selected services reach; null if nothing of the query's period was evicted.</summary>
     StoreHistory? FindHistory(LineQuery query) => null;
 

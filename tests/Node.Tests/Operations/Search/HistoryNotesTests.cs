@@ -13,18 +13,29 @@ public sealed class HistoryNotesTests : SearchTrial
 {
     private const long Day = 24 * 3600 * Second;
 
-    /// <summary>The copy keeps three days, and has one line, which is a day old.</summary>
+    /// <summary>The copy keeps three days, and has a line that is a day old. An older one may have expired.
+    /// </summary>
     [Theory]
-    [InlineData("invoice", 45, 30, "before 2023-11-12 22:13")]
-    [InlineData("invoice", 7, 0, "before 2023-11-12 22:13")]
-    [InlineData("nothing", null, 0, "before 2023-11-12 22:13")]
-    [InlineData("invoice", 3, 2, "newer")]
-    [InlineData("invoice", null, 0, "^$")]
-    [InlineData("nothing", 2, 0, "^$")]
-    public async Task An_answer_says_what_is_not_covered(string word, int? sinceDays, int untilDays, string note)
+    [InlineData("deleted", "invoice", 45, 30, "before 2023-11-12 22:13")]
+    [InlineData("deleted", "invoice", 7, 0, "before 2023-11-12 22:13")]
+    [InlineData("hidden", "invoice", 7, 0, "before 2023-11-12 22:13")]
+    [InlineData("deleted", "nothing", null, 0, "before 2023-11-12 22:13")]
+    [InlineData("deleted", "invoice", 3, 2, "newer")]
+    [InlineData("deleted", "invoice", null, 0, "^$")]
+    [InlineData("deleted", "nothing", 2, 0, "^$")]
+    [InlineData("deleted", "nothing", 4, 0, "^$")]
+    [InlineData("none", "nothing", null, 0, "^$")]
+    [InlineData("none", "invoice", 7, 0, "^$")]
+    [InlineData("none", "invoice", 45, 30, "newer")]
+    public async Task An_answer_says_what_is_not_covered(
+        string oldLine, string word, int? sinceDays, int untilDays, string note)
     {
         var time = new ManualTime(UnixNanoseconds.ToTime(Sent + Day));
         var store = OpenStore();
+        store.GetKeptFrom = () => Sent - 2 * Day;
+        if (oldLine != "none") Push(store, """{"job":"shop"}""", (-4 * 24 * 3600, "old"));
+        if (oldLine == "deleted") store.Maintenance.Expire(store.GetKeptFrom());
+        store.Maintenance.Run();
         Push(store, """{"job":"shop"}""", (0, "invoice"));
         await using var rig = await ClusterRig.StartAsync();
         var search = new NodeSearch(rig.Spool, rig.Delivery, new StoreSearch(store, Labels), isCopy: true, time)

@@ -37,6 +37,19 @@ public sealed class StoreGapsTests : SearchTrial
     }
 
     [Fact]
+    public void A_copy_that_began_with_the_node_lacks_nothing_also_after_a_restart()
+    {
+        foreach (var isFirstRun in new[] { true, false })
+        {
+            using var store = new LogStore(Path.Combine(Folder.FullName, "store.db"), Labels);
+
+            var gaps = new StoreGaps(Folder.FullName, store, isCopy: true, UnixNanoseconds.ToTime(Sent), isFirstRun);
+
+            Assert.Empty(gaps.List(0, long.MaxValue));
+        }
+    }
+
+    [Fact]
     public void Over_their_limit_gaps_are_joined_and_none_is_forgotten()
     {
         var gaps = new StoreGaps(Folder.FullName, OpenStore(), isCopy: true, UnixNanoseconds.ToTime(Sent));
