@@ -41,7 +41,7 @@ internal static partial class NameSegments
             // Programs put an id after a prefix, so the first segment can be any product name, such as neo4j.
             var isFirst = range.Start.Value == 0;
             if (isFirst || segment.Length <= AbbreviationLengthMax) continue;
-            if (letters.ContainsAny(Digits) || CountRarePairs(letters) > 1) return false;
+            if (letters.ContainsAnyInRange('0', '9') || CountRarePairs(letters) > 1) return false;
         }
 
         return true;
