@@ -76,6 +76,23 @@ public sealed class StoreRecoveryTests : StoreTrial
     }
 
     [Fact]
+    public void A_long_row_beyond_the_end_of_a_truncated_file_is_damage_and_no_failure_of_the_disk()
+    {
+        var noise = new byte[150_000];
+        new Random(1).NextBytes(noise);
+        Store.Add("", CreatePush(Convert.ToBase64String(noise)));
+        Store.Catalog.UseFile(file => file.Checkpoint());
+        Push(1);
+        Kill();
+        using (var file = File.OpenWrite(StorePath)) file.SetLength(30 * PageBytes);
+
+        Store.Maintenance.Run();
+
+        Assert.True(IsPartial(from: 0));
+        Assert.False(Store.Recovery.Loss.IsRecovering);
+    }
+
+    [Fact]
     public void The_rows_behind_a_damaged_page_of_the_head_come_back()
     {
         Push(100);
