@@ -59,7 +59,7 @@ internal sealed class LaneEvents(NodeEvents node)
             status => families.Duration.With([component, status, .. place]))
         {
             RetriedEntries = families.RetriedEntries?.With(component, host, tenant),
-            NewestSent = families.NewestSent?.With(component, host, tenant),
+            NewestSent = families.NewestSent?.With(component, host, tenant) is { } sent ? new SentProgress(sent) : null,
         };
     }
 
@@ -137,5 +137,5 @@ internal sealed record LaneMetrics(
     /// <summary>Null where nobody asks for it, as the next.</summary>
     public Metric? RetriedEntries { get; init; }
 
-    public Metric? NewestSent { get; init; }
+    public SentProgress? NewestSent { get; init; }
 }

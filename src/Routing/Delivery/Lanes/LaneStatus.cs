@@ -1,5 +1,4 @@
 using Weir.Routing.Foundation.Faults;
-using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -83,8 +82,8 @@ public sealed record LaneStatus(
     /// <summary>Null unless the backlog is in this node's spool.</summary>
     internal long? BacklogEntries { get; init; }
 
-    /// <summary>The lane's series of <see cref="PushFamilies.NewestSent"/>; null unless it pushes samples.</summary>
-    internal Metric? NewestSent { get; init; }
+    /// <summary>Null unless the lane pushes samples.</summary>
+    internal SentProgress? NewestSent { get; init; }
 
     internal LagTrend Trend { get; init; }
 

@@ -24,15 +24,20 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
     /// <summary>The labels that the lane's other series have. A lane that does not push has only an endpoint name.
     /// </summary>
     private static SeriesKey GetKey(LaneStatus lane) =>
-        lane.NewestSent?.LabelValues is [var component, var url, var tenant]
+        lane.NewestSent?.Series.LabelValues is [var component, var url, var tenant]
             ? new SeriesKey(component, url, tenant)
             : new SeriesKey(lane.Lane.Destination, lane.Lane.ShownEndpoint, lane.Lane.Tenant);
 
-    /// <summary>The tenant that is furthest behind decides. An idle tenant has an old timestamp too, but no delay.
-    /// </summary>
-    private static double FindProgress(IEnumerable<LaneStatus> lanes) =>
-        lanes.Where(lane => lane.OldestAge > TimeSpan.Zero).Min(lane => lane.NewestSent?.Value)
-        ?? lanes.Max(lane => lane.NewestSent!.Value);
+    /// <summary>The endpoint or tenant that is furthest behind decides. An idle one has an old timestamp too, but no
+    /// delay.</summary>
+    private static double FindProgress(IEnumerable<LaneStatus> lanes)
+    {
+        var senders = lanes.GroupBy(lane => (lane.Lane.Endpoint, lane.Lane.Tenant)).ToList();
+        var waiting = senders.FindAll(sender => sender.Any(lane => lane.OldestAge > TimeSpan.Zero));
+        return waiting.Count > 0 ? waiting.Min(FindNewest) : senders.Max(FindNewest);
+
+        static double FindNewest(IEnumerable<LaneStatus> sender) => sender.Max(lane => lane.NewestSent!.Seconds);
+    }
 
     private void CollectPending(List<LaneStatus> lanes)
     {
@@ -47,12 +52,14 @@ internal sealed class RemoteWriteGauges(MetricRegistry metrics)
         _pendingShown = shown;
     }
 
-    /// <summary>Gives each URL a series without a tenant. Alloy's queries for the delay subtract it from the newest
-    /// timestamp of the component, and find no match for a series with a tenant.</summary>
+    /// <summary>Also gives each URL a series without a tenant. Alloy's queries for the delay subtract it from the
+    /// newest timestamp of the component, and find no match for a series with a tenant.</summary>
     private void CollectNewestSent(List<LaneStatus> lanes)
     {
         var shown = new HashSet<SeriesKey>();
-        var pushing = lanes.Where(lane => lane.NewestSent is not null);
+        var pushing = lanes.FindAll(lane => lane.NewestSent is not null);
+        foreach (var ofSeries in pushing.GroupBy(GetKey))
+            NewestSent.With(ofSeries.Key.Values).Set(FindProgress(ofSeries));
         foreach (var ofUrl in pushing.GroupBy(lane => GetKey(lane) with { Tenant = "" }))
         {
             if (ofUrl.Any(lane => GetKey(lane) == ofUrl.Key))

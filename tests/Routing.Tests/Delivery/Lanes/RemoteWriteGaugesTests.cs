@@ -38,6 +38,31 @@ public sealed class RemoteWriteGaugesTests
         }, Id);
     }
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("")]
+    public void A_series_that_two_endpoints_share_follows_the_one_that_is_behind(string tenant)
+    {
+        var isFailing = false;
+        var failing = DeliveryFixture.Endpoint(new SampleEndpoint(() => isFailing ? 503 : 204), "other");
+        var settings = DeliveryFixture.Settings(
+            Endpoint(new SampleEndpoint(), tenant), failing with { Host = "mimir", TenantId = tenant });
+
+        _fixture.Run(settings, async () =>
+        {
+            await SendAsync(1);
+            isFailing = true;
+            await SendAsync(2);
+
+            Assert.Equal((1, 1), (Read(Sent, ""), Read(Sent, tenant)));
+
+            isFailing = false;
+            await _fixture.DeliveredAsync();
+
+            Assert.Equal((2, 2), (Read(Sent, ""), Read(Sent, tenant)));
+        }, Id);
+    }
+
     [Fact]
     public void An_idle_tenant_is_not_behind_and_the_series_ends_with_the_lanes()
     {
@@ -59,7 +84,7 @@ public sealed class RemoteWriteGaugesTests
         series.Set(sent);
         return new LaneStatus(new(Id, "e", tenant, 0), LaneState.Idle, 0, 0, default, 0, 0, "", null)
         {
-            NewestSent = series,
+            NewestSent = new SentProgress(series),
         };
     }
 

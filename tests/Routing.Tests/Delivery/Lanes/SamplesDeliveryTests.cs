@@ -24,6 +24,7 @@ public sealed class SamplesDeliveryTests
         {
             await SendAsync(("up", 1000, 1), ("load", 1000, 0.5), ("load", 2000, 0.25));
             await _fixture.DeliveredAsync();
+            _fixture.Metrics.Render(); // collects the gauges of the lanes
         }, Id);
 
         Assert.Equal(

@@ -120,7 +120,7 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
 
         gate.NoteAccepted();
         backend.NoteAccepted(body, settled);
-        Metrics.NewestSent?.Set(body.Facts.TimestampMax / 1e9);
+        Metrics.NewestSent?.Seconds = body.Facts.TimestampMax / 1e9;
         var age = lane.Time.GetUtcNow() - UnixNanoseconds.ToTime(body.Facts.TimestampMax);
         Metrics.Propagation.Observe(Math.Max(age.TotalSeconds, 0));
     }
