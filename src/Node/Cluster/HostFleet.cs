@@ -125,7 +125,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public ValueTask LeaveAsync()
     {
-        _delivery!.IsLastChance |= _member.ReadGrant() is { Lifetime: HostLifetime.Ephemeral };
+        _delivery!.IsLastChance |= FindLifetime() == HostLifetime.Ephemeral;
         _events.IsLeaving |= _delivery.IsLastChance;
         return ValueTask.CompletedTask;
     }
@@ -137,6 +137,19 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         if (_delivery is not null) await _link.ConfirmGoodbyeAsync(CreateGoodbye(_delivery, ledger, tenantLedger));
         await _loops.DisposeAsync();
         _side.Dispose();
+    }
+
+    /// <summary>A host can be stopped before its enrolment has ended. Its token then says what it would be.</summary>
+    private HostLifetime? FindLifetime()
+    {
+        try
+        {
+            return _member.ReadGrant()?.Lifetime ?? _settings.ReadTokenIfPresent()?.Lifetime;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return null; // the enrolment reports an unreadable token
+        }
     }
 
     /// <param name="delivery">It has stopped, so its last commit is done.</param>

@@ -87,6 +87,32 @@ public sealed class InventoryTests(ITestOutputHelper output)
     });
 
     [Fact]
+    public Task An_ephemeral_host_that_is_stopped_before_it_has_enrolled_delivers_its_lines() =>
+        TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.StartAsync(writers: 1, hosts: 0);
+        var (writer, host) = (fleet.Writers[0], await fleet.AddGuestAsync("spot"));
+        host.Variables.Add($"WEIR_CLUSTER_TOKEN={(await writer.ClusterAsync("token", "--ephemeral")).Expect(0)}");
+        host.Configuration = fleet.DescribeFiles(host.Name) + """
+            loki.write "default" {
+              wal { drain_timeout = "50s" }
+            }
+            """;
+        fleet.Lines.Write(host.Name, 5);
+        await TrialFleet.CutAsync([host], [writer]);
+        await host.LaunchAsync();
+        await host.MetricAsync("loki_source_file_read_lines_total", lines => lines == 15);
+
+        var stopping = host.StopAsync();
+        await host.Process.SaidAsync("stopping");
+        await fleet.HealAsync();
+        await host.Machine.HealAsync();
+        await stopping;
+
+        await fleet.Lines.ArrivedOnceAsync();
+    });
+
+    [Fact]
     public Task A_writer_logs_how_many_of_its_own_lines_remain_at_a_stop() => TrialFleet.TryAsync(output, async fleet =>
     {
         var writer = await fleet.AddWriterAsync();
