@@ -55,8 +55,8 @@ internal sealed class AuditSummary
         {
             yield return $"it has {Amount.Of(SurplusLines, "line")} more than were sent, in {Name(_surplus)}, so a "
                 + "loss or duplicates there cannot be ruled out. Likely causes are another sender with the same "
-                + "labels, a relay, or storage that was restored or replaced. Give each sender a label of its own, or "
-                + "use --since to audit only later hours";
+                + "labels, such as Promtail or Alloy in the hour of a takeover, a relay, or storage that was restored "
+                + "or replaced. Give each sender a label of its own, or use --since to audit only later hours";
         }
 
         if (_altered.Count > 0)
