@@ -141,9 +141,9 @@ internal static class RejectionFaults
     {
         Meaning = "The samples are older than the endpoint accepts, or than the newest sample of their series.",
         Cause = Rejected,
-        Remedy = "raise out_of_order_time_window at the endpoint (in prometheus.yml, under storage.tsdb; in "
-            + "Mimir also past_grace_period), " + Resend
-            + "; if two senders write the same series, give them different labels",
+        Remedy = "if two senders write the same series, such as two hosts with the same name, give them different "
+            + "labels; otherwise raise out_of_order_time_window at the endpoint (in prometheus.yml, under "
+            + "storage.tsdb; in Mimir also past_grace_period), " + Resend,
         Runbook = Section,
     };
 
