@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -151,14 +152,17 @@ public sealed class AccessTableTests(ITestOutputHelper output)
             is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.TooManyRequests);
     }
 
-    /// <summary>Sends an empty message. A caller that is admitted gets an answer, or an error about that message.
-    /// </summary>
+    /// <summary>Sends an enrolment, or else an empty message. A caller that is admitted gets a certificate, an answer,
+    /// or an error about that message.</summary>
     private static async Task<bool> IsAllowedAsync(WriterChannel channel, string name, string token)
     {
         var parts = name.Split('/');
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var enrolment = new EnrolmentRequest
         {
             Protocol = OfferLimits.Protocol,
+            Name = "caller",
+            PublicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo()),
             Token = token.StartsWith(JoinToken.Prefix, StringComparison.Ordinal) ? JoinToken.Read(token) : null,
         };
         using var call = channel.Grpc.CreateCallInvoker().AsyncServerStreamingCall(
@@ -173,9 +177,9 @@ public sealed class AccessTableTests(ITestOutputHelper output)
         try
         {
             var answer = await call.ResponseStream.MoveNext() ? call.ResponseStream.Current : [];
+            if (parts[1] == "Enrol") return !EnrolmentAnswer.Parser.ParseFrom(answer).Certificate.IsEmpty;
             var refusal = parts[1] switch
             {
-                "Enrol" => EnrolmentAnswer.Parser.ParseFrom(answer).Refusal,
                 "Offer" => WriterMessage.Parser.ParseFrom(answer).Refusal,
                 "Attend" => LinkMessage.Parser.ParseFrom(answer).Refusal,
                 "Leave" or "Probe" or "ReportFailedStart" => Refusal.Parser.ParseFrom(answer),
