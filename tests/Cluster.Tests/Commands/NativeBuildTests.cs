@@ -13,9 +13,10 @@ namespace Weir.Cluster.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
-    /// <summary>Release 0.10.0 has 32.2 MB. That is 0.7 MB more than 0.9.0, with the types of the store's blocks,
-    /// the audit's windows and the outcomes of services. A further rise needs its reason here.</summary>
-    private const long TableBytesMax = 32_400_000;
+    /// <summary>Release 0.11.0 has 32.9 MB. That is 0.7 MB more than 0.10.0, with the types of the store's recovery,
+    /// the audit's observations, the OTLP bridges and the expiry of tokens and hosts. A further rise needs its reason
+    /// here.</summary>
+    private const long TableBytesMax = 33_200_000;
 
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
 
