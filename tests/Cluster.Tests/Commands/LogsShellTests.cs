@@ -20,8 +20,8 @@ public sealed class LogsShellTests : SinkTrial
         var terminal = await Machine.RunAsync("sh", "-c", $"TERM=dumb script -qec \"{logs}\" /dev/null < /dev/null");
         var followed = await Machine.RunAsync("bash", "-o", "pipefail", "-c", $"timeout 60 {logs} -f | head -1");
 
-        // The period begins before the copy, which is no hint.
-        Assert.Contains("local copy", Assert.Single(piped.Errors.Trim().Split('\n')));
+        // The period begins before the copy, but the copy has every line that this storage has read.
+        Assert.Empty(piped.Errors);
         Assert.DoesNotContain("indented", piped.Output);
         terminal.Expect(0, "app.log", "indented", "--contains finds 1 more", "2024-01-01 is read as UTC");
         followed.Expect(0, "may fail");

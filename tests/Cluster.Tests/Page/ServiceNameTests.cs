@@ -101,10 +101,11 @@ public sealed partial class ServiceNameTests : SinkTrial
         Log(Find("prod/pg"), "only staging failed");
         foreach (var service in Services) Log(service, "cache is cold");
         foreach (var service in Services) Log(service, "disk is full");
-        await AwaitEventsAsync(3);
+        await AwaitEventsAsync(4);
 
-        Assert.Equal(["prod/pg", "staging/pg"], Events.Skip(1).Select(ReadName).Order());
-        Assert.All(_receiver.Calls.Skip(1), call => Assert.True(call.Has("disk is full"), call.Body));
+        // The error that only staging had is new in production.
+        Assert.Equal(["prod/pg", "prod/pg", "staging/pg"], Events.Skip(1).Select(ReadName).Order());
+        Assert.All(_receiver.Calls.Skip(1), call => Assert.False(call.Has("cache is cold"), call.Body));
     }
 
     private static string ReadName(JsonNode alert) => $"{alert["annotations"]!["summary"]}".Split(' ', ':')[3];
