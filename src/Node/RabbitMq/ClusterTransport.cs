@@ -1,6 +1,5 @@
 using Weir.Node.Cluster;
 using Weir.Node.Platform;
-using Weir.Node.Spool;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;

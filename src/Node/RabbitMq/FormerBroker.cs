@@ -1,5 +1,4 @@
 using Weir.Node.Cluster;
-using Weir.Node.Spool;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

@@ -3,7 +3,7 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
-using Weir.Routing.Tests.Cluster.Sharding;
+using Weir.Routing.Tests.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Fleet;
 

@@ -7,7 +7,7 @@ using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Tests.Cluster.Sharding;
+using Weir.Routing.Tests.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Fleet;
 

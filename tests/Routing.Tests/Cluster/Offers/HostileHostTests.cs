@@ -5,7 +5,7 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Tests.Cluster.Sharding;
+using Weir.Routing.Tests.RabbitMq;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 

@@ -1,0 +1,46 @@
+using Weir.Node.Spool;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary>Which fragments of a way were noted, as ranges: above <c>after</c>, up to <c>last</c>.</summary>
+internal sealed class HandoverRanges(SqliteDatabase database)
+{
+    private readonly SqliteStatement _find = database.Prepare(
+        "SELECT after, last FROM noted WHERE way = ?1 AND after < ?2 ORDER BY after DESC LIMIT 1");
+
+    private readonly SqliteStatement _findNext = database.Prepare(
+        "SELECT last FROM noted WHERE way = ?1 AND after = ?2");
+
+    private readonly SqliteStatement _delete = database.Prepare("DELETE FROM noted WHERE way = ?1 AND after = ?2");
+    private readonly SqliteStatement _set = database.Prepare("INSERT OR REPLACE INTO noted VALUES (?1, ?2, ?3)");
+
+    public bool Contains(long way, long sequence) => Find(way, sequence).Last >= sequence;
+
+    /// <param name="after">The fragment before it on its way; 0: not known.</param>
+    /// <param name="sequence">Not contained yet.</param>
+    public void Add(long way, long after, long sequence)
+    {
+        if (after <= 0 || after >= sequence) after = sequence - 1;
+        var before = Find(way, sequence);
+        var last = sequence;
+        _findNext.Bind(1, way).Bind(2, sequence);
+        if (_findNext.Step())
+        {
+            last = _findNext.Long(0);
+            _findNext.Reset();
+            _delete.Bind(1, way).Bind(2, sequence).Run();
+        }
+
+        _set.Bind(1, way).Bind(2, before.Last == after ? before.After : after).Bind(3, last).Run();
+    }
+
+    /// <returns>The last range that begins before it; zeros where there is none.</returns>
+    private (long After, long Last) Find(long way, long sequence)
+    {
+        _find.Bind(1, way).Bind(2, sequence);
+        if (!_find.Step()) return default;
+        var range = (_find.Long(0), _find.Long(1));
+        _find.Reset();
+        return range;
+    }
+}

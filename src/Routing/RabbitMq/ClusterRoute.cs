@@ -1,0 +1,25 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.RabbitMq;
+
+namespace Weir.Routing.Cluster.Sharding;
+
+/// <summary>How a node of a cluster hands over its fragments: to the queues of the destination's shards.</summary>
+/// <param name="Node">Id of this node.</param>
+/// <param name="Shards">Number of shards of each destination; the same on all nodes.</param>
+public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node, int Shards) : FragmentRoute
+{
+    /// <summary>By destination, tenant and shard: the endpoint for which a writer has parked so much that agents should
+    /// send no more; "" when there is none.</summary>
+    public Func<string, string, int, string> HeldBackBy { get; init; } = (_, _, _) => "";
+
+    /// <summary>The starts of this node, for the epochs of its fragments.</summary>
+    public FragmentEpochs Epochs { get; init; } = new([]);
+
+    internal override string Placeholder => LaneKey.Broker;
+
+    internal override LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random) =>
+        new LaneForwarder(lane, this, context, random);
+}

@@ -1,0 +1,95 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Bodies;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>Puts entries that an endpoint refused for good into the destination's dead-letter queue.</summary>
+internal sealed class DeadLetterBox(ShardContext context, string destination)
+{
+    // Leaves room for the names in the header: a long answer must not push them out.
+    private const int DetailMax = 300;
+
+    private static readonly TimeSpan LimitAskAgainAfter = TimeSpan.FromMinutes(1);
+
+    private readonly string _queue = context.Names.DeadLetters(destination);
+    private readonly DeadLetterRoom _room = new(context, destination);
+
+    /// <summary>Returns when the broker has confirmed the letter, however long that takes. A letter may join many
+    /// fragments: one that is too large for the broker is kept in halves.</summary>
+    public async ValueTask KeepAsync(DeadLetter letter, CancellationToken cancel)
+    {
+        while (!await TryKeepAsync(letter, cancel))
+        {
+            var whole = new Fragment(default, [], letter.Facts, letter.Body);
+            if (PushEntries.Read(FragmentKinds.Of(destination), [whole], context.Encoders)
+                is { All: [_, _, ..] all } entries)
+            {
+                foreach (var half in all.Chunk((all.Length + 1) / 2).Select(entries.Slice))
+                    await KeepAsync(letter with { Facts = half.Facts, Body = half.Pieces[0] }, cancel);
+                return;
+            }
+
+            await WaitForLimitAsync(cancel);
+        }
+    }
+
+    /// <summary>Keeps a message that cannot be read, unchanged.</summary>
+    public async ValueTask KeepDamagedAsync(ReadOnlyMemory<byte> message, string fault, CancellationToken cancel)
+    {
+        var header = FragmentHeader.WithoutEntries(message.Length);
+        while (!await TryKeepAsync(header, Fields(DropReason.Damaged, fault), message, cancel))
+            await WaitForLimitAsync(cancel);
+    }
+
+    /// <summary>Only an operator can make room for what cannot be cut.</summary>
+    private Task WaitForLimitAsync(CancellationToken cancel)
+    {
+        context.ShardEvents.DeadLetterWaits(destination, PublishOutcome.TooLarge);
+        return Task.Delay(LimitAskAgainAfter, context.Time, cancel);
+    }
+
+    private ValueTask<bool> TryKeepAsync(DeadLetter letter, CancellationToken cancel) => TryKeepAsync(
+        letter.Facts.ToHeader(letter.Lane.Destination),
+        Fields(letter.Reason, letter.Detail) with
+        {
+            Tenant = letter.Lane.Tenant,
+            Endpoint = letter.Lane.Endpoint,
+            Status = letter.StatusCode,
+            Reader = letter.CameWith is { } origin ? origin.Reader.Length > 0 ? origin.Reader : origin.Node : "",
+            Source = letter.CameWith?.Source ?? "",
+            Hour = letter.CameWith?.Hour ?? 0,
+        },
+        letter.Body, cancel);
+
+    /// <returns>False when it is too large for the broker.</returns>
+    private async ValueTask<bool> TryKeepAsync(
+        FragmentHeader header, FragmentFields fields, ReadOnlyMemory<byte> body, CancellationToken cancel)
+    {
+        var message = FragmentMessage.Write(header, fields, body.Span);
+        for (var failures = 1; ; failures++)
+        {
+            var outcome = await context.Broker.PublishAsync(_queue, message, cancel);
+            if (outcome is PublishOutcome.Confirmed or PublishOutcome.TooLarge)
+                return outcome == PublishOutcome.Confirmed;
+            if (failures == 1) context.ShardEvents.DeadLetterWaits(destination, outcome);
+            if (outcome == PublishOutcome.Refused && await _room.TryPutAsync(message, cancel)) return true;
+            await Task.Delay(ShardLimits.RetryAfter, context.Time, cancel);
+        }
+    }
+
+    /// <summary>The sequence is the letter's number. No other letter of the node has it, but every
+    /// copy of this one does.</summary>
+    private FragmentFields Fields(string reason, string detail) => new()
+    {
+        Node = context.Node,
+        Destination = destination,
+        Sequence = context.NextLetter(),
+        Reason = reason,
+        Detail = detail.Length > DetailMax ? detail[..DetailMax] : detail,
+        RefusedAt = context.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+    };
+}

@@ -1,0 +1,75 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>Makes room in a full queue of dead letters. So no lane has to wait for an operator, and a tenant with many
+/// letters takes no room from others.</summary>
+/// <remarks>The letters that stay return to the queue when the session ends. That counts as a delivery, but a full
+/// queue accepts no copies (<see cref="DeadLetterLook"/>), and this way the letters keep their order.</remarks>
+internal sealed class DeadLetterRoom(ShardContext context, string destination)
+{
+    // It removes half of the letters that one read sees of the tenant that has the most. A few reads are then enough
+    // even when letters come fast.
+    private const int DroppedPart = 2;
+
+    private readonly string _queue = context.Names.DeadLetters(destination);
+    private int _isMaking;
+
+    /// <summary>Puts a letter into the queue that had refused it. When that needs room, it removes the oldest letters
+    /// of the tenant that has the most.</summary>
+    /// <returns>False when the broker still refuses it.</returns>
+    public async ValueTask<bool> TryPutAsync(ReadOnlyMemory<byte> letter, CancellationToken cancel)
+    {
+        if (Interlocked.Exchange(ref _isMaking, 1) != 0) return false;
+        try
+        {
+            await using var session = await context.Broker.OpenSessionAsync(cancel);
+            await session.ConsumeAsync(_queue, QueueUse.DeadLetters, cancel);
+            var seen = new List<Seen>();
+            while (seen.Count < BrokerLimits.InHandMax(QueueUse.DeadLetters)
+                && await session.TryReadAsync(context.Time, cancel) is { } message)
+                if (FragmentMessage.TryRead(message.Body, out var read, out _)) seen.Add(new Seen(message, read));
+            if (seen.Count == 0) return false;
+
+            // A queue that is electing a leader also refuses messages. But this queue could be read, so it has a
+            // leader, and what it still refuses does not fit.
+            var outcome = await context.Broker.PublishAsync(_queue, letter, cancel);
+            if (outcome != PublishOutcome.Refused) return outcome == PublishOutcome.Confirmed;
+            Drop(session, seen);
+            return await context.Broker.PublishAsync(_queue, letter, cancel) == PublishOutcome.Confirmed;
+        }
+        catch (BrokerSessionLostException)
+        {
+            return false; // the caller logs it, and the broker connects again
+        }
+        finally
+        {
+            Volatile.Write(ref _isMaking, 0);
+        }
+    }
+
+    private void Drop(IBrokerSession session, List<Seen> seen)
+    {
+        var most = seen.GroupBy(one => one.Tenant).MaxBy(letters => letters.Sum(one => one.Bytes))!;
+        var (count, entries, bytes) = (0L, 0L, most.Sum(one => one.Bytes) / DroppedPart);
+        foreach (var oldest in most.OrderBy(one => one.Letter.Fields.Sequence))
+        {
+            context.Ledger.LetterRemoved(oldest.Letter, isResent: false);
+            session.Acknowledge(oldest.Message);
+            count++;
+            entries += oldest.Letter.Header.EntryCount;
+            bytes -= oldest.Bytes;
+            if (bytes <= 0) break;
+        }
+
+        context.ShardEvents.DeadLettersDropped(destination, most.Key, count, entries);
+    }
+
+    private readonly record struct Seen(BrokerMessage Message, FragmentMessage Letter)
+    {
+        public string Tenant => Letter.Fields.Tenant;
+
+        public long Bytes => Message.Body.Length;
+    }
+}

@@ -1,0 +1,90 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>A lane of a shard with its writer, which can be stopped and started again.</summary>
+internal sealed class LaneWork(
+    ShardLane lane, EndpointSettings endpoint, LaneGate gate, Supervisor supervisor, ShardContext context)
+    : IAsyncDisposable
+{
+    private readonly Lock _starting = new();
+    private LaneWriter _writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
+    private CancellationTokenSource? _stop;
+    private Task _run = Task.CompletedTask;
+    private bool _isEnded;
+    private bool _isDisposed;
+
+    public ShardLane Lane => lane;
+
+    public LaneGate Gate => gate;
+
+    public EndpointSettings Endpoint => endpoint;
+
+    public LaneStatus Status
+    {
+        get
+        {
+            var status = Volatile.Read(ref _writer).Status with { HoldsBack = lane.HoldsBack };
+            return status.State is LaneState.Idle or LaneState.Sending && lane.Route != LaneRoute.Direct
+                ? status with { State = LaneState.Draining } : status;
+        }
+    }
+
+    /// <summary>The writer makes progress, so a stop may wait for it.</summary>
+    public bool IsFinishing => lane.IsBusy && Status.State is not (
+        LaneState.Throttled or LaneState.Retrying or LaneState.Misconfigured or LaneState.Paused);
+
+    /// <summary>The task that parks the lane; completed while the lane is direct.</summary>
+    public Task Parking { get; set; } = Task.CompletedTask;
+
+    /// <summary>Time since the lane last had work.</summary>
+    public TimeSpan IdleFor => Parking.IsCompleted ? lane.IdleFor : TimeSpan.Zero;
+
+    /// <summary>Starts the writer if it is stopped. Does nothing after the end.</summary>
+    public void Start()
+    {
+        lock (_starting)
+        {
+            if (_isEnded || _stop is { IsCancellationRequested: false }) return;
+            _stop?.Dispose();
+            _stop = new CancellationTokenSource();
+            _run = RunAsync(_stop.Token);
+        }
+    }
+
+    /// <summary>Returns when the writer has stopped. The lane gets back what the writer had taken.</summary>
+    public async ValueTask StopAsync()
+    {
+        Task run;
+        lock (_starting)
+        {
+            // CancelAsync leaves the scheduling context, by which a simulation orders all steps.
+            if (!_isDisposed) _stop?.Cancel();
+            run = _run;
+        }
+
+        await run.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    /// <summary>The endpoint may have asked the earlier writer to wait. The new writer has to respect that.</summary>
+    private async Task RunAsync(CancellationToken cancel)
+    {
+        await Task.Yield(); // the caller holds a lock
+        if (_writer.UntilNextAttempt is var wait && wait > TimeSpan.Zero)
+            await Task.Delay(wait, context.Time, cancel);
+        var writer = LaneWriter.Create(lane, endpoint, context, gate, new Random(context.Random.Next()));
+        Volatile.Write(ref _writer, writer);
+        await writer.RunAsync(supervisor, cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (_starting) _isEnded = true;
+        await StopAsync();
+        lock (_starting) _isDisposed = true;
+        _stop?.Dispose();
+    }
+}

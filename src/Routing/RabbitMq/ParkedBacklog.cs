@@ -1,0 +1,40 @@
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>How much a lane has parked, in messages and bytes. A broker only tells the number of messages, so the size
+/// comes from those that were written and read. Any thread can use it.</summary>
+internal sealed class ParkedBacklog(ShardLane lane)
+{
+    private readonly Lock _gate = new();
+    private long _seen;
+    private long _seenBytes;
+    private long _unread;
+
+    /// <summary>A message was put into a queue.</summary>
+    public void Put(int bytes) => See(bytes, unread: 1);
+
+    /// <summary>A message was read from a queue. The lane counts it from now on.</summary>
+    public void Read(int bytes) => See(bytes, unread: -1);
+
+    /// <summary>Takes over the number from the broker.</summary>
+    public void Count(long unread)
+    {
+        lock (_gate)
+        {
+            _unread = unread;
+            Show();
+        }
+    }
+
+    private void See(int bytes, int unread)
+    {
+        lock (_gate)
+        {
+            _seen++;
+            _seenBytes += bytes;
+            _unread = Math.Max(_unread + unread, 0);
+            Show();
+        }
+    }
+
+    private void Show() => lane.NoteParked(_unread, _seen == 0 ? 0 : _unread * _seenBytes / _seen);
+}

@@ -1,0 +1,310 @@
+using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>The queues in which the lanes of a shard park fragments. Any thread can use it.</summary>
+/// <remarks>
+/// A lane in trouble takes a free queue, and another one when that is full. Some free queues are kept ready, because a
+/// new one cannot be used at once. A queue that nobody has used for a long time is deleted. The owner's own session
+/// does that: it ends with the ownership, so it never deletes a queue of the next owner. Each queue has a note in the
+/// index as long as it exists. An owner gives its notes higher versions than all that it found, and uses a queue only
+/// after the broker has confirmed the note. So a late note of an earlier owner, which did not know that it had lost the
+/// shard, is recognised as old. Before its first use, a queue has to accept a test message: a queue whose broker was
+/// killed while creating it exists without a leader (decision 0017). It is empty, so another queue replaces it.
+/// </remarks>
+/// <seealso href="docs/decisions/0023-parked-queues.md"/>
+internal sealed class ParkedQueues(
+    ShardId shard, IBrokerSession session, ShardPublisher publisher, Action<Func<CancellationToken, Task>> track,
+    ShardContext context)
+{
+    // Versions for one owner: more than it can write.
+    private const int VersionBits = 32;
+
+    private readonly Lock _gate = new();
+    private readonly List<ParkedQueue> _all = [];
+    private readonly string _index = context.Names.ParkedIndex(shard.Destination, shard.Shard);
+    private long _lastVersion;
+    private long _lastOrder;
+    private bool _isOwned;
+
+    /// <summary>Takes over a note from the index.</summary>
+    public void Hold(BrokerMessage message)
+    {
+        lock (_gate)
+        {
+            if (!ParkingNote.TryRead(message.Body, out var note) || !TryHold(note, message))
+                session.Acknowledge(message);
+        }
+    }
+
+    /// <summary>All notes have been read, and it is certain that nobody else owns the shard.</summary>
+    public void Own()
+    {
+        lock (_gate)
+        {
+            _isOwned = true;
+            var highest = _all.Select(queue => queue.Note.Version).DefaultIfEmpty().Max();
+            _lastOrder = _all.Select(queue => queue.Note.Order).DefaultIfEmpty().Max();
+            _lastVersion = ((highest >> VersionBits) + 1) << VersionBits;
+            var now = context.Time.GetTimestamp();
+            foreach (var free in _all.Where(queue => queue.IsFree))
+            {
+                free.FreeSince = now;
+                track(cancel => TryMakeAsync(free, cancel));
+            }
+
+            Reserve();
+        }
+    }
+
+    /// <summary>Queues that earlier owners filled and nobody reads yet, in order for each lane. Empty until all
+    /// notes have been read.</summary>
+    public IReadOnlyList<ParkedQueue> Found()
+    {
+        lock (_gate)
+        {
+            if (!_isOwned) return [];
+            return
+            [
+                .. _all.Where(queue => !queue.IsFree && !queue.IsTaken && !queue.IsEnding)
+                    .OrderBy(queue => queue.Note.Order),
+            ];
+        }
+    }
+
+    /// <summary>Marks them as being read.</summary>
+    public void Take(IEnumerable<ParkedQueue> found)
+    {
+        lock (_gate)
+        {
+            foreach (var queue in found) queue.IsTaken = true;
+        }
+    }
+
+    /// <summary>Nobody reads the queue any more, and something may be left in it.</summary>
+    public void Leave(ParkedQueue queue)
+    {
+        lock (_gate) queue.IsTaken = false;
+    }
+
+    /// <summary>Takes a queue for a lane. Returns when it can be used.</summary>
+    public async ValueTask<ParkedQueue> TakeAsync(LaneName lane, string parking, CancellationToken cancel)
+    {
+        while (true)
+        {
+            ParkedQueue taken;
+            lock (_gate)
+            {
+                taken = _all.Where(queue => queue.IsFree && !queue.IsEnding)
+                    .OrderByDescending(queue => queue.Made is { IsCompletedSuccessfully: true })
+                    .ThenByDescending(queue => queue.Held is not null)
+                    .ThenBy(queue => queue.Note.Queue).FirstOrDefault() ?? Add();
+                taken.IsTaken = true;
+                Reserve();
+            }
+
+            if (!await TryMakeAsync(taken, cancel)) continue;
+            lock (_gate)
+                taken.Note = new ParkingNote(lane, parking, taken.Note.Queue, ++_lastOrder, ++_lastVersion);
+            await WriteAsync(taken, cancel);
+            return taken;
+        }
+    }
+
+    /// <summary>Takes over a queue that an earlier owner filled.</summary>
+    /// <param name="lane">The lane's name now.</param>
+    public async ValueTask TakeOverAsync(ParkedQueue found, LaneName lane, CancellationToken cancel)
+    {
+        lock (_gate)
+        {
+            if (found.Note.Queue > 0) found.Note = found.Note with { Lane = lane, Version = ++_lastVersion };
+        }
+
+        if (found.Note.Queue > 0) await WriteAsync(found, cancel);
+        await FindAsync(found, cancel);
+        if (found.Note.Queue == 0) await context.InheritAsync(found.Name, cancel);
+    }
+
+    /// <summary>Messages in the queue that are not delivered to anybody.</summary>
+    public async ValueTask<long> CountAsync(ParkedQueue queue, CancellationToken cancel)
+    {
+        await FindAsync(queue, cancel); // asking for a queue that does not exist ends the session
+        return await session.CountAsync(queue.Name, cancel);
+    }
+
+    /// <summary>Frees a queue that its lane has emptied.</summary>
+    public void Free(ParkedQueue queue)
+    {
+        lock (_gate)
+        {
+            queue.FreeSince = context.Time.GetTimestamp();
+            queue.IsTaken = false;
+            if (queue.Note.Queue == 0)
+            {
+                End(queue); // this kind is not created any more
+                return;
+            }
+
+            queue.Note = new ParkingNote(new LaneName("", ""), "", queue.Note.Queue, 0, ++_lastVersion);
+        }
+
+        track(cancel => WriteAsync(queue, cancel).AsTask());
+    }
+
+    /// <summary>Sends old notes again, because brokers limit how long a message may stay unacknowledged. Deletes queues
+    /// that nobody has used for a long time.</summary>
+    public void Tend()
+    {
+        lock (_gate)
+        {
+            if (!_isOwned) return;
+            var now = context.Time.GetTimestamp();
+            foreach (var queue in _all)
+            {
+                if (queue.Held is null || context.Time.GetElapsedTime(queue.HeldSince, now) < ShardLimits.HeldMax)
+                    continue;
+                queue.HeldSince = now; // so that it is not tried again at once
+                track(cancel => WriteAsync(queue, cancel).AsTask());
+            }
+
+            var spare = _all.Count(queue => queue.IsFree && !queue.IsEnding) - ShardLimits.SpareQueues;
+            foreach (var queue in _all.OrderByDescending(queue => queue.Note.Queue).ToList())
+            {
+                if (spare <= 0) return;
+                if (!queue.IsFree || queue.IsEnding || queue.Held is null
+                    || context.Time.GetElapsedTime(queue.FreeSince, now) < ShardLimits.FreeMax) continue;
+                End(queue);
+                spare--;
+            }
+        }
+    }
+
+    private string NameOf(ParkingNote note) => note.Queue == 0
+        ? context.Names.Parked(shard.Destination, shard.Shard, note.Lane.Endpoint, note.Lane.Tenant)
+        : context.Names.Parked(shard.Destination, shard.Shard, note.Queue);
+
+    private bool TryHold(ParkingNote note, BrokerMessage message)
+    {
+        var name = NameOf(note);
+        var known = _all.Find(queue => queue.Name == name);
+        if (known is null)
+        {
+            // From an earlier owner that did not know that it had lost the shard. One of version 0.1 may have had its
+            // own number of shards.
+            if (_isOwned && note.Queue > 0) return false;
+            _all.Add(known = new ParkedQueue(name, note));
+        }
+
+        if (_isOwned && note.Version >= known.Note.Version && note != known.Note) return false;
+        if (known.Held is { } held)
+        {
+            if (note.Version < held.Note.Version) return false;
+            session.Acknowledge(held.Message);
+        }
+
+        known.Held = (note, message);
+        known.HeldSince = context.Time.GetTimestamp();
+        if (!_isOwned) known.Note = note;
+        return true;
+    }
+
+    /// <summary>Call it under the lock. Keeps some free queues ready.</summary>
+    private void Reserve()
+    {
+        for (var free = _all.Count(queue => queue.IsFree && !queue.IsEnding); free < ShardLimits.SpareQueues; free++)
+        {
+            var spare = Add();
+            spare.Note = spare.Note with { Version = ++_lastVersion };
+            spare.FreeSince = context.Time.GetTimestamp();
+            track(async cancel =>
+            {
+                await WriteAsync(spare, cancel);
+                await TryMakeAsync(spare, cancel);
+            });
+        }
+    }
+
+    private ParkedQueue Add()
+    {
+        var number = 1;
+        while (_all.Exists(queue => queue.Note.Queue == number)) number++;
+        var note = new ParkingNote(new LaneName("", ""), "", number, 0, 0);
+        var added = new ParkedQueue(NameOf(note), note);
+        _all.Add(added);
+        return added;
+    }
+
+    /// <summary>Returns when the broker has confirmed the note.</summary>
+    private async ValueTask WriteAsync(ParkedQueue queue, CancellationToken cancel)
+    {
+        await publisher.SendAsync(_index, _ =>
+        {
+            lock (_gate) return queue.IsEnding ? null : queue.Note.Write(context.Node, shard);
+        }, cancel);
+    }
+
+    /// <summary>Prepares an empty queue.</summary>
+    /// <returns>False when it has no leader. It is then given up.</returns>
+    private Task<bool> TryMakeAsync(ParkedQueue queue, CancellationToken cancel)
+    {
+        lock (_gate) return queue.Made ??= MakeAsync();
+
+        async Task<bool> MakeAsync()
+        {
+            await context.Broker.DeclareAsync(queue.Name, QueueUse.Parked, cancel);
+            if (await context.Broker.HasLeaderAsync(queue.Name, cancel)) return true;
+            context.ShardEvents.ParkedQueueReplaced(shard, queue.Name);
+            lock (_gate)
+            {
+                End(queue);
+                Reserve();
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>Prepares a queue that an earlier owner filled: it had a leader.</summary>
+    private Task FindAsync(ParkedQueue queue, CancellationToken cancel)
+    {
+        lock (_gate) return queue.Made ??= DeclareAsync();
+
+        async Task<bool> DeclareAsync()
+        {
+            await context.Broker.DeclareAsync(queue.Name, QueueUse.Parked, cancel);
+            return true;
+        }
+    }
+
+    /// <summary>Call it under the lock.</summary>
+    private void End(ParkedQueue queue)
+    {
+        queue.IsEnding = true;
+        track(async cancel =>
+        {
+            if (queue.Made is not { } made || await made)
+            {
+                await session.DeleteAsync(queue.Name, cancel);
+                context.ShardEvents.ParkedQueueEnded(shard, queue.Name);
+            }
+            else await DeleteLostAsync(queue, cancel);
+            lock (_gate)
+            {
+                _all.Remove(queue);
+                if (queue.Held is { } held) session.Acknowledge(held.Message);
+            }
+        });
+    }
+
+    /// <summary>Uses a session of its own. The broker first searches for a leader for some seconds, and the owner's
+    /// session could not prove that it is alive meanwhile. The next owner of the shard does not use such a queue
+    /// before that is over.</summary>
+    private async ValueTask DeleteLostAsync(ParkedQueue queue, CancellationToken cancel)
+    {
+        await using var own = await context.Broker.OpenSessionAsync(cancel);
+        await own.DeleteAsync(queue.Name, cancel);
+    }
+}

@@ -1,0 +1,28 @@
+using System.Globalization;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>Unique ids of parkings. Each contains the time when the parking began, so that
+/// every node can read it.</summary>
+/// <remarks>16 hexadecimal digits: 44 bits for the milliseconds since the Unix epoch, and 20 random bits. Ids of
+/// earlier versions are all random.</remarks>
+internal static class ParkingId
+{
+    private const int ChanceBits = 20;
+
+    // An older time means an id of an earlier version.
+    private static readonly TimeSpan AgeMax = TimeSpan.FromDays(90);
+
+    public static string New(DateTimeOffset now, Random random) =>
+        ((now.ToUnixTimeMilliseconds() << ChanceBits) | random.NextInt64(1L << ChanceBits))
+        .ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <returns>Zero when the id has no time.</returns>
+    public static TimeSpan AgeOf(string id, DateTimeOffset now)
+    {
+        if (!long.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number))
+            return TimeSpan.Zero;
+        var age = TimeSpan.FromMilliseconds(now.ToUnixTimeMilliseconds() - (number >> ChanceBits));
+        return age > TimeSpan.Zero && age < AgeMax ? age : TimeSpan.Zero;
+    }
+}

@@ -1,0 +1,51 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using Weir.Protocol.Fragments;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>A lane of a shard, by the names of its endpoint and tenant.</summary>
+internal readonly record struct LaneName(string Endpoint, string Tenant);
+
+/// <summary>A note in a shard's index that says who uses a parked queue. It exists as long as the queue.</summary>
+/// <param name="Parking">Id of the lane's parking; "" when the queue is free.</param>
+/// <param name="Queue">Number of the queue; 0: a queue with the lane's own name, as version 0.1 made it.</param>
+/// <param name="Order">A queue with a lower number was filled earlier.</param>
+/// <param name="Version">The note with the highest version is valid.</param>
+internal sealed record ParkingNote(LaneName Lane, string Parking, int Queue, long Order, long Version)
+{
+    // For version 0.1 such an endpoint is not configured: it keeps the note and the parked fragments unchanged until a
+    // newer version owns the shard.
+    private const char Mark = '\u001e';
+
+    public byte[] Write(string node, ShardId shard) => FragmentMessage.Write(
+        FragmentHeader.WithoutEntries(0),
+        new FragmentFields
+        {
+            Node = node,
+            Destination = shard.Destination,
+            Tenant = Lane.Tenant,
+            Endpoint = Mark + Lane.Endpoint,
+            Parking = string.Create(CultureInfo.InvariantCulture, $"{Parking}.{Queue}.{Order}.{Version}"),
+            Sequence = 0,
+        },
+        default);
+
+    public static bool TryRead(ReadOnlyMemory<byte> message, [NotNullWhen(true)] out ParkingNote? note)
+    {
+        note = null;
+        if (!FragmentMessage.TryRead(message, out var read, out _)) return false;
+        var (endpoint, tenant, parking) = (read.Fields.Endpoint, read.Fields.Tenant, read.Fields.Parking);
+        if (!endpoint.StartsWith(Mark)) note = new ParkingNote(new LaneName(endpoint, tenant), parking, 0, 0, 0);
+        else if (parking.Split('.') is [var id, var queue, var order, var version]
+            && int.TryParse(queue, CultureInfo.InvariantCulture, out var queueNumber) && queueNumber > 0
+            && long.TryParse(order, CultureInfo.InvariantCulture, out var orderNumber)
+            && long.TryParse(version, CultureInfo.InvariantCulture, out var versionNumber))
+        {
+            note = new ParkingNote(
+                new LaneName(endpoint[1..], tenant), id, queueNumber, orderNumber, versionNumber);
+        }
+
+        return note is not null;
+    }
+}

@@ -1,0 +1,50 @@
+using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Writers.Sending;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>What the shard owners of a process share.</summary>
+/// <param name="Node">Id of this node.</param>
+internal sealed record ShardContext(
+    IBroker Broker, ShardNames Names, string Node, NodeEvents Events, TimeProvider Time, Random Random)
+    : WriterContext(new Supervisor("shards", "shards", Events, Time), Events, Time)
+{
+    // Letters are numbered by time, so that the oldest has the lowest number: 4096 numbers a millisecond.
+    private const int LettersInMillisecond = 12;
+
+    private long _lastLetter;
+
+    /// <summary>Learns what becomes of what came over the broker.</summary>
+    public HandoverNotes Ledger { get; init; } = new(null);
+
+    public ShardEvents ShardEvents { get; } = new(Events);
+
+    public FormerNodes FormerNodes { get; } = new();
+
+    /// <summary>Limits how many parked lanes are read at the same time.</summary>
+    public ByteGate Drains { get; } = new(long.MaxValue, ShardLimits.DrainsMax);
+
+    /// <summary>Moves messages from a queue of version 0.1 to the queue with this name.</summary>
+    /// <returns>Whether there is such a queue.</returns>
+    public ValueTask<bool> InheritAsync(string queue, CancellationToken cancel) =>
+        Broker.MoveAsync(Names.FormerOf(queue), queue, cancel);
+
+    /// <summary>A number for a dead letter, higher than all before it.</summary>
+    public long NextLetter()
+    {
+        var now = Time.GetUtcNow().ToUnixTimeMilliseconds() << LettersInMillisecond;
+        while (true)
+        {
+            var last = Volatile.Read(ref _lastLetter);
+            var next = Math.Max(last + 1, now);
+            if (Interlocked.CompareExchange(ref _lastLetter, next, last) == last) return next;
+        }
+    }
+}
+
+/// <summary>A shard of one destination.</summary>
+internal readonly record struct ShardId(string Destination, int Shard);

@@ -1,0 +1,76 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>Allows pushes only while the broker certainly considers the owner's session alive. After that, another node
+/// may own the shard and push the same fragments.</summary>
+internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
+{
+    /// <summary>How often a push that may not start asks again.</summary>
+    public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(100);
+
+    private int _pushes;
+    private volatile bool _isClosed;
+
+    /// <summary>Time since the last proof.</summary>
+    public TimeSpan Unproved => time.GetElapsedTime(session.ProvedAliveAt);
+
+    public bool IsHeld => !_isClosed && !session.HasEnded && Unproved < BrokerLimits.LeaseMax;
+
+    /// <summary>A push is running.</summary>
+    public bool IsPushing => Volatile.Read(ref _pushes) > 0;
+
+    /// <summary>Allows no new pushes.</summary>
+    public void Close() => _isClosed = true;
+
+    /// <summary>Creates the gate of one lane. It also asks the lane's own gate.</summary>
+    public LaneGate Before(IPushGate next) => new(this, next, time);
+
+    public void Begin() => Interlocked.Increment(ref _pushes);
+
+    public void End() => Interlocked.Decrement(ref _pushes);
+}
+
+/// <summary>The gate of one lane of a shard.</summary>
+internal sealed class LaneGate(ShardGate shard, IPushGate next, TimeProvider time) : IPushGate
+{
+    private IBrokerSession? _drain;
+    private int _pushes;
+    private volatile bool _isShut;
+
+    public bool IsPushing => Volatile.Read(ref _pushes) > 0;
+
+    public SharedState Shared => next.Shared;
+
+    public bool IsOpen => !_isShut && shard.IsHeld && next.IsOpen && (Volatile.Read(ref _drain) is not { } drain
+        || (!drain.HasEnded && time.GetElapsedTime(drain.ProvedAliveAt) < BrokerLimits.LeaseMax));
+
+    /// <param name="drain">The session that reads the parked queue. It has to be alive too.
+    /// Null: there is none.</param>
+    public void Open(IBrokerSession? drain)
+    {
+        Volatile.Write(ref _drain, drain);
+        _isShut = false;
+    }
+
+    /// <summary>Allows no new pushes: another node may read the parked queue.</summary>
+    public void Shut() => _isShut = true;
+
+    public PushTurn Enter(int lineBytes)
+    {
+        if (!IsOpen) return new PushTurn(ShardGate.AskAgainAfter);
+        var turn = next.Enter(lineBytes);
+        if (turn.Wait > TimeSpan.Zero) return turn;
+        shard.Begin();
+        Interlocked.Increment(ref _pushes);
+        return turn;
+    }
+
+    public void Leave(int lineBytes)
+    {
+        shard.End();
+        Interlocked.Decrement(ref _pushes);
+        next.Leave(lineBytes);
+    }
+}

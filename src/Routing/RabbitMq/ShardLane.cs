@@ -1,0 +1,396 @@
+using System.Diagnostics;
+using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.RabbitMq;
+
+/// <summary>The fragments of a shard for one endpoint and tenant, in order. The owner adds them and the writer takes
+/// them. <see cref="LaneParking"/> parks them.</summary>
+internal sealed class ShardLane(
+    LaneKey key, HandledFragments handled, Action<IReadOnlyList<DeadLetter>, Action> addDeadLetter, TimeProvider time)
+    : ILaneQueue
+{
+    private readonly Lock _gate = new();
+    private readonly ReadyEntries _ready = new();
+    private readonly SortedDictionary<long, LaneEntry> _taken = [];
+    private readonly Queue<LaneEntry> _later = new(); // waits to be parked, or until the lane is direct again
+    private readonly Signal _more = new();
+    private readonly Signal _moreLater = new();
+    private readonly HashSet<LaneEntry> _finishing = []; // their dead letters are being stored
+    private long _progressAt = time.GetTimestamp();
+    private long _parkedUnread;
+    private long _parkedBytes;
+    private volatile bool _holdsBack;
+    private long _parkedSince;
+    private bool _isClosed;
+
+    public LaneKey Key => key;
+
+    public LaneRefusals Refusals { get; } = new(key, time);
+
+    public LaneRoute Route { get; private set; }
+
+    /// <summary>Set when fragments were finished, and when the lane is parked.</summary>
+    public Signal Progressed { get; } = new();
+
+    /// <summary>So much is parked that agents should send no more for this lane.</summary>
+    public bool HoldsBack
+    {
+        get => _holdsBack;
+        set => _holdsBack = value;
+    }
+
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_gate) return IsQuiet && _later.Count == 0;
+        }
+    }
+
+    /// <summary>The writer has something, or a dead letter is being stored.</summary>
+    public bool IsBusy
+    {
+        get
+        {
+            lock (_gate) return _taken.Count + _finishing.Count > 0;
+        }
+    }
+
+    /// <summary>Time since the lane last had work; zero while it has some.</summary>
+    public TimeSpan IdleFor
+    {
+        get
+        {
+            lock (_gate) return IsQuiet && _later.Count == 0 ? time.GetElapsedTime(_progressAt) : TimeSpan.Zero;
+        }
+    }
+
+    private bool IsQuiet => _ready.Count + _taken.Count + _finishing.Count == 0;
+
+    /// <summary>Adds a fragment from the shard's queue.</summary>
+    public void Add(ShardMessage message)
+    {
+        if (handled.TrySkip(message.Content)) return;
+        message.Retain();
+        lock (_gate)
+        {
+            NoteWork();
+            if (Route == LaneRoute.Direct) _ready.Enqueue(new LaneEntry(message, isDrained: false));
+            else _later.Enqueue(new LaneEntry(message, isDrained: false));
+        }
+
+        _more.Set();
+        _moreLater.Set();
+    }
+
+    /// <summary>Adds a fragment from the parked queue. The caller's hold on it passes to the lane.</summary>
+    public void AddDrained(ShardMessage message)
+    {
+        if (handled.TrySkip(message.Content))
+        {
+            message.Release();
+            return;
+        }
+
+        lock (_gate)
+        {
+            NoteWork();
+            _ready.Enqueue(new LaneEntry(message, isDrained: true));
+        }
+
+        _more.Set();
+    }
+
+    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
+    {
+        while (true)
+        {
+            TimeSpan wait;
+            lock (_gate)
+            {
+                wait = GetFillDelay(limit.LineBytes);
+                if (wait == TimeSpan.Zero)
+                {
+                    Take(taken, limit.LineBytes);
+                    if (taken.Count > 0) return _taken[taken[0].Id].IsInDoubt;
+                    continue;
+                }
+            }
+
+            await _more.WaitAsync(wait, time, cancel);
+        }
+    }
+
+    public void Acknowledge(
+        List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
+        IReadOnlyList<UnverifiedLines>? unverified = null)
+    {
+        var entries = new List<LaneEntry>(fragments.Count);
+        lock (_gate)
+        {
+            foreach (var fragment in fragments)
+                if (_taken.Remove(fragment.Id, out var entry)) entries.Add(entry.Ended(outcomeOf?.Invoke(fragment)));
+            _finishing.UnionWith(entries);
+        }
+
+        if (letters.Count == 0) Finish(entries);
+        else addDeadLetter(LaneEntry.Refuse(letters, entries), () => Finish(entries));
+    }
+
+    public void Rewind(List<Fragment> fragments)
+    {
+        lock (_gate)
+        {
+            var rest = _ready.TakeAll();
+            foreach (var entry in _taken.Values)
+            {
+                entry.IsInDoubt = true; // a push may have started
+                _ready.Enqueue(entry);
+            }
+
+            _taken.Clear();
+            foreach (var entry in rest) _ready.Enqueue(entry);
+        }
+    }
+
+    public void Release()
+    {
+        // The owner notices that nothing is finished, and parks the lane.
+    }
+
+    public (long Fragments, long Bytes, TimeSpan OldestAge) Backlog()
+    {
+        lock (_gate)
+        {
+            var (fragments, bytes) = (_parkedUnread, _parkedBytes);
+            long? since = null;
+            foreach (var entry in _taken.Values.Concat(_ready).Concat(_later))
+            {
+                if (entry.HasCopy) continue; // the parked queue counts it
+                fragments++;
+                bytes += entry.Message.Body.Length;
+                since = Math.Min(since ?? long.MaxValue, entry.Message.Since);
+            }
+
+            var isParked = fragments > 0 && Route == LaneRoute.Parked;
+            return (fragments, bytes, isParked ? time.GetElapsedTime(_parkedSince) : Age(since));
+        }
+    }
+
+    /// <summary>The owner ends: the writer gets nothing more.</summary>
+    public void Close()
+    {
+        lock (_gate) _isClosed = true;
+    }
+
+    public LanePressure Pressure()
+    {
+        lock (_gate)
+        {
+            long? oldest = null, held = null;
+            foreach (var entry in _taken.Values.Concat(_ready.Take(1)))
+            {
+                held = Math.Min(held ?? long.MaxValue, entry.Message.Since);
+                if (!entry.IsDrained) oldest = Math.Min(oldest ?? long.MaxValue, entry.Message.Since);
+            }
+
+            if (_later.TryPeek(out var first)) oldest = Math.Min(oldest ?? long.MaxValue, first.Message.Since);
+            var isIdle = IsQuiet;
+            var stuck = isIdle ? TimeSpan.Zero : time.GetElapsedTime(_progressAt);
+            return new LanePressure(stuck, Age(oldest), Age(held), isIdle);
+        }
+    }
+
+    /// <summary>From now on, new and waiting fragments go to the parked queue.</summary>
+    /// <param name="age">How long the lane has been parked already, by an earlier owner.</param>
+    /// <returns>Whether the lane was direct until now.</returns>
+    public bool Park(TimeSpan age)
+    {
+        bool wasDirect;
+        lock (_gate)
+        {
+            wasDirect = Route == LaneRoute.Direct;
+            if (wasDirect)
+            {
+                _parkedSince = time.GetTimestamp() - (long)(age.TotalSeconds * time.TimestampFrequency);
+                foreach (var entry in _ready.TakeAll()) _later.Enqueue(entry);
+            }
+
+            Route = LaneRoute.Parked;
+        }
+
+        _moreLater.Set();
+        Progressed.Set();
+        return wasDirect;
+    }
+
+    /// <summary>What the writer has, except what came from the parked queue. It has to be parked
+    /// before all that waits.</summary>
+    public IReadOnlyList<LaneEntry> GetTaken()
+    {
+        lock (_gate) return [.. _taken.Values.Concat(_ready).Where(entry => !entry.IsDrained)];
+    }
+
+    /// <summary>Copies the entry's bytes; null when it is finished.</summary>
+    public byte[]? CopyOf(LaneEntry entry, Func<LaneEntry, byte[]> write)
+    {
+        lock (_gate) return entry.IsDone ? null : write(entry);
+    }
+
+    /// <summary>Waits for the next entry to park. It stays the first until <see cref="MarkParked"/>.</summary>
+    /// <returns>Null when the lane is direct again.</returns>
+    public async ValueTask<LaneEntry?> NextToParkAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            lock (_gate)
+            {
+                if (Route == LaneRoute.Direct) return null;
+                if (Route == LaneRoute.Parked && _later.TryPeek(out var entry)) return entry;
+            }
+
+            await _moreLater.WaitAsync(cancel);
+        }
+    }
+
+    /// <summary>The first entry is now in the parked queue.</summary>
+    public void MarkParked()
+    {
+        LaneEntry entry;
+        lock (_gate) entry = _later.Dequeue();
+        entry.Message.Release();
+    }
+
+    /// <summary>Notes how much the parked queue has, as far as that is known. What the lane has in
+    /// memory is not included.</summary>
+    public void NoteParked(long unread, long bytes)
+    {
+        lock (_gate) (_parkedUnread, _parkedBytes) = (unread, bytes);
+    }
+
+    /// <summary>Turns the first entry that waits to be parked into a dead letter.</summary>
+    public DeadLetter TakeDeadLetter(string reason, string detail)
+    {
+        LaneEntry entry;
+        lock (_gate)
+        {
+            entry = _later.Dequeue();
+            _finishing.Add(entry);
+        }
+
+        var fragment = entry.Message;
+        var letter = new DeadLetter(key, fragment.Facts, fragment.Body.ToArray(), reason, 0, detail, time.GetUtcNow());
+        addDeadLetter(
+            LaneEntry.Refuse([letter with { Account = fragment.Account }], [entry]), () => Finish([entry]));
+        return letter;
+    }
+
+    /// <returns>True when the lane has nothing, in memory or to park. New fragments then wait until it is certain that
+    /// the parked queue is empty.</returns>
+    public bool TryBeginReturning()
+    {
+        lock (_gate)
+        {
+            if (Route != LaneRoute.Parked || !IsQuiet || _later.Count > 0) return false;
+            Route = LaneRoute.Returning;
+            return true;
+        }
+    }
+
+    /// <summary>Makes the lane direct again. The parked queue is certainly empty.</summary>
+    /// <returns>False when something from the parked queue is not finished yet, or the lane was parked again.</returns>
+    public bool TryReturn()
+    {
+        lock (_gate)
+        {
+            if (Route != LaneRoute.Returning || !IsQuiet) return false;
+            Route = LaneRoute.Direct;
+            _parkedUnread = _parkedBytes = 0;
+            _holdsBack = false;
+            NoteWork();
+            while (_later.TryDequeue(out var entry)) _ready.Enqueue(entry);
+        }
+
+        _more.Set();
+        _moreLater.Set();
+        return true;
+    }
+
+    /// <summary>Drops what is also in the parked queue. The writer is stopped.</summary>
+    public void ForgetDrained()
+    {
+        List<LaneEntry> copied = [];
+        lock (_gate)
+        {
+            foreach (var entry in _ready.TakeAll())
+            {
+                if (entry.HasCopy) copied.Add(entry);
+                else entry.Message.Forget();
+            }
+        }
+
+        foreach (var entry in copied) entry.Message.Release();
+    }
+
+    private void Finish(List<LaneEntry> entries)
+    {
+        handled.Add(entries);
+        lock (_gate)
+        {
+            foreach (var entry in entries) entry.IsDone = true; // its memory can be used again from now on
+            Debug.Assert(_finishing.IsSupersetOf(entries), "a fragment was finished twice");
+            _finishing.ExceptWith(entries);
+            _progressAt = time.GetTimestamp();
+        }
+
+        foreach (var entry in entries) entry.Message.Release();
+        Progressed.Set();
+        _more.Set();
+    }
+
+    /// <summary>A copy waits until its original is sent, and its dead letters are stored.</summary>
+    private bool AwaitsOriginal(LaneEntry entry) =>
+        entry.IsInDoubt && _taken.Values.Concat(_finishing).Any(entry.IsCopyOf);
+
+    private TimeSpan Age(long? since) => since is { } at ? time.GetElapsedTime(at) : TimeSpan.Zero;
+
+    private void NoteWork()
+    {
+        if (IsQuiet) _progressAt = time.GetTimestamp();
+    }
+
+    /// <returns>How long to wait for more fragments: zero to send now, infinite when there is nothing.</returns>
+    private TimeSpan GetFillDelay(int lineBytesMax)
+    {
+        if (_isClosed || !_ready.TryPeek(out var first) || AwaitsOriginal(first)) return Timeout.InfiniteTimeSpan;
+        if (_ready.LineBytes >= lineBytesMax / 2 || first.IsInDoubt || first.IsDrained) return TimeSpan.Zero;
+        var left = ShardLimits.FillDelayMax - time.GetElapsedTime(first.Message.Since);
+        return left <= TimeSpan.Zero ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
+    }
+
+    private void Take(List<Fragment> taken, int lineBytesMax)
+    {
+        var bytes = 0L;
+        while (taken.Count < ShardLimits.PushFragmentsMax && _ready.TryPeek(out var entry))
+        {
+            var fragment = entry.Message;
+            if (handled.TrySkip(entry.Message.Content)) // a copy of a fragment that was sent meanwhile
+            {
+                _ready.Dequeue();
+                entry.Message.Release();
+                Progressed.Set();
+                continue;
+            }
+
+            bytes += fragment.Facts.LineBytes;
+            if (AwaitsOriginal(entry)) return;
+            if (taken.Count > 0 && (bytes > lineBytesMax || entry.IsInDoubt != _taken[taken[0].Id].IsInDoubt)) return;
+            _ready.Dequeue();
+            _taken[entry.Id] = entry;
+            taken.Add(fragment);
+        }
+    }
+}
