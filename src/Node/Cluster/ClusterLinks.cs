@@ -3,7 +3,6 @@ using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
@@ -26,7 +25,7 @@ internal sealed record ClusterLinks(
 
     /// <summary>Reads the broker's dead letters, given the destinations that there may be some of; null: there is no
     /// broker.</summary>
-    public Func<Func<IEnumerable<string>>, ClusterDeadLetters>? Letters { get; init; }
+    public Func<Func<IEnumerable<string>>, IBrokerDeadLetters>? Letters { get; init; }
 
     /// <summary>What this node did with fragments of others; null: there is no broker.</summary>
     public IHandoverLedger? Handovers { get; init; }

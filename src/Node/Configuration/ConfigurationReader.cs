@@ -88,6 +88,11 @@ internal sealed record ReadConfiguration(
     /// change.</summary>
     public PlanGraph Plan { get; init; } = _ => GraphPlan.Of(Plans ?? []);
 
+    /// <summary>Evaluates a block that is needed before the graph runs; it refers to no component.</summary>
+    public T? FindBlock<T>(string name)
+        where T : class =>
+        Plans?.FirstOrDefault(plan => plan.Name == name)?.Evaluate(_ => null).Options as T;
+
     public static ReadConfiguration Of(IReadOnlyList<ComponentPlan>? plans, IReadOnlyList<Diagnostic> findings) =>
         new(plans, Rendered(findings, DiagnosticSeverity.Error), Rendered(findings, DiagnosticSeverity.Warning),
             findings);

@@ -1,9 +1,9 @@
 using Weir.Routing.Cluster;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Features;
 
@@ -11,7 +11,7 @@ namespace Weir.Node.Features;
 /// <param name="Cluster">Its part in the cluster; a node alone is a cluster of one.</param>
 /// <param name="Letters">Dead letters in a broker; null: there is none.</param>
 internal sealed record FleetContext(
-    Participation Cluster, NodeDelivery Delivery, ClusterDeadLetters? Letters, TimeProvider Time)
+    Participation Cluster, NodeDelivery Delivery, IBrokerDeadLetters? Letters, TimeProvider Time)
 {
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }

@@ -20,7 +20,6 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Platform.Logging;
-using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Settings;
 using Weir.Node.Sources;
@@ -137,9 +136,8 @@ internal sealed class NodeProcess(
     private async Task<int> BuildAsync(Predecessor before, StopSignals stop)
     {
         if (early is { Plans: null }) return await RefuseAsync(early.Errors, stop.Token);
-        var block = BlockOf<ClusterBlockOptions>("cluster");
-        var broker = settings.Cluster.Apply(block, out var problems);
-        if (problems.Count > 0) return await RefuseAsync(problems, stop.Token);
+        var broker = new BrokerWiring(settings.Cluster, early);
+        if (broker.Problems.Count > 0) return await RefuseAsync(broker.Problems, stop.Token);
         StorageFolder.CloseWhatIsMade();
         StorageFolder.Prepare(settings.StoragePath, log);
         if (early is null) SystemLogChoice.Record(settings.StoragePath, settings.SpoolPath, SystemLogChoice.IsReadable);
@@ -164,7 +162,7 @@ internal sealed class NodeProcess(
             StartWarning = settings.StorageWarning,
         };
         _state = state;
-        _variables = new(VariableContext.Create(settings, member, broker is not null), state, () => server.Address);
+        _variables = new(VariableContext.Create(settings, member, broker.IsConfigured), state, () => server.Address);
         var builder = new NodeBuilder(
             log, events, new SpoolOptions { Directory = settings.SpoolPath, BytesMax = settings.SpoolBytesMax })
         {
@@ -178,11 +176,12 @@ internal sealed class NodeProcess(
             IsPromtail = () => reader.IsPromtail,
             Ties = new()
             {
-                Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new(), IsBuiltIn = IsBuiltIn,
+                Alloy = before.Alloy, Stop = stop.Stop, Broker = broker, IsBuiltIn = IsBuiltIn,
                 Machine = HostMachine.Find(settings.SpoolPath), HostNameForm = reader.HostNameForm,
             },
             OpenFleet = (identity, spool) => Fleets.Open(
-                member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
+                member, settings.Fleet,
+                broker.IsConfigured ? () => broker.Open(identity, spool, settings.SpoolPath, events, _time) : null,
                 identity, spool, actors.System, events, _time),
             Address = () => server.Address,
             Shown = () => state.Shown.Concat(_variables.Shown).Concat(CheckInstallation()).Concat(managed?.Shown ?? []),
@@ -269,6 +268,7 @@ internal sealed class NodeProcess(
             .With(NodeVersion.Text).Set(1);
         MetricAliases.Register(_metrics, reader.IsPromtail);
         NodeGauges.Register(_metrics, configuration.ListAll);
+        BrokerWiring.RegisterMetrics(_metrics);
     }
 
     /// <returns>The exit code.</returns>
@@ -333,14 +333,8 @@ internal sealed class NodeProcess(
             with { Export = new SourceFile(BuiltInConfiguration.Name, export) };
     }
 
-    private ClusterTransport OpenBroker(
-        ClusterBlockOptions options, NodeIdentity identity, SqliteSpool spool, NodeEvents events) =>
-        ClusterTransport.Open(
-            options, identity.Id, EpochFile.Add(settings.SpoolPath, spool.FirstId, log),
-            HandoverLedger.Open(settings.SpoolPath, log, _time), events, _time);
-
     private AdminAccess CreateAccess(IPAddress address) => new(
-        BlockOf<HttpBlockOptions>("http") ?? new HttpBlockOptions { Tls = early?.AdminTls },
+        early?.FindBlock<HttpBlockOptions>("http") ?? new HttpBlockOptions { Tls = early?.AdminTls },
         AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable)),
         !IPAddress.IsLoopback(address), _time)
     {
@@ -388,9 +382,4 @@ internal sealed class NodeProcess(
             return false;
         }
     }
-
-    /// <summary>A block that is needed before the graph runs; it refers to no component.</summary>
-    private T? BlockOf<T>(string name)
-        where T : class =>
-        early?.Plans?.FirstOrDefault(plan => plan.Name == name)?.Evaluate(_ => null).Options as T;
 }

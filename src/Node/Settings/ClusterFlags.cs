@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Platform;
-using Weir.Node.RabbitMq;
 using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Settings;

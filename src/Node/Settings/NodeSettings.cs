@@ -3,7 +3,6 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform;
-using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Spool;

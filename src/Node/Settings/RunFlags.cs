@@ -7,7 +7,6 @@ using Weir.Node.Migration.Takeover;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
-using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Spool;
 using Weir.Node.Store;

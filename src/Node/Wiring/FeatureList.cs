@@ -19,7 +19,6 @@ using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Series;
 using Weir.Node.Operations.Status;
 using Weir.Node.Operations.Tenants;
-using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.RemoteConfig.Server;
 using Weir.Node.Services;
@@ -45,7 +44,7 @@ internal static class FeatureList
     [
         new ConfigurationFeature(),
         new RemoteConfigFeature(ties.Facts),
-        new RabbitMqFeature(ties.Cluster),
+        ties.Broker.CreateFeature(),
 
         new FilesFeature(ties.Alloy, ties.IsBuiltIn, ties.FileSystem),
         new FileLogFeature(ties.Alloy),

@@ -6,7 +6,6 @@ using Weir.Node.Operations.Status;
 using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
-using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Services;
 using Weir.Node.Spool;
@@ -90,7 +89,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
-        if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
+        if (links.Broker is null) shown.Add(BrokerWiring.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part()).Select(FitRemedies)];
         var search = CreateSearch(spool, delivery, running, gaps, copy, links);
         await using var searches = new OpenSearches(search, Events.Metrics, time);

@@ -2,7 +2,6 @@ using Weir.Node.Alerting;
 using Weir.Node.Cluster;
 using Weir.Node.HostChecks;
 using Weir.Node.Platform;
-using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Sources;
 using Weir.Node.Sources.Files.Reading;
@@ -36,8 +35,8 @@ internal sealed record NodeTies
     /// <summary>The node's storage folder; null until the node is built.</summary>
     public string? StoragePath { get; init; }
 
-    /// <summary>The block that the node was started with.</summary>
-    public ClusterBlockOptions? Cluster { get; init; }
+    /// <summary>The broker's settings that the node was started with.</summary>
+    public BrokerWiring Broker { get; init; } = new();
 
     public ClusterLinks Links { get; init; } = new();
 

@@ -15,7 +15,7 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <param name="ledger">Learns what becomes of letters; null: no ledger is kept.</param>
 public sealed class ClusterDeadLetters(
     IBroker broker, ShardNames names, int shards, Func<IEnumerable<string>> destinations, TimeProvider time,
-    IHandoverLedger? ledger = null)
+    IHandoverLedger? ledger = null) : IBrokerDeadLetters
 {
     /// <summary>Longest wait for the next letter. Only one caller at a time can read a queue, and the broker may be
     /// away. A list then has the letters that came until then.</summary>
@@ -53,6 +53,13 @@ public sealed class ClusterDeadLetters(
         var isLast = letters.Count <= countMax;
         Volatile.Write(ref _listed, isLast ? null : listed);
         return new DeadLetterPage([.. letters.Take(countMax)], HasUnread: isLast && !listed.IsWhole);
+    }
+
+    async ValueTask<(IReadOnlyList<StoredDeadLetter> Letters, bool HasUnread)> IBrokerDeadLetters.ListAsync(
+        long afterId, int countMax, CancellationToken cancel)
+    {
+        var page = await ListAsync(afterId, countMax, cancel);
+        return (page.Letters, page.HasUnread);
     }
 
     /// <summary>One letter, with its body.</summary>

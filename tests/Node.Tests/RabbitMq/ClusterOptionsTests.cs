@@ -1,5 +1,6 @@
 using Weir.Node.Configuration;
 using Weir.Node.RabbitMq;
+using Weir.Node.Settings;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;

@@ -1,7 +1,10 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Weir.Node.Hosting;
+using Weir.Node.RabbitMq;
+using Weir.Node.Wiring;
 using Weir.Protocol.Batches;
+using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Foundation.Metrics;
@@ -19,6 +22,12 @@ public sealed partial class FolderTests
     private const string ReleasedNamespace = "Weir.Routing.Cluster.Sharding";
 
     private static readonly string Source = Path.Combine(Repository.Root, "src");
+
+    private static readonly Assembly[] Modules =
+        [typeof(LogBatch).Assembly, typeof(NodeEvents).Assembly, typeof(NodeProcess).Assembly];
+
+    private static readonly List<TypeReference> References =
+        [.. Modules.SelectMany(module => TypeReferences.Read(module.Location))];
 
     /// <summary>The only exception: a public diagnostic hides secrets by itself, which takes the parsers.</summary>
     private static readonly TypeReference Redaction = new(typeof(RedactedSource).FullName!, typeof(Redactor).FullName!);
@@ -50,13 +59,25 @@ public sealed partial class FolderTests
     [Fact]
     public void Folders_use_each_other_in_one_direction()
     {
-        Assembly[] modules = [typeof(LogBatch).Assembly, typeof(NodeEvents).Assembly, typeof(NodeProcess).Assembly];
+        var cycles = FindCycles(References.FindAll(reference => reference != Redaction));
 
-        var references = modules.SelectMany(module => TypeReferences.Read(module.Location)).ToList();
-        var cycles = FindCycles(references.FindAll(reference => reference != Redaction));
-
-        Assert.Contains(Redaction, references);
+        Assert.Contains(Redaction, References);
         Assert.Empty(cycles);
+    }
+
+    [Fact]
+    public void Only_the_wiring_refers_to_the_folders_of_RabbitMQ()
+    {
+        var seam = typeof(BrokerWiring).FullName!;
+
+        var fromOutside = References.FindAll(reference => IsOfRabbitMq(reference.To) && !IsOfRabbitMq(reference.From));
+
+        Assert.Contains(new TypeReference(seam, typeof(BrokerFleet).FullName!), fromOutside);
+        Assert.Contains(new TypeReference(seam, typeof(ShardMetrics).FullName!), fromOutside); // in another module
+        Assert.DoesNotContain(fromOutside, reference => reference.From != seam && !IsGenerated(reference.From));
+
+        static bool IsOfRabbitMq(string type) => FoldersOf(type) is ["Weir", _, "RabbitMq", ..];
+        static bool IsGenerated(string type) => FoldersOf(type) is not ["Weir", ..];
     }
 
     [Fact]

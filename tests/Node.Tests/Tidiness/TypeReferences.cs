@@ -11,7 +11,7 @@ namespace Weir.Node.Tests.Tidiness;
 /// <param name="To">Full name of the outermost type.</param>
 internal readonly record struct TypeReference(string From, string To);
 
-/// <summary>Reads from an assembly's metadata and code which of its own types use which.</summary>
+/// <summary>Reads from an assembly's metadata and code which types of Weir its own types use.</summary>
 /// <remarks>What the compiler leaves no trace of does not count: constants and <c>nameof</c>.</remarks>
 internal sealed class TypeReferences : ISignatureTypeProvider<int, object?>
 {
@@ -102,6 +102,9 @@ internal sealed class TypeReferences : ISignatureTypeProvider<int, object?>
             case HandleKind.TypeDefinition:
                 Add((TypeDefinitionHandle)handle);
                 break;
+            case HandleKind.TypeReference:
+                Add((TypeReferenceHandle)handle);
+                break;
             case HandleKind.TypeSpecification:
                 _metadata.GetTypeSpecification((TypeSpecificationHandle)handle).DecodeSignature(this, null);
                 break;
@@ -128,6 +131,15 @@ internal sealed class TypeReferences : ISignatureTypeProvider<int, object?>
         if (to != _from) _found.Add(new TypeReference(_from, to));
     }
 
+    private void Add(TypeReferenceHandle handle)
+    {
+        var type = _metadata.GetTypeReference(handle);
+        while (type.ResolutionScope.Kind == HandleKind.TypeReference)
+            type = _metadata.GetTypeReference((TypeReferenceHandle)type.ResolutionScope);
+        var to = $"{_metadata.GetString(type.Namespace)}.{_metadata.GetString(type.Name)}";
+        if (to.StartsWith("Weir.", StringComparison.Ordinal)) _found.Add(new TypeReference(_from, to));
+    }
+
     private string NameOf(TypeDefinitionHandle handle)
     {
         var type = _metadata.GetTypeDefinition(handle);
@@ -141,12 +153,17 @@ internal sealed class TypeReferences : ISignatureTypeProvider<int, object?>
         return 0;
     }
 
+    public int GetTypeFromReference(MetadataReader reader, TypeReferenceHandle handle, byte rawTypeKind)
+    {
+        Add(handle);
+        return 0;
+    }
+
     public int GetTypeFromSpecification(
         MetadataReader reader, object? genericContext, TypeSpecificationHandle handle, byte rawTypeKind) =>
         reader.GetTypeSpecification(handle).DecodeSignature(this, genericContext);
 
     // The rest of a signature adds nothing: its parts have been visited already.
-    public int GetTypeFromReference(MetadataReader reader, TypeReferenceHandle handle, byte rawTypeKind) => 0;
     public int GetPrimitiveType(PrimitiveTypeCode typeCode) => 0;
     public int GetSZArrayType(int elementType) => 0;
     public int GetArrayType(int elementType, ArrayShape shape) => 0;

@@ -1,8 +1,7 @@
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
-using Weir.Node.RabbitMq;
 using Weir.Node.Settings;
-using Weir.Routing.Cluster.Membership;
+using Weir.Node.Wiring;
 using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Node.Checking.Doctor;
@@ -17,8 +16,8 @@ internal sealed class FleetRoles(NodeSettings settings, ConfigurationState state
     {
         if (settings.IsHost) return FleetRole.Host;
         if (_isWriter) return FleetRole.Writer;
-        var block = state.InForce?.Plans?.FirstOrDefault(plan => plan.Name == "cluster")?.Evaluate(_ => null).Options;
-        if (settings.Cluster.Apply(block as ClusterBlockOptions, out _) is not { } broker) return FleetRole.None;
-        return broker.Roles.Contains(NodeSelf.Writer) ? FleetRole.Host | FleetRole.Writer : FleetRole.Host;
+        var broker = new BrokerWiring(settings.Cluster, state.InForce);
+        if (!broker.IsConfigured) return FleetRole.None;
+        return broker.IsWriter ? FleetRole.Host | FleetRole.Writer : FleetRole.Host;
     }
 }

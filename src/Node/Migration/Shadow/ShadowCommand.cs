@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Logging;
-using Weir.Node.RabbitMq;
 using Weir.Node.Settings;
 using Weir.Node.Spool;
 using Weir.Node.Terminal;

@@ -7,7 +7,6 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -41,7 +40,7 @@ internal sealed record ChosenLetters(IReadOnlyList<long> Ids, string? Node = nul
 /// it.</summary>
 /// <param name="letters">Those that the broker keeps; null where there is none.</param>
 /// <param name="directories">Null unless this node is a writer of a fleet.</param>
-internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters? letters, Directories? directories)
+internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters? letters, Directories? directories)
     : IAdminRoutes
 {
     /// <summary>Stands for a node where the broker keeps the letter.</summary>
@@ -175,7 +174,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
     /// <param name="ask">What is done where the broker keeps them.</param>
     private async Task SteerAsync(
         HttpContext context, Func<IReadOnlyList<long>, Request> request,
-        Func<ClusterDeadLetters, IReadOnlyList<long>, Task<object?>> ask)
+        Func<IBrokerDeadLetters, IReadOnlyList<long>, Task<object?>> ask)
     {
         try
         {

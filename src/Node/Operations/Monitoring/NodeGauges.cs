@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -40,7 +39,6 @@ internal sealed class NodeGauges
         _running = metrics.Gauge("alloy_component_controller_running_components",
             "Components by health, in the four states that Alloy has.",
             "controller_path", "controller_id", "health_type");
-        ShardMetrics.Register(metrics);
         using var self = Process.GetCurrentProcess();
         metrics.Gauge("process_start_time_seconds", "Start time of the process since unix epoch in seconds.").With()
             .Set(new DateTimeOffset(self.StartTime.ToUniversalTime()).ToUnixTimeMilliseconds() / 1000.0);

@@ -12,7 +12,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.RabbitMq;
 
 /// <summary>A node of a fleet that shares a broker: the broker, and what goes over it.</summary>
-internal sealed class ClusterTransport : IFleet
+internal sealed class BrokerFleet : IFleet
 {
     private readonly ClusterBlockOptions _options;
     private readonly RabbitMqBroker _broker;
@@ -24,7 +24,7 @@ internal sealed class ClusterTransport : IFleet
     private ShardedWriters? _writers;
     private Task _following = Task.CompletedTask;
 
-    private ClusterTransport(
+    private BrokerFleet(
         ClusterBlockOptions options, ClusterRoute route, RabbitMqBroker broker, HandoverLedger ledger,
         NodeEvents events, TimeProvider time)
     {
@@ -40,13 +40,14 @@ internal sealed class ClusterTransport : IFleet
 
     /// <summary>Connects in the background.</summary>
     /// <param name="node">Id of this node.</param>
-    /// <param name="epochs">Those of this node's fragments.</param>
-    /// <param name="ledger">Its owner is the transport.</param>
-    public static ClusterTransport Open(
-        ClusterBlockOptions options, string node, FragmentEpochs epochs, HandoverLedger ledger, NodeEvents events,
-        TimeProvider time)
+    /// <param name="spool">The spool's folder.</param>
+    /// <param name="firstId">No fragment that this start seals has a lower id.</param>
+    public static BrokerFleet Open(
+        ClusterBlockOptions options, string node, string spool, long firstId, NodeEvents events, TimeProvider time)
     {
         var (log, metrics) = (events.Log, events.Metrics);
+        var epochs = EpochFile.Add(spool, firstId, log);
+        var ledger = HandoverLedger.Open(spool, log, time);
         metrics.Gauge("weir_cluster_shards", "Shards of each destination, as this node is configured.").With()
             .Set(options.Shards);
         // For Alloy's dashboards. A node alone shows neither: an alert compares the two over all nodes.
@@ -77,13 +78,13 @@ internal sealed class ClusterTransport : IFleet
                 ReturnOf = options.Roles.Contains(NodeSelf.Writer) ? givenUp.ReturnOf : null,
             },
             events, new BrokerEvents(log, metrics, time), time, Random.Shared);
-        ClusterTransport? made = null;
+        BrokerFleet? made = null;
         var route = new ClusterRoute(broker, names, node, options.Shards)
         {
             HeldBackBy = (destination, tenant, shard) => made?.HeldBackBy(destination, tenant, shard) ?? "",
             Epochs = epochs,
         };
-        return made = new ClusterTransport(options, route, broker, ledger, events, time);
+        return made = new BrokerFleet(options, route, broker, ledger, events, time);
     }
 
     public ClusterLinks Attach(NodeDelivery delivery)

@@ -1,0 +1,83 @@
+using System.Globalization;
+using Weir.Node.Settings;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary>Applies the flags and variables of the cluster to the <c>cluster</c> block.</summary>
+internal static class BrokerOverrides
+{
+    private const string BrokerHint =
+        "broker = \"amqp://host:5672\" in the block, --cluster.broker or WEIR_CLUSTER_BROKER";
+
+    /// <param name="block">Of the configuration; null where it has none.</param>
+    /// <param name="problems">What is wrong, a line each, with what to do.</param>
+    /// <returns>Null where this node is alone, or there are problems.</returns>
+    public static ClusterBlockOptions? Apply(
+        this ClusterOverrides given, ClusterBlockOptions? block, out IReadOnlyList<string> problems)
+    {
+        if (block is null && given.Brokers is null)
+        {
+            problems = ProblemsAlone(given);
+            return null;
+        }
+
+        var options = block ?? new ClusterBlockOptions();
+        if (given.Brokers is { } urls)
+        {
+            options = options with
+            {
+                Broker = null,
+                Brokers = [.. Parts(urls.Reveal()).Select(url => new Secret(url))],
+            };
+        }
+
+        if (given.Roles is not null) options = options with { Roles = Parts(given.Roles) };
+        if (given.Name is not null) options = options with { Name = given.Name };
+        if (given.NodeName is not null) options = options with { NodeName = given.NodeName };
+        if (given.Username is not null) options = options with { Username = given.Username };
+        if (given.Password is not null) options = options with { Password = given.Password, PasswordFile = "" };
+        if (given.PasswordFile is not null)
+            options = options with { Password = new Secret(""), PasswordFile = given.PasswordFile };
+        var found = new OptionProblems();
+        if (given.Shards is not null)
+        {
+            if (int.TryParse(given.Shards, CultureInfo.InvariantCulture, out var shards) && shards is >= 1 and <= 1024)
+                options = options with { Shards = shards };
+            else found.Add("shards", $"\"{given.Shards}\" is not a number from 1 to 1024");
+        }
+
+        options.Validate(found);
+        if (options.AllBrokers.Count == 0) found.AddToBlock("no broker is configured", BrokerHint);
+        problems = Texts(found);
+        return problems.Count == 0 ? options : null;
+    }
+
+    /// <summary>The error for a node that needs a broker and has none. A node alone has both roles, and saying so is
+    /// no mistake; one role alone leaves the rest to other nodes, which it could not reach.</summary>
+    private static IReadOnlyList<string> ProblemsAlone(ClusterOverrides given)
+    {
+        if (given.Roles is null) return [];
+        var found = new OptionProblems();
+        var roles = Parts(given.Roles);
+        ClusterBlockOptions.ValidateRoles(roles, found);
+        if (found.Items.Count == 0 && roles.Distinct().Count() == 1)
+        {
+            found.Add("roles", $"a node with only the {roles[0]} role requires a broker, but no broker is configured",
+                $"{BrokerHint}; without --cluster.roles and WEIR_CLUSTER_ROLES a node runs standalone");
+        }
+
+        return Texts(found);
+    }
+
+    private static IReadOnlyList<string> Texts(OptionProblems found) =>
+    [
+        .. found.Items.Select(item =>
+            $"cluster: {(item.Name is null ? "" : $"{item.Name}: ")}{item.Message}"
+            + (item.Hint is null ? "" : $" ({item.Hint})")),
+    ];
+
+    private static string[] Parts(string text) =>
+        text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+}

@@ -1,0 +1,33 @@
+using Weir.Node.Platform;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.Settings;
+
+/// <summary>What the command line or the environment says of the cluster, over what the configuration says.</summary>
+/// <param name="Brokers">URLs, parted by commas; null where nothing is said, as everywhere here.</param>
+/// <param name="Roles">Parted by commas.</param>
+internal sealed record ClusterOverrides(
+    Secret? Brokers = null, string? Roles = null, string? Shards = null, string? Name = null, string? NodeName = null,
+    string? Username = null, Secret? Password = null, string? PasswordFile = null)
+{
+    public static ClusterOverrides None { get; } = new();
+
+    /// <param name="variable">Reads a variable of the environment; null where it is not set.</param>
+    public static ClusterOverrides Of(Func<string, string?> variable)
+    {
+        return new ClusterOverrides(
+            SecretOf(WeirVariables.ClusterBroker), Text(WeirVariables.ClusterRoles), Text(WeirVariables.ClusterShards),
+            Text(WeirVariables.ClusterName), Text(WeirVariables.NodeName), Text(WeirVariables.ClusterUsername),
+            SecretOf(WeirVariables.ClusterPassword), Text(WeirVariables.ClusterPasswordFile));
+        string? Text(string name) => variable(name) is { Length: > 0 } text ? text : null;
+        Secret? SecretOf(string name) => Text(name) is { } text ? new Secret(text) : null;
+    }
+
+    /// <summary>What this says, and the rest of <paramref name="others"/>.</summary>
+    public ClusterOverrides Over(ClusterOverrides others) => new(
+        Brokers ?? others.Brokers, Roles ?? others.Roles, Shards ?? others.Shards, Name ?? others.Name,
+        NodeName ?? others.NodeName, Username ?? others.Username,
+        // One password replaces another, wherever it stands.
+        Password ?? (PasswordFile is null ? others.Password : null),
+        PasswordFile ?? (Password is null ? others.PasswordFile : null));
+}
