@@ -61,6 +61,10 @@ internal static class DockerAnswers
     public static string? FindAttribute(this Message change, string name) =>
         change.Actor?.Attributes is { } all && all.TryGetValue(name, out var value) ? value : null;
 
+    /// <returns>Milliseconds since the epoch, on the engine's clock; null if the event has no time.</returns>
+    public static long? GetTimeMs(this Message change) =>
+        change.TimeNano > 0 ? change.TimeNano / UnixNanoseconds.PerMillisecond : null;
+
     /// <returns>"" if the event has none.</returns>
     public static string GetExitCode(this Message exit) =>
         exit.FindAttribute("exitCode") ?? exit.FindAttribute("containerExitCode") ?? "";

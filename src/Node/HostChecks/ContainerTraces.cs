@@ -8,7 +8,7 @@ using Weir.Routing.Delivery;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Adds to the readings of containers where their lines are, and their last error. One caller at a time.
+/// <summary>Adds to the readings of containers where their lines are, and the line to quote. One caller at a time.
 /// </summary>
 /// <param name="store">Null if there is none, or if it can have containers of the same name from other hosts.</param>
 /// <param name="coverage">Null without a store.</param>
@@ -43,9 +43,9 @@ internal sealed class ContainerTraces(
 
         using var late = new CancellationTokenSource(AnswerTimeMax, time);
         var found = await Task.Factory.StartNew(
-            () => Search(reading, new Known(0, 1, null), late.Token), cancel, TaskCreationOptions.LongRunning,
+            () => Search(reading, new Known(reading), late.Token), cancel, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        var trace = found.Trace ?? new ContainerTrace();
+        var trace = found.CreateTrace();
         trace.IsStored = store is not null && coverage?.Read() is { IsIdle: false, IsBypassed: false };
         return new NodeAnswer("", trace.ToByteArray());
     }
@@ -86,33 +86,51 @@ internal sealed class ContainerTraces(
         foreach (var reading in readings)
         {
             var key = $"{reading.Check}/{reading.Project}/{reading.Subject}";
-            var known = before.GetValueOrDefault(key) ?? new Known(0, 0, null);
-            // A container can stay unhealthy for months, which is one incident.
-            var isNew = reading.Check == HostCheck.Health ? known.At == 0 : known.At != reading.LastAt;
-            if (isNew) known = new Known(reading.LastAt, SearchesMax, known.Trace);
+            var known = before.GetValueOrDefault(key)?.Update(reading) ?? new Known(reading);
             if (known.SearchesLeft > 0 && !late.IsCancellationRequested) known = Search(reading, known, late.Token);
             _known[key] = known;
-            if (known.Trace is not null) reading.Trace = new ContainerTrace(known.Trace) { IsStored = isStored };
+            if (known.Filter is null) continue;
+            reading.Trace = known.CreateTrace();
+            reading.Trace.IsStored = isStored;
         }
     }
 
     private Known Search(HostReading reading, Known known, CancellationToken late)
     {
+        var searched = known with { SearchesLeft = known.SearchesLeft - 1 };
         try
         {
-            var trace = new TraceSearch(reading, late).Find(Recent, store);
-            var isFound = trace?.Error.Length > 0;
-            // A later search can find a later last line, or none if other services have displaced it.
-            if (reading.Check is HostCheck.Down or HostCheck.UnitFailed)
-                return new Known(known.At, known.SearchesLeft - 1, isFound ? trace : known.Trace ?? trace);
-            return new Known(known.At, isFound ? 0 : known.SearchesLeft - 1, trace ?? known.Trace);
+            var search = new TraceSearch(reading, late);
+            var filter = search.Find(Recent, store);
+            // A later search can find a later line, or none if other services have displaced it.
+            var quote = new QuoteWindow(reading).Choose(known.Quote, search.Quote);
+            return searched with { Filter = filter ?? known.Filter, Quote = quote };
         }
         catch (Exception failure) when (failure is OperationCanceledException or IOException or PushException)
         {
-            return known with { SearchesLeft = known.SearchesLeft - 1 }; // the finding matters more than its error
+            return searched; // the finding matters more than its error
         }
     }
 
-    /// <param name="At">The time of the incident.</param>
-    private sealed record Known(long At, int SearchesLeft, ContainerTrace? Trace);
+    /// <summary>What the searches have found for the incident of a reading.</summary>
+    private sealed record Known(HostReading Incident)
+    {
+        public int SearchesLeft { get; init; } = SearchesMax;
+
+        public string? Filter { get; init; }
+
+        public Quote? Quote { get; init; }
+
+        public ContainerTrace CreateTrace() => new() { Filter = Filter ?? "", Error = Quote?.Text ?? "" };
+
+        /// <summary>A new incident keeps the quote only if that is of its own run.</summary>
+        public Known Update(HostReading reading)
+        {
+            if (reading.Container != Incident.Container) return new Known(reading);
+            // A container can stay unhealthy for months, which is one incident.
+            var isSameFailure = reading.Check == HostCheck.Health || reading.LastAt == Incident.LastAt;
+            if (isSameFailure && reading.RunStartedAt == Incident.RunStartedAt) return this;
+            return new Known(reading) { Filter = Filter, Quote = new QuoteWindow(reading).Choose(Quote, null) };
+        }
+    }
 }

@@ -4,7 +4,6 @@ using Weir.Node.HostChecks.Units;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
-using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
@@ -13,51 +12,43 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.HostChecks;
 
-/// <summary>Finds the lines of one container before an incident, and the last error among them. It reads them after the
-/// pipeline and never from the engine, so that a notification shows nothing that a stage has removed.</summary>
+/// <summary>Finds the lines of one instance before an incident, and the one to quote. It reads them after the pipeline
+/// and never from the platform, so that a notification shows nothing that a stage has removed.</summary>
 internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
 {
-    /// <summary>A line can be stamped after the event: a database logs the kill of its backend.</summary>
-    private const long BeforeMs = 5 * TimeSpan.MillisecondsPerMinute, AfterMs = 1000;
+    private readonly QuoteWindow _window = new(reading);
 
-    private readonly LineQuery _window = new(
-        LogFilter.All, (reading.LastAt - BeforeMs) * UnixNanoseconds.PerMillisecond,
-        (reading.LastAt + AfterMs) * UnixNanoseconds.PerMillisecond);
-
-    private string _error = "";
-    private long _errorAt;
-    private string _lastLine = "";
-    private long _lastLineAt;
+    /// <summary>After <see cref="Find"/>; null if the run has logged nothing.</summary>
+    public Quote? Quote { get; private set; }
 
     private bool IsOfUnit => FindingKind.IsOfUnit(reading.Check);
 
     private bool IsOfPod => reading.Workload is not null;
 
-    /// <returns>Null if no line of the container was found.</returns>
-    public ContainerTrace? Find(RecentFragments recent, ILineStore? store)
+    /// <returns>The search filter for the instance's lines; null if none was found.</returns>
+    public string? Find(RecentFragments recent, ILineStore? store)
     {
         var labelSets = new LabelSets();
         var pushes = recent.ListPushes(_window.From, labelSets);
         var counts = new LineCounts(0, long.MaxValue, 1);
-        var lines = new PushScan(_window, labelSets, cancel);
-        foreach (var push in pushes) lines.Count(push, counts);
-        if (FindFilter(counts) is null) store?.Count(_window, counts, cancel);
-        if (FindFilter(counts) is not { } filter) return null;
+        var all = new LineQuery(LogFilter.All, _window.From, _window.To);
+        var counting = new PushScan(all, labelSets, cancel);
+        foreach (var push in pushes) counting.Count(push, counts);
+        if (FindFilter(counts) is null) store?.Count(all, counts, cancel);
+        var filter = FindFilter(counts);
+        if (filter is null) return null;
 
-        var query = _window with { Filter = LogFilter.ParseSearch(filter) };
-        if (reading.Check == HostCheck.Down || IsOfUnit || IsOfPod)
-        {
-            var scan = new PushScan(query, labelSets, cancel) { Visit = TakeLine };
-            foreach (var push in pushes) scan.Read(push);
-            if (_lastLine.Length == 0) store?.Visit(query, TakeLine, cancel);
-        }
-
-        var errors = new ErrorScan(query, labelSets, Take, cancel);
+        var query = new LineQuery(LogFilter.ParseSearch(filter), _window.RunFrom, _window.To);
+        var errors = new ErrorScan(query, labelSets, TakeError, cancel);
         foreach (var push in pushes) errors.Read(push, new LineOrigin("", 0));
         errors.Complete();
-        if (_error.Length == 0) store?.VisitErrors(query, Take, cancel);
-        var text = _error.Length > 0 ? _error : _lastLine;
-        return new ContainerTrace { Filter = filter, Error = FaultText.Cut(text, CountLimits.ExampleBytesMax) };
+        if (Quote is null) store?.VisitErrors(query, TakeError, cancel);
+        if (Quote is not null) return filter;
+
+        var lines = new PushScan(query, labelSets, cancel) { Visit = TakeLine };
+        foreach (var push in pushes) lines.Read(push);
+        if (Quote is null) store?.Visit(query, TakeLine, cancel);
+        return filter;
     }
 
     /// <summary>The labels are the user's choice, so the container's name is preferred to its service.</summary>
@@ -95,24 +86,23 @@ internal sealed class TraceSearch(HostReading reading, CancellationToken cancel)
     private void TakeLine(
         LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
-        if (timestamp < _lastLineAt || IsOther(stream) || stream.TryGet("weir_event", out _)) return;
+        if (timestamp < Quote?.At || IsOther(stream) || stream.TryGet("weir_event", out _)) return;
         using var plain = PlainText.StripColours(line);
         var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
         if (text.Length == 0 || (IsOfUnit && ManagerLines.IsAbout(reading.Subject, text))) return;
-        _lastLine = text;
-        _lastLineAt = timestamp;
+        Take(text, timestamp, isError: false);
     }
 
-    private void Take(ErrorEntry error)
+    private void TakeError(ErrorEntry error)
     {
-        if (IsOther(error.Stream) || error.Timestamp < _errorAt) return;
+        if (error.Timestamp < Quote?.At || IsOther(error.Stream) || error.Stream.TryGet("weir_event", out _)) return;
         using var plain = PlainText.StripColours(error.Text);
         var text = Encoding.UTF8.GetString(plain.Bytes).Trim();
         if (IsOfUnit && ManagerLines.IsAboutJob(text)) return;
-        // If the last line is wanted, an error replaces it only where that line ends the error's stack trace.
-        if (!IsOfUnit && !IsOfPod && !text.EndsWith(_lastLine, StringComparison.Ordinal)) return;
         var exception = StackSummary.FindException(plain.Bytes).Trim();
-        _error = exception.Length > 0 ? exception : text;
-        _errorAt = error.Timestamp;
+        Take(exception.Length > 0 ? exception : text, error.Timestamp, isError: true);
     }
+
+    private void Take(string text, long timestamp, bool isError) => Quote =
+        _window.Choose(Quote, new Quote(FaultText.Cut(text, CountLimits.ExampleBytesMax), timestamp, isError));
 }

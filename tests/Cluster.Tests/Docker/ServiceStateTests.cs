@@ -34,7 +34,7 @@ public sealed class ServiceStateTests(EngineFixture engine) : SinkTrial
         [
             await RunAsync("stopped", "trap 'exit 1' TERM; sleep 600 & wait"), await RunAsync("job", "true"),
             await RunAsync("web", "sleep 600"),
-            await RunAsync("db", "trap 'echo no space left; exit 1' HUP; echo ERROR earlier; sleep 600 & wait"),
+            await RunAsync("db", "trap 'echo no space left; exit 1' HUP; echo started; sleep 600 & wait"),
         ];
         await Sink.WaitAsync(lines => lines.Any(), Eventually.Patience, "the first line");
 

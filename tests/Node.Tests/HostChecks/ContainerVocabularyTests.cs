@@ -80,11 +80,6 @@ public sealed class ContainerVocabularyTests
         Assert.Equal(path, owner.Key.Path);
     }
 
-    private static bool HasFinding(SimulatedLife life)
-    {
-        var history = new ContainerHistory(new());
-        history.TakeList(life.List());
-        return life.IsAlerting || history.Read(DateTimeOffset.FromUnixTimeMilliseconds(life.Now)).Count > 0
-            || ContainerShortfalls.List(life.Record).Any(outage => ServiceJudge.GetAlertAt(outage) <= life.Now);
-    }
+    private static bool HasFinding(SimulatedLife life) => life.IsAlerting || life.ReadHistory().Count > 0
+        || ContainerShortfalls.List(life.Record).Any(outage => ServiceJudge.GetAlertAt(outage) <= life.Now);
 }

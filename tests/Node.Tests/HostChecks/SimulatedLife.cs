@@ -49,6 +49,14 @@ internal sealed class SimulatedLife
     public Outage? FindOutage() =>
         OutageRules.Decide(Record, Now).SingleOrDefault(outage => outage.Instance is "a" or "b");
 
+    /// <summary>The crashes, kills for memory and failed health checks.</summary>
+    public List<HostReading> ReadHistory()
+    {
+        var history = new ContainerHistory(Record);
+        history.TakeList(List());
+        return history.Read(_now);
+    }
+
     public List<ContainerListResponse> List() => _containers.ConvertAll(container => container.List());
 
     /// <summary>The truth: the container has crashed or was lost, and nobody has started or stopped it since.</summary>
@@ -281,6 +289,7 @@ internal sealed class SimulatedLife
         if (sentAt == Record.LastEventNs) _lives.NoteSameEngine();
         if (sentAt <= Record.LastEventNs) return;
         var at = sentAt / UnixNanoseconds.PerMillisecond;
+        new ContainerHistory(Record).Take(classified, UnixNanoseconds.ToTime(sentAt));
         if (_lives.Take(classified, _lives.NeedsDetails(classified) ? details : null, at)) Record.LastEventNs = sentAt;
         if (!_isHalting) _lives.Stops.Confirm(_lives.Stops.ListUnconfirmed());
     }

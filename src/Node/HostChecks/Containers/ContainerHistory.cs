@@ -33,7 +33,7 @@ internal sealed class ContainerHistory(EngineRecord record)
             case ["start"]:
                 return _unhealthy.Remove(id);
             case ["oom"]:
-                Add(CreateIncident(HostCheck.Memory, owner, at));
+                Add(CreateIncident(HostCheck.Memory, id, owner, at));
                 return true;
             case ["die"]:
                 return TakeExit(id, owner, classified, at);
@@ -54,7 +54,7 @@ internal sealed class ContainerHistory(EngineRecord record)
         var recent = record.Incidents.Where(incident => IsRecent(incident, now)).ToList();
         record.Incidents.Clear();
         record.Incidents.Add(recent);
-        var unhealthy = _unhealthy.Values.Select(owner => CreateIncident(HostCheck.Health, owner, now));
+        var unhealthy = _unhealthy.Select(known => CreateIncident(HostCheck.Health, known.Key, known.Value, now));
         return
         [
             .. from incident in recent.Concat(unhealthy)
@@ -74,6 +74,7 @@ internal sealed class ContainerHistory(EngineRecord record)
             {
                 Check = latest.Check, Subject = latest.Service, Project = latest.Project, Container = latest.Container,
                 Value = incidents.Count, FirstAt = incidents[0].At, LastAt = latest.At,
+                RunStartedAt = latest.RunStartedAt,
             };
         }
 
@@ -83,8 +84,21 @@ internal sealed class ContainerHistory(EngineRecord record)
         {
             Detail = latest.ExitCode, Count = incidents.Count, FirstAt = incidents[0].At, LastAt = latest.At,
         };
-        return ServiceJudge.CreateReading(outage, now, isConnected: true);
+        var run = outage.WithRun(GetQuotedStart(incidents), latest.RunEndedAt);
+        return ServiceJudge.CreateReading(run, now, isConnected: true);
     }
+
+    /// <summary>In a crash loop, the error of the latest run is often still on its way, as in a multiline stage. The
+    /// run before it counts too, if that has crashed with the same version.</summary>
+    private static long GetQuotedStart(List<IncidentRecord> incidents)
+    {
+        var latest = incidents[^1];
+        var previous = incidents.Find(crash => crash.RunEndedAt == latest.RunStartedAt && IsRepeat(crash, latest));
+        return (previous ?? latest).RunStartedAt;
+    }
+
+    private static bool IsRepeat(IncidentRecord crash, IncidentRecord later) =>
+        crash.Container == later.Container && Deploys.IsKnownSame(crash.Version, later.Version);
 
     /// <summary>An incident lies in the future if the clock was set back.</summary>
     private static bool IsRecent(IncidentRecord incident, DateTimeOffset now)
@@ -93,21 +107,28 @@ internal sealed class ContainerHistory(EngineRecord record)
         return Math.Abs(now.ToUnixTimeMilliseconds() - incident.At) < HostCheckLimits.KillWindow.TotalMilliseconds;
     }
 
-    private static IncidentRecord CreateIncident(
-        HostCheck check, ContainerOwner owner, DateTimeOffset at, string exitCode = "") => new()
+    private IncidentRecord CreateIncident(HostCheck check, string id, ContainerOwner owner, DateTimeOffset at)
     {
-        Check = check, Project = owner.Project, Service = owner.Service, Container = owner.Container,
-        At = at.ToUnixTimeMilliseconds(), ExitCode = exitCode,
-    };
+        var container = record.Containers.GetValueOrDefault(id);
+        return new IncidentRecord
+        {
+            Check = check, Project = owner.Project, Service = owner.Service, Container = owner.Container,
+            At = at.ToUnixTimeMilliseconds(), Version = container?.Version, RunStartedAt = container?.RunStartedAt ?? 0,
+        };
+    }
 
     private bool TakeExit(string id, ContainerOwner owner, ClassifiedEvent exit, DateTimeOffset at)
     {
         var wasUnhealthy = _unhealthy.Remove(id);
         var isCrash = exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory;
         // Podman has no event "oom".
-        if (exit.Message.FindAttribute("oomKilled") == "true") Add(CreateIncident(HostCheck.Memory, owner, at));
-        if (isCrash) Add(CreateIncident(HostCheck.Crashes, owner, at, exit.Message.GetExitCode()));
-        return isCrash || wasUnhealthy;
+        if (exit.Message.FindAttribute("oomKilled") == "true") Add(CreateIncident(HostCheck.Memory, id, owner, at));
+        if (!isCrash) return wasUnhealthy;
+        var crash = CreateIncident(HostCheck.Crashes, id, owner, at);
+        crash.ExitCode = exit.Message.GetExitCode();
+        crash.RunEndedAt = exit.Message.GetTimeMs() ?? 0;
+        Add(crash);
+        return true;
     }
 
     private bool TakeHealth(string id, ContainerOwner owner, string? health) => health == "unhealthy"

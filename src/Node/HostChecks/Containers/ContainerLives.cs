@@ -196,6 +196,7 @@ internal sealed class ContainerLives(EngineRecord record)
         var isNew = Find(listed.ID) is null;
         var container = GetOrAdd(listed.ID, ContainerOwner.Find(listed), look.At);
         if (isNew) container.CreatedAt = listed.Created.ToMoment().ToUnixTimeMilliseconds();
+        if (container.RunStartedAt == 0) container.RunStartedAt = listed.Created.ToMoment().ToUnixTimeMilliseconds();
         var details = look.Details.GetValueOrDefault(listed.ID);
         if (details is not null) container.LacksRestartPolicy = !details.HasRestartPolicy();
         container.PhaseSince = Math.Min(container.PhaseSince, look.At); // the clock can be set back
@@ -239,6 +240,7 @@ internal sealed class ContainerLives(EngineRecord record)
     {
         const long EventDelayMsMax = 10_000;
         SetPhase(container, ContainerPhase.Running, at);
+        ContainerRuns.NoteStart(record, container);
         container.WasReloaded = false;
         container.HasHealthCheck |= !_isPodman && details?.State?.Health?.Status?.Length > 0;
         if (container.HasHealthCheck) ContainerShortfalls.NoteState(container, ContainerShortfalls.AwaitingHealth, at);
@@ -275,6 +277,7 @@ internal sealed class ContainerLives(EngineRecord record)
             _ => "crashed",
         };
         if (exit.Verdict is ExitVerdict.Crashed or ExitVerdict.OutOfMemory) _services.NoteCrash(container, at);
+        ContainerRuns.NoteExit(record, container, exit.Message);
         ServiceRoles.NoteExit(record, container);
         if (isJob || exit.Verdict == ExitVerdict.Intended) ServiceRoles.NoteEnd(record, container);
         _services.NoteExit(container, at);

@@ -21,7 +21,7 @@ internal static class ContainerRecords
 
     /// <returns>False if either version is unknown.</returns>
     public static bool HasVersion(this ContainerRecord container, ServiceVersion? version) =>
-        container.Version is not null && version is not null && Deploys.IsSame(container.Version, version);
+        Deploys.IsKnownSame(container.Version, version);
 
     public static ServiceRecord? FindService(this EngineRecord record, ServiceKey key) =>
         record.Services.GetValueOrDefault(key.Path);

@@ -65,7 +65,7 @@ internal static class ContainerShortfalls
                 if (container.PendingSince > 0)
                     yield return outage with { Since = GetFailingSince(container), Cause = container.PendingState };
                 else if (IsLostReplica(container, running))
-                    yield return outage with { Cause = DescribeExit(container), LastAt = container.ExitAt };
+                    yield return DescribeExit(outage, container);
             }
         }
     }
@@ -83,6 +83,10 @@ internal static class ContainerShortfalls
         container.Phase is ContainerPhase.Crashed or ContainerPhase.FailedToStart or ContainerPhase.Lost
         && running.Exists(other => container.HasVersion(other.Version));
 
-    private static string DescribeExit(ContainerRecord container) =>
-        container.StartError.Length > 0 ? container.StartError : $"exited ({container.ExitCode})";
+    private static Outage DescribeExit(Outage outage, ContainerRecord container)
+    {
+        if (container.StartError.Length > 0) return outage with { Cause = container.StartError };
+        return outage.WithRun(container.RunStartedAt, container.RunEndedAt)
+            with { Cause = $"exited ({container.ExitCode})", LastAt = container.ExitAt };
+    }
 }

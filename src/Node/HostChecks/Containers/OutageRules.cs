@@ -42,7 +42,8 @@ internal static class OutageRules
         {
             case ContainerPhase.Crashed:
                 var condition = last.IsInCrashLoop ? ServiceCondition.CrashedAgain : ServiceCondition.Crashed;
-                return outage with { Condition = condition, FirstAt = last.ExitAt, LastAt = last.ExitAt };
+                return outage.WithRun(last.RunStartedAt, last.RunEndedAt)
+                    with { Condition = condition, FirstAt = last.ExitAt, LastAt = last.ExitAt };
             case ContainerPhase.FailedToStart:
                 return outage with { Condition = ServiceCondition.FailedToStart, IsAnnounced = record.Expects(last) };
             // The services of a project are due at the same time, and so share a message.

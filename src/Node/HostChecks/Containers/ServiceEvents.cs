@@ -1,13 +1,14 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Model;
 using Weir.Protocol.Cluster;
-using Weir.Protocol.Time;
 using Message = Docker.DotNet.Models.Message;
 
 namespace Weir.Node.HostChecks.Containers;
 
 /// <summary>Keeps the crashes, restarts and failed one-off runs in an <see cref="EngineRecord"/>. It has no I/O and no
 /// clock. One caller at a time.</summary>
+/// <remarks>Events are shown between lines, so they have the engine's time too. Weir may classify an exit only after
+/// the next run has begun to log.</remarks>
 internal sealed class ServiceEvents(EngineRecord record)
 {
     /// <summary>A crash loop must not displace the events of other services.</summary>
@@ -19,7 +20,7 @@ internal sealed class ServiceEvents(EngineRecord record)
     public void NoteRestart(ContainerRecord container, Message start, long at) => Add(new ServiceEvent
     {
         Kind = ServiceEventKind.Restart, Project = container.Project, Service = container.Service,
-        Instance = container.Name, At = GetEngineTime(start) ?? at,
+        Instance = container.Name, At = start.GetTimeMs() ?? at,
     });
 
     public void NoteExit(ContainerRecord container, ClassifiedEvent exit, long at)
@@ -33,15 +34,10 @@ internal sealed class ServiceEvents(EngineRecord record)
         Add(new ServiceEvent
         {
             Kind = isRun ? ServiceEventKind.FailedRun : kind, Project = key.Scope, Service = key.Name,
-            Instance = container.Name, At = GetEngineTime(exit.Message) ?? at, ExitCode = container.ExitCode,
+            Instance = container.Name, At = exit.Message.GetTimeMs() ?? at, ExitCode = container.ExitCode,
             IsLastRun = isRun,
         });
     }
-
-    /// <summary>Events are shown between lines, which have the engine's time too. Weir may classify an exit only after
-    /// the next run has begun to log.</summary>
-    private static long? GetEngineTime(Message message) =>
-        message.TimeNano > 0 ? message.TimeNano / UnixNanoseconds.PerMillisecond : null;
 
     private static ServiceKey GetKey(ServiceEvent known) => new(known.Project, known.Service);
 

@@ -31,6 +31,10 @@ internal static class Deploys
     public static bool IsSame(ServiceVersion first, ServiceVersion second) =>
         first.ImageId == second.ImageId && first.ConfigHash == second.ConfigHash;
 
+    /// <returns>False if either version is unknown.</returns>
+    public static bool IsKnownSame(ServiceVersion? first, ServiceVersion? second) =>
+        first is not null && second is not null && IsSame(first, second);
+
     /// <summary>Checks a deploy from another node.</summary>
     public static bool IsValid(Deploy deploy) => deploy.From is not null && deploy.To is not null
         && deploy.At > 0 && deploy.At < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();

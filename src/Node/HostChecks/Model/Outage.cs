@@ -27,4 +27,11 @@ internal sealed record Outage(
     public long FirstAt { get; init; }
 
     public long LastAt { get; init; }
+
+    /// <summary>The finding quotes no line from before this time; 0 if it is unknown.</summary>
+    public long RunStartedAt { get; init; }
+
+    /// <summary>The finding quotes no line from after this time; 0 stands for a second after <see cref="LastAt"/>.
+    /// </summary>
+    public long RunEndedAt { get; init; }
 }

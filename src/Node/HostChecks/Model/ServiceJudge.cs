@@ -88,7 +88,7 @@ internal static class ServiceJudge
         return outage.Since + (long)delay.Value.TotalMilliseconds;
     }
 
-    /// <summary>Whether a wanted instance that has not worked since then is in trouble, whatever the cause.</summary>
+    /// <summary>Whether a wanted instance that has not worked since then is in trouble.</summary>
     public static bool IsLasting(long since, long now) =>
         now - since >= HostCheckLimits.ShortfallAfter.TotalMilliseconds;
 
@@ -107,10 +107,12 @@ internal static class ServiceJudge
             Container = outage.Instance, Detail = outage.Detail, StartError = outage.Cause, Value = outage.Count,
             FirstAt = outage.FirstAt, LastAt = outage.LastAt, IsUnknown = !isConnected || now < GetAlertAt(outage),
             IsPruned = outage.IsPruned, IsShortfall = FindKnownCause(outage) is null,
+            RunStartedAt = outage.RunStartedAt, RunEndedAt = outage.RunEndedAt,
         };
     }
 
-    /// <summary>Every outage that lasts is a finding. A known cause only makes that sooner.</summary>
+    /// <summary>An outage that a platform reports is a finding if it lasts. A known cause only makes that sooner.
+    /// </summary>
     private static FindingRule FindRule(Outage outage) =>
         FindKnownCause(outage) ?? new FindingRule(GetShortfallKind(outage), HostCheckLimits.ShortfallAfter);
 

@@ -29,13 +29,7 @@ internal sealed record FiringAlerts(IReadOnlyList<AlertSummary> Alerts)
     }
 
     /// <param name="check">The host check of a finding; null for another alert.</param>
-    public static string NameExample(string? check) => check switch
-    {
-        null => "Example",
-        "down" => "Last line",
-        "unit_failed" or "unit_crashes" or "workload_crashes" or "job_failed" => "Its log",
-        _ => "Last error",
-    };
+    public static string NameExample(string? check) => check is null ? "Example" : "Its log";
 
     /// <summary>Prints what follows the summary of an alert.</summary>
     public static void PrintAdvice(string? check, string? example, string remedy, Screen screen)

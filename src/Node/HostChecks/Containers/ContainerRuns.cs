@@ -1,0 +1,34 @@
+using Weir.Node.Docker;
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+using Message = Docker.DotNet.Models.Message;
+
+namespace Weir.Node.HostChecks.Containers;
+
+/// <summary>Tells the lines of one run from those of the runs before and after it, which have the same labels. Times
+/// are on the engine's clock, as those of the lines are.</summary>
+internal static class ContainerRuns
+{
+    /// <summary>The journal stamps a line when it arrives. Docker waits at least this long before a restart.</summary>
+    private const long LateLineMsMax = 100;
+
+    /// <summary>A container can log before the engine reports its start, so its run counts from the previous exit. For
+    /// its first run, that is the exit of the container that it replaces.</summary>
+    public static void NoteStart(EngineRecord record, ContainerRecord container)
+    {
+        var previous = container.RunEndedAt;
+        if (previous == 0) previous = record.FindService(container.GetServiceKey())?.RunEndedAt ?? 0;
+        if (previous > 0) container.RunStartedAt = previous;
+        container.RunEndedAt = 0;
+    }
+
+    public static void NoteExit(EngineRecord record, ContainerRecord container, Message exit)
+    {
+        container.RunEndedAt = exit.GetTimeMs() ?? 0;
+        record.FindService(container.GetServiceKey())?.RunEndedAt = container.RunEndedAt;
+    }
+
+    /// <returns>The outage, with the times between which its finding quotes a line.</returns>
+    public static Outage WithRun(this Outage outage, long startedAt, long endedAt) =>
+        outage with { RunStartedAt = startedAt, RunEndedAt = endedAt > 0 ? endedAt + LateLineMsMax : 0 };
+}
