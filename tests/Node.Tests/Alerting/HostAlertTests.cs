@@ -74,6 +74,22 @@ public sealed class HostAlertTests
         Assert.Equal(isRemoved, Assert.Single(_state.List().Resolved).IsRemoved);
     }
 
+    [Theory]
+    [InlineData("/db", true)]
+    [InlineData("shop/db", false)]
+    public void A_count_of_zero_ends_a_crash_loop_on_a_node_that_has_just_started(string removed, bool isRemoved)
+    {
+        Show(new() { Readings = { new HostReading { Check = HostCheck.Crashes, Subject = "db", Value = 3 } } });
+
+        Show(new()
+        {
+            Readings = { new HostReading { Check = HostCheck.Crashes, Subject = "db" } },
+            Unsettled = { HostCheck.Crashes }, RemovedServices = { removed },
+        });
+
+        Assert.Equal(isRemoved, Assert.Single(_state.List().Resolved).IsRemoved);
+    }
+
     [Fact]
     public void A_service_that_has_not_come_back_is_a_warning_and_keeps_no_other_finding_open()
     {

@@ -111,9 +111,9 @@ internal sealed class HostAlerts(
         {
             IsHeld = IsHeld,
         };
-        if (kind.Check == HostCheck.Down)
-            MarkRemoved(active.Values.Where(alert => !isMeasured.ContainsKey(alert.Key) && !IsHeld(alert)));
         _tracker.Update(policy, conditions);
+        if (kind.Check is HostCheck.Down or HostCheck.Crashes)
+            MarkRemoved(active.Values.Where(alert => alert.ResolvedAt > 0 && !alert.IsSuperseded));
         if (kind.Check == HostCheck.UnitFailed) SupersedeByCrashLoops(active.Values);
         foreach (var alert in active.Values.Where(alert => alert is { HeldAt: > 0, ResolvedAt: 0 })) Review(alert);
         foreach (var alert in active.Values.Where(alert => !IsHeld(alert)))
@@ -133,12 +133,12 @@ internal sealed class HostAlerts(
     }
 
     /// <summary>The removal of a failed container is no recovery.</summary>
-    private void MarkRemoved(IEnumerable<AlertRecord> ending)
+    private void MarkRemoved(IEnumerable<AlertRecord> ended)
     {
-        foreach (var alert in ending)
+        foreach (var alert in ended)
         {
             var path = $"{alert.Labels.GetValueOrDefault("project")}/{alert.Labels.GetValueOrDefault("service")}";
-            alert.IsRemoved = nodes[alert.HostId].Report.RemovedServices.Contains(path);
+            alert.IsRemoved = nodes.GetValueOrDefault(alert.HostId)?.Report.RemovedServices.Contains(path) == true;
         }
     }
 

@@ -47,21 +47,32 @@ internal sealed class ContainerHistory(EngineRecord record)
         }
     }
 
-    /// <summary>Forgets what is too old to count.</summary>
+    /// <summary>Forgets what no longer counts.</summary>
     /// <returns>A reading for each check and service.</returns>
     public List<HostReading> Read(DateTimeOffset now)
     {
-        var recent = record.Incidents.Where(incident => IsRecent(incident, now)).ToList();
+        var nowMs = now.ToUnixTimeMilliseconds();
+        var ended = CrashLoopEnds.ListLoops(record).Where(loop => CrashLoopEnds.FindEnd(record, loop) <= nowMs)
+            .SelectMany(loop => loop).ToHashSet();
+        var recent = record.Incidents.Where(incident => IsRecent(incident, now) && !ended.Contains(incident)).ToList();
         record.Incidents.Clear();
         record.Incidents.Add(recent);
+        // A count of 0 ends a finding even while the node is unsure about the crashes of other services.
+        var recovered = CrashLoopEnds.ListEnded(record, nowMs)
+            .Select(key => new HostReading { Check = HostCheck.Crashes, Project = key.Scope, Subject = key.Name });
         var unhealthy = _unhealthy.Select(known => CreateIncident(HostCheck.Health, known.Key, known.Value, now));
         return
         [
             .. from incident in recent.Concat(unhealthy)
                group incident by (incident.Check, incident.Project, incident.Service) into same
-               select CreateReading([.. same], now.ToUnixTimeMilliseconds()),
+               select CreateReading([.. same], nowMs),
+            .. recovered,
         ];
     }
+
+    /// <returns>The times at which a crash loop ends unless something happens.</returns>
+    public IEnumerable<long> ListLoopEnds() =>
+        CrashLoopEnds.ListLoops(record).Select(loop => CrashLoopEnds.FindEnd(record, loop)).OfType<long>();
 
     /// <param name="incidents">Of one check and service.</param>
     private static HostReading CreateReading(List<IncidentRecord> incidents, long now)
@@ -93,12 +104,10 @@ internal sealed class ContainerHistory(EngineRecord record)
     private static long GetQuotedStart(List<IncidentRecord> incidents)
     {
         var latest = incidents[^1];
-        var previous = incidents.Find(crash => crash.RunEndedAt == latest.RunStartedAt && IsRepeat(crash, latest));
+        var previous = incidents.Find(
+            crash => crash.RunEndedAt == latest.RunStartedAt && CrashLoopEnds.IsRepeat(crash, latest));
         return (previous ?? latest).RunStartedAt;
     }
-
-    private static bool IsRepeat(IncidentRecord crash, IncidentRecord later) =>
-        crash.Container == later.Container && Deploys.IsKnownSame(crash.Version, later.Version);
 
     /// <summary>An incident lies in the future if the clock was set back.</summary>
     private static bool IsRecent(IncidentRecord incident, DateTimeOffset now)

@@ -130,9 +130,8 @@ internal sealed class EngineWatch : IServicePlatform
         lock (_gate)
         {
             var outages = OutageRules.Decide(_record, Now).Concat(ContainerShortfalls.List(_record));
-            var alertAt = ServiceJudge.FindNextAlert(outages, after);
-            var decidedAt = DateTimeOffset.FromUnixTimeMilliseconds(_lives.Removed.UndecidedUntil);
-            return decidedAt <= after || alertAt < decidedAt ? alertAt : decidedAt;
+            var otherChanges = _history.ListLoopEnds().Append(_lives.Removed.UndecidedUntil);
+            return ServiceJudge.FindNext(outages.Select(ServiceJudge.GetAlertAt).Concat(otherChanges), after);
         }
     }
 
@@ -146,7 +145,7 @@ internal sealed class EngineWatch : IServicePlatform
             if (_connectedAt is null) report.Unsettled.Add([HostCheck.Health, HostCheck.Down]);
             else report.CheckedPlatforms.Add(Kind);
             if (Now < _lives.Removed.UndecidedUntil) report.Unsettled.Add(HostCheck.Down);
-            report.RemovedServices.Add(_record.Removed.Values.Select(removed => removed.GetServiceKey().Path));
+            report.RemovedServices.Add(services.ListRemoved(Now));
             // An engine keeps only its last 256 events, so incidents from before the record may be unknown.
             var age = TimeSpan.FromMilliseconds(_record.Since == 0 ? 0 : Math.Abs(Now - _record.Since));
             if (age < HostCheckLimits.CrashWindow || _connectedAt is null

@@ -85,6 +85,11 @@ internal sealed class ServiceHistory(EngineRecord record)
         if (reading.Deploy is not null) reading.CrashesBeganAt = service.CrashesBeganAt;
     }
 
+    /// <returns>The paths of the services whose findings end as removed, and not as resolved.</returns>
+    public IEnumerable<string> ListRemoved(long now) => record.Services
+        .Where(known => known.Value.RemovedAt > 0 && CrashLoop.IsInWindow(known.Value.LastCrashAt, now))
+        .Select(known => known.Key).Union(record.Removed.Values.Select(removed => removed.GetServiceKey().Path));
+
     /// <summary>Notes which services have a container, and forgets what is too old.</summary>
     public void Update(long now)
     {

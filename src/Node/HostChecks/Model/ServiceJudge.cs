@@ -93,8 +93,12 @@ internal static class ServiceJudge
         now - since >= HostCheckLimits.ShortfallAfter.TotalMilliseconds;
 
     /// <returns>Null if none of them becomes a finding after that time.</returns>
-    public static DateTimeOffset? FindNextAlert(IEnumerable<Outage> outages, DateTimeOffset after) => outages
-        .Select(GetAlertAt).Where(at => at > after.ToUnixTimeMilliseconds() && at != Never)
+    public static DateTimeOffset? FindNextAlert(IEnumerable<Outage> outages, DateTimeOffset after) =>
+        FindNext(outages.Select(GetAlertAt), after);
+
+    /// <param name="times">Milliseconds since the epoch, or <see cref="Never"/>.</param>
+    public static DateTimeOffset? FindNext(IEnumerable<long> times, DateTimeOffset after) => times
+        .Where(at => at > after.ToUnixTimeMilliseconds() && at != Never)
         .Min(at => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(at));
 
     /// <summary>Until the alert is due, the reading is unknown, which raises no alert and ends none.</summary>

@@ -1,0 +1,76 @@
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Containers;
+
+/// <summary>Decides when the crashes of a service stop counting before they are ten minutes old: when another version
+/// has stayed up, or the service has stayed removed. Times are milliseconds since the epoch. It is pure.</summary>
+internal static class CrashLoopEnds
+{
+    /// <returns>The crashes of each service, the oldest first.</returns>
+    public static IEnumerable<List<IncidentRecord>> ListLoops(EngineRecord record) => record.Incidents
+        .Where(incident => incident.Check == HostCheck.Crashes).GroupBy(GetServiceKey).Select(loop => loop.ToList());
+
+    /// <summary>Whether the same instance has crashed both times, as far as its name and version show.</summary>
+    public static bool IsRepeat(IncidentRecord crash, IncidentRecord later) =>
+        crash.Container == later.Container && Deploys.IsKnownSame(crash.Version, later.Version);
+
+    /// <returns>Null if they count until they are too old.</returns>
+    public static long? FindEnd(EngineRecord record, List<IncidentRecord> crashes)
+    {
+        var latest = crashes[^1];
+        // A script may take a project down after each crash, and one crash does not show how long it then waits.
+        var changedAt = FindReplacement(record, latest) ?? (crashes.Count > 1 ? FindRemoval(record, latest) : null);
+        if (changedAt is null) return null;
+        return Math.Max(changedAt.Value, latest.At) + Math.Max(CrashLoop.RecentMs, GetLongestInterval(crashes));
+    }
+
+    /// <returns>The services that have crashed within the window, and whose crashes no longer count.</returns>
+    public static IEnumerable<ServiceKey> ListEnded(EngineRecord record, long now)
+    {
+        var counted = ListLoops(record).Select(loop => GetServiceKey(loop[0]).Path).ToHashSet();
+        foreach (var (path, service) in record.Services)
+        {
+            if (!CrashLoop.IsInWindow(service.LastCrashAt, now) || counted.Contains(path)) continue;
+            var slash = path.IndexOf('/', StringComparison.Ordinal);
+            yield return new ServiceKey(path[..slash], path[(slash + 1)..]);
+        }
+    }
+
+    private static ServiceKey GetServiceKey(IncidentRecord incident) => new(incident.Project, incident.Service);
+
+    /// <returns>Since when all its running containers have had another version; null if they have not.</returns>
+    private static long? FindReplacement(EngineRecord record, IncidentRecord crash)
+    {
+        var running = record.Containers.Values
+            .Where(container => container.IsUp() && container.GetServiceKey() == GetServiceKey(crash)).ToList();
+        if (crash.Version is null || running.Count == 0) return null;
+        var areAllNew = running.TrueForAll(container => container.Phase == ContainerPhase.Running
+            && container.Version is not null && !container.HasVersion(crash.Version));
+        return areAllNew ? running.Max(container => container.PhaseSince) : null;
+    }
+
+    /// <returns>When its last container was removed; null if it has one, or if a prune has removed that.</returns>
+    private static long? FindRemoval(EngineRecord record, IncidentRecord crash)
+    {
+        var key = GetServiceKey(crash);
+        var removedAt = record.FindService(key)?.RemovedAt;
+        var isPruned = record.Removed.Values.Any(removed => removed.IsPruned && removed.GetServiceKey() == key);
+        return removedAt > 0 && !isPruned ? removedAt : null;
+    }
+
+    /// <summary>Between two successive crashes of one instance: a run, and the delay before its start.</summary>
+    private static long GetLongestInterval(List<IncidentRecord> crashes)
+    {
+        var previous = new Dictionary<string, IncidentRecord>();
+        var longest = 0L;
+        foreach (var crash in crashes)
+        {
+            if (previous.TryGetValue(crash.Container, out var before) && IsRepeat(before, crash))
+                longest = Math.Max(longest, crash.At - before.At);
+            previous[crash.Container] = crash;
+        }
+
+        return longest;
+    }
+}
