@@ -53,7 +53,7 @@ public sealed class ContainerLivesTests
     [InlineData("start kill=15 600 die=1 30", "")]
     [InlineData("start stop destroy 400 reboot 400", "")]
     [InlineData("start stop=137 3 start 400", "")]
-    [InlineData("start b:create=2 stop destroy 900 b:start 400", "")]
+    [InlineData("start b:create=2 stop destroy 890 b:start 400", "")]
     [InlineData("start b:start b:stop b:destroy 400", "")]
     [InlineData("start b:start die=1 400", "")]
     [InlineData("start b:start die=1 5 b:stop=143 400", "")]

@@ -14,9 +14,16 @@ namespace Weir.Node.Tests.HostChecks;
 /// <summary>An engine that behaves as Docker 26 does, and a Weir that keeps its record, without I/O.</summary>
 /// <remarks>The containers <c>a</c> and <c>b</c> belong to the service under test. <c>web</c>, <c>x</c> and <c>y</c>
 /// are other services of its project, and only <c>web</c> has a restart policy. <c>next</c> awaits the success of
-/// the service, and <c>hook</c> is its <c>pre_start</c> hook.</remarks>
+/// the service, <c>hook</c> is its <c>pre_start</c> hook, and <c>y</c> awaits the health of <c>x</c>.</remarks>
 internal sealed class SimulatedLife
 {
+    /// <summary>The steps that give later containers of the service a dependency.</summary>
+    private static readonly Dictionary<string, string> Dependencies = new()
+    {
+        ["needs-health"] = "x:service_healthy", ["needs-job"] = "x:service_completed_successfully",
+        ["needs-y"] = "y:service_started",
+    };
+
     private readonly List<Container> _containers = [];
     private readonly List<Message> _events = [];
     private readonly string _labels;
@@ -27,6 +34,7 @@ internal sealed class SimulatedLife
     private bool _isWeirOn = true;
     private bool _isHalting;
     private int _created;
+    private string? _dependency;
 
     public SimulatedLife(string labels, string policy)
     {
@@ -91,6 +99,9 @@ internal sealed class SimulatedLife
                 foreach (var container in _containers.FindAll(known => known.State is "exited" or "created"))
                     Act(container.Name, "destroy", null);
                 Send(new Container("", "", "", "reclaimed=0", "no", _now), "prune");
+                break;
+            case "needs-health" or "needs-job" or "needs-y":
+                _dependency = Dependencies[step];
                 break;
             case "halt": // systemd is stopping until the next boot
                 _isHalting = true;
@@ -173,6 +184,8 @@ internal sealed class SimulatedLife
         var isTested = name is "a" or "b";
         var labels = isTested ? _labels : $"com.docker.compose.project=shop com.docker.compose.service={name}";
         if (name == "next") labels += " com.docker.compose.depends_on=db:service_completed_successfully:false";
+        if (isTested && _dependency is not null) labels += $" com.docker.compose.depends_on={_dependency}:false";
+        if (name == "y") labels += " com.docker.compose.depends_on=x:service_healthy:false";
         var parts = $"{version}.".Split('.');
         labels += $" com.docker.compose.config-hash={parts[1]}";
         if (name == "hook") labels = $"{_labels} com.docker.compose.version=5.5.0";

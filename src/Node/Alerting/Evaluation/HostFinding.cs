@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.HostChecks.Containers;
 using Weir.Node.HostChecks.Model;
 using Weir.Node.HostChecks.Units;
 using Weir.Protocol.Cluster;
@@ -72,6 +73,9 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
             + $"{Amount.Time(HostCheckLimits.KillWindow)}, and the kernel has killed a process.",
         HostCheck.Crashes => $"{Service} on {node.Name} has crashed {Amount.Of(reading.Value, "time")} in "
             + $"{Amount.Time(HostCheckLimits.CrashWindow)}, last with exit code {Cut(reading.Detail)}.",
+        HostCheck.Down when IsUnstarted =>
+            $"{Service} on {node.Name} is down: its new container {Cut(reading.Container)} was "
+            + $"{Cut(reading.StartError)}.",
         HostCheck.Down or HostCheck.Health when reading.IsShortfall =>
             $"{Service} on {node.Name} has a container that has not worked for {ShortfallTime}: "
             + $"{Cut(reading.Container)}, {Cut(reading.StartError)}.",
@@ -146,6 +150,8 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
 
     private bool IsOfEarlierBoot => reading.Check == HostCheck.UnitFailed && reading.Detail == UnitRemedy.EarlierBoot;
 
+    private bool IsUnstarted => reading.Detail == Replacements.State;
+
     private string FailedAt =>
         (reading.LastAt / TimeSpan.MillisecondsPerSecond).ToString(CultureInfo.InvariantCulture);
 
@@ -168,12 +174,15 @@ internal sealed class HostFinding(CheckedNode node, HostReading reading, HostChe
                 HostCheck.Memory when Subject.Length == 0 =>
                     "Find the process with `sudo journalctl -k | grep -i 'killed process'`. If that line says "
                     + "\"Memory cgroup\", a container or unit has reached its own limit, and the host may have enough.",
+                HostCheck.Down or HostCheck.Absent when reading.IsPruned =>
+                    "Its container was pruned, so deploy it again; otherwise this ends an hour after the prune.",
+                HostCheck.Down when IsUnstarted =>
+                    "Compose gives up on a container if a dependency fails or is not healthy in time. Deploy it again, "
+                    + $"or run `docker start {container}` on {node.Name}; if it is no longer needed, remove it.",
                 HostCheck.Down or HostCheck.Health when reading.IsShortfall =>
                     $"Read its last lines with {LogsCommand}; fix the cause, and run `docker restart {container}` on "
                     + $"{node.Name}; if it is no longer needed, remove the container.",
                 HostCheck.Memory => "Raise its memory limit or the host's memory, or reduce what it uses.",
-                HostCheck.Down or HostCheck.Absent when reading.IsPruned =>
-                    "Its container was pruned, so deploy it again; otherwise this ends an hour after the prune.",
                 HostCheck.Absent => $"Run `docker start {container}` on {node.Name}; to have it come back by itself, "
                     + "give it `restart: unless-stopped`; if it is no longer needed, remove the container.",
                 HostCheck.Down when reading.StartError.Length > 0 => "Fix the cause, and deploy it again or run "

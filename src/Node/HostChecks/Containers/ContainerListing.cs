@@ -24,6 +24,9 @@ internal sealed class ContainerListing
     /// a rollback by hand.</summary>
     private readonly HashSet<string> _causes;
 
+    /// <summary>Why the replacements that are overdue have not started, by their names.</summary>
+    private readonly Dictionary<string, string> _unstarted = [];
+
     private readonly EngineRecord _record;
     private readonly long _now;
     private readonly bool _isPodman;
@@ -48,6 +51,11 @@ internal sealed class ContainerListing
         _overdue = [.. outages
             .Where(outage => outage.Condition == ServiceCondition.NotBack && now >= outage.Since)
             .Select(outage => outage.Service)];
+        foreach (var outage in outages.Where(outage => outage.Detail == Replacements.State))
+        {
+            if (ServiceJudge.GetAlertAt(outage) <= now) _unstarted[outage.Instance] = outage.Cause;
+        }
+
         foreach (var listed in all) _newest.TryAdd(ContainerOwner.Find(listed).Key, GetVersion(listed));
         foreach (var listed in all.OrderByDescending(DockerAnswers.IsRunning).Take(HostCheckLimits.InstancesMax))
         {
@@ -79,6 +87,7 @@ internal sealed class ContainerListing
 
             var isPending = part.Condition is ServiceCondition.Starting or ServiceCondition.Unknown;
             if (isPending && stalled.Contains(part.Name)) part.Condition = ServiceCondition.Stalled;
+            if (part.Condition == ServiceCondition.Created) NoteUnstarted(part);
             // Swarm replaces a task that has crashed, so its crash loop shows only in former tasks.
             if (known?.Kind == OwnerKind.Swarm && ContainerConditions.HasJustCrashed(part))
                 part.IsOptional = IsReplaced(listed);
@@ -89,6 +98,13 @@ internal sealed class ContainerListing
 
     private static ServiceVersion GetVersion(ContainerListResponse listed) =>
         Deploys.CreateVersion(listed.Image, listed.ImageID, listed.Labels);
+
+    private void NoteUnstarted(InstancePart part)
+    {
+        if (!_unstarted.TryGetValue(part.Name, out var cause)) return;
+        part.Condition = ServiceCondition.NoneReady;
+        part.Cause = cause;
+    }
 
     private bool IsEndedServer(InstancePart part, ContainerRecord? known) =>
         !_isPodman && !part.IsOptional && known is not null && ServiceRoles.HasEndedByItself(_record, known);
@@ -107,6 +123,7 @@ internal sealed class ContainerListing
                 Remedy = "Deploy it again. Otherwise Weir stops expecting it "
                     + (removed.IsPruned ? "an hour after the prune." : "10 minutes after its removal."),
             };
+            if (removed.IsPruned) NoteUnstarted(part);
             if (removed.ExitAt > 0) part.ExitAgeMs = Math.Max(0, _now - removed.ExitAt);
             yield return part;
         }

@@ -52,6 +52,7 @@ internal sealed class ContainerLives(EngineRecord record)
     public void TakeLook(EngineLook look)
     {
         _isPodman = look.IsPodman;
+        Replacements.NoteWaits(record, look.At);
         if (look.IsFirst)
         {
             _shutDown.Clear();
@@ -73,8 +74,7 @@ internal sealed class ContainerLives(EngineRecord record)
 
         if (record.Since == 0) record.Since = look.At;
         record.LeftAt = 0;
-        _services.Update(look.At);
-        Removed.Update(look.At);
+        Update(look.At);
     }
 
     /// <summary>The engine has replayed the last known event. Docker keeps events only in memory, so it has not
@@ -101,10 +101,11 @@ internal sealed class ContainerLives(EngineRecord record)
         var id = message.GetContainerId();
         var owner = ContainerOwner.Find(message);
         var known = Find(id);
+        Replacements.NoteWaits(record, at);
         switch (message.Action)
         {
             case "create" when known is null:
-                GetOrAdd(id, owner, at);
+                Replacements.NoteDependencies(GetOrAdd(id, owner, at), message.Actor?.Attributes);
                 break;
             case "start":
                 Stops.Forget(id);
@@ -140,8 +141,7 @@ internal sealed class ContainerLives(EngineRecord record)
         ServiceRoles.NoteDependencies(record, owner.Project, message.Actor?.Attributes);
         if (_changed.Count >= ContainersMax) _changed.Clear();
         _changed.Add(id);
-        _services.Update(at);
-        Removed.Update(at);
+        Update(at);
         return true;
     }
 
@@ -163,6 +163,7 @@ internal sealed class ContainerLives(EngineRecord record)
         container.PhaseSince = at;
         container.StartError = "";
         container.IsStopPlanned = false;
+        container.IsReplacement = false;
         ContainerShortfalls.NoteState(container, "", at);
     }
 
@@ -171,6 +172,13 @@ internal sealed class ContainerLives(EngineRecord record)
     {
         var dueAt = pending.PendingSince + (long)HostCheckLimits.ShortfallAfter.TotalMilliseconds;
         return Math.Max(dueAt - PhaseRules.ConfirmAfterMs, _lookedAt + TimeSpan.MillisecondsPerMinute);
+    }
+
+    private void Update(long at)
+    {
+        _services.Update(at);
+        Removed.Update(at);
+        Replacements.Update(record);
     }
 
     private ContainerRecord? Find(string id) => record.Containers.GetValueOrDefault(id);
@@ -227,6 +235,7 @@ internal sealed class ContainerLives(EngineRecord record)
         }
 
         ContainerShortfalls.NoteListed(container, listed, look);
+        Replacements.NoteDependencies(container, listed.Labels);
         ServiceRoles.NoteListed(record, container);
         if (container.IsUp()) _services.NoteRunning(container, look.At);
         if (container.HasRun || listed.State == "created") return;

@@ -18,7 +18,7 @@ internal static class OutageRules
         var outages = new List<Outage>();
         var pruned = record.Removed.Values.Where(removed => RemovedContainers.KeepsTrouble(removed, now));
         var containers = record.Containers.Values.Concat(pruned)
-            .Where(container => container.Phase != ContainerPhase.Created);
+            .Where(container => container.Phase != ContainerPhase.Created || container.IsReplacement);
         foreach (var service in containers.GroupBy(ContainerRecords.GetServiceKey))
         {
             if (service.Any(ContainerRecords.IsUp)) continue;
@@ -50,6 +50,8 @@ internal static class OutageRules
             case ContainerPhase.Lost or ContainerPhase.ShutDown when !IsTakenAsMeant(last, now):
                 var dueAt = GetEndOfStarts(last.PhaseSince, ListStarted(record, last));
                 return outage with { Condition = ServiceCondition.NotBack, Since = dueAt };
+            case ContainerPhase.Created:
+                return Replacements.Describe(record, last, outage);
             case ContainerPhase.Unexplained:
                 return outage;
             default:

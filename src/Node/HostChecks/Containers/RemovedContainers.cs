@@ -41,7 +41,9 @@ internal sealed class RemovedContainers(EngineRecord record)
     {
         var container = record.Containers.GetValueOrDefault(id);
         record.Containers.Remove(id);
-        if (container is null || !IsUnresolved(container, at, isPodman)) return;
+        if (container is null) return;
+        if (!isPodman) Replacements.NoteRemoval(record, container, at);
+        if (!IsUnresolved(container, at, isPodman)) return;
         if (record.Removed.Count >= RemovedMax)
             record.Removed.Remove(record.Removed.MinBy(known => known.Value.RemovedAt).Key);
         container.RemovedAt = at;

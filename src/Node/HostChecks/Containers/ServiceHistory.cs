@@ -22,6 +22,7 @@ internal sealed class ServiceHistory(EngineRecord record)
         var service = Find(container) ?? new ServiceRecord { Since = at };
         service.RemovedAt = 0;
         service.IsRetired = false;
+        service.WantedUntil = 0;
         record.Services[container.GetServiceKey().Path] = service;
     }
 

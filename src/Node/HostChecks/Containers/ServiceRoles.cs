@@ -38,12 +38,10 @@ internal static class ServiceRoles
     /// <summary>A service whose success another one awaits is a job, even if somebody has once stopped it.</summary>
     public static void NoteDependencies(EngineRecord record, string project, IDictionary<string, string>? labels)
     {
-        string? dependencies = null;
-        labels?.TryGetValue("com.docker.compose.depends_on", out dependencies);
-        foreach (var dependency in dependencies?.Split(',') ?? [])
+        foreach (var dependency in ComposeDependency.ReadLabel(labels).Select(ComposeDependency.Parse))
         {
-            if (dependency.Split(':') is [var name, "service_completed_successfully", ..])
-                record.FindService(new ServiceKey(project, name))?.Role = ServiceRole.Job;
+            var service = record.FindService(new ServiceKey(project, dependency.Service));
+            if (dependency.AwaitsSuccess) service?.Role = ServiceRole.Job;
         }
     }
 
