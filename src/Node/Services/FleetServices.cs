@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
-using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
@@ -12,9 +11,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Cluster.Paths;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;
 
@@ -26,7 +23,7 @@ internal sealed class FleetServices(
     private readonly Roster _roster = Roster.Read(cluster.Members, wanted.Tenants, isLimited);
     private readonly ConcurrentQueue<NodeServices> _answers = new();
     private readonly ConcurrentQueue<string> _missing = new();
-    private int _olderNodes;
+    private int _countingNodes;
 
     /// <summary>All rows get their containers, and a node that cannot list them is missing.</summary>
     public bool IsCheck { get; init; }
@@ -74,9 +71,7 @@ internal sealed class FleetServices(
         foreach (var kind in Enum.GetValues<PlatformKind>())
         {
             var silent = _answers.Where(node => node.Report.UncheckedPlatforms.Contains(kind)).ToList();
-            // A node before 0.9.0 does not say what it has checked, so its containers have to show it.
-            var count = _answers.Except(silent).Count(node => node.Report.CheckedPlatforms.Contains(kind)
-                || node.Report.Services.Any(part => part.Containers.Any(instance => instance.Platform == kind)));
+            var count = _answers.Except(silent).Count(node => node.Report.CheckedPlatforms.Contains(kind));
             if (count + silent.Count == 0) continue;
             var hosts = silent.Select(node => node.Host).Order(StringComparer.Ordinal).Take(ServiceLimits.NamesMax);
             yield return new PlatformRow(PlatformRow.GetName(kind), count, [.. hosts]);
@@ -91,11 +86,7 @@ internal sealed class FleetServices(
             .Select(absence => absence.Name).Distinct().Order(StringComparer.Ordinal).ToList();
         if (stopped.Count > 0)
             yield return $"The services of stopped nodes are not listed: {PathGroups.Abbreviate(stopped)}.";
-        if (_olderNodes > 0)
-        {
-            yield return $"{Amount.Of(_olderNodes, "node runs", "nodes run")} a release before 0.7.0, which reports "
-                + "only findings and an average rate of lines.";
-        }
+        if (_countingNodes > 0) yield return OlderReports.DescribeCountingNodes(_countingNodes);
 
         // A store does not list a service whose lines are all older, so the remedy would not help there.
         var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
@@ -112,7 +103,8 @@ internal sealed class FleetServices(
         try
         {
             late.ThrowIfCancellationRequested();
-            var since = StreamCount.HourOf(UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.TrendPeriod));
+            var now = time.GetUtcNow();
+            var since = StreamCount.HourOf(UnixNanoseconds.Of(now - ServiceLimits.TrendPeriod));
             var request = node.State.ListsServices
                 ? new Request { ListServices = wanted }
                 : new Request { CountStreams = new CountStreams { Selector = "{}", Since = since } };
@@ -124,9 +116,9 @@ internal sealed class FleetServices(
             }
 
             var report = node.State.ListsServices ? ServiceReport.Parser.ParseFrom(answer.Json.Span)
-                : ReadOlder(node, NodeAnswers.Read<StreamCounts>(answer), since);
-            if (node.State.ListsServices && !report.HasProjects && report.Services.Count == 0 && wanted.Name.Length > 0)
-                report = await AskForAllAsync(node, late);
+                : OlderReports.ReadCounts(NodeAnswers.Read<StreamCounts>(answer), since, node, wanted, now);
+            if (!node.State.ListsServices) Interlocked.Increment(ref _countingNodes);
+            else if (OlderReports.MayHaveMissed(report, wanted)) report = await AskForAllAsync(node, late);
             if (IsCheck && !node.State.ListsServices) report.Gaps.Add("runs a release that lists no containers");
             _answers.Enqueue(new NodeServices(name, report));
             foreach (var gap in report.Gaps) _missing.Enqueue($"node {name} {gap}");
@@ -141,36 +133,11 @@ internal sealed class FleetServices(
         }
     }
 
-    /// <summary>A node of 0.7.0 finds no service by its project or container.</summary>
     private async Task<ServiceReport> AskForAllAsync(Member node, CancellationToken late)
     {
         var request = new Request { ListServices = new ListServices(wanted) { Name = "" } };
         var answer = await cluster.Requests.AskAsync(node.Id, request, late);
         return answer.IsError ? new ServiceReport { Gaps = { $"did not answer: {answer.Error}" } }
             : ServiceReport.Parser.ParseFrom(answer.Json.Span);
-    }
-
-    /// <summary>Nodes of 0.6.0 and earlier count lines by stream and hour.</summary>
-    private ServiceReport ReadOlder(Member node, StreamCounts counts, int since)
-    {
-        if (counts.Streams?.All(stream => stream is { Labels: not null, Hours: not null }) != true)
-            throw new JsonException("a stream is incomplete");
-        Interlocked.Increment(ref _olderNodes);
-        var first = DateTimeOffset.UnixEpoch.AddHours(since).ToUnixTimeMilliseconds();
-        var start = counts.HasEarlierLines ? first : Math.Max(first, counts.TopologySinceMs);
-        var minutes = Math.Max(1, (time.GetUtcNow().ToUnixTimeMilliseconds() - start) / 60_000.0);
-        var labelSets = new LabelSets();
-        var services =
-            from stream in counts.Streams
-            let lane = node.State.Lanes.FirstOrDefault(
-                known => known.Destination == stream.Destination && known.Tenant == stream.Tenant)
-            where ServiceReporter.IsWanted(wanted, lane?.PushedAs ?? stream.Tenant)
-            let labels = PushDecoder.ParseLabels(stream.Labels, labelSets)
-            where labels is not null
-            group stream by ServiceName.OfErrors(labels) into service
-            let lines = service.GroupBy(stream => stream.Destination)
-                .Max(copy => copy.SelectMany(stream => stream.Hours).Sum(hour => (double)hour.Entries))
-            select new ServicePart { Name = service.Key, IsRead = true, LinesPerMinute = lines / minutes };
-        return new ServiceReport { Services = { services } };
     }
 }

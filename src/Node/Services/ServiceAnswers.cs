@@ -11,7 +11,7 @@ namespace Weir.Node.Services;
 internal sealed record ServiceList(
     IReadOnlyList<ServiceRow> Services, int More, IReadOnlyList<string> Missing, IReadOnlyList<string> Notes)
 {
-    /// <summary>The list says nothing about other platforms. Null from a node before 0.9.0.</summary>
+    /// <summary>The list says nothing about other platforms. Null if the node does not send it.</summary>
     public IReadOnlyList<PlatformRow>? Platforms { get; init; }
 }
 
@@ -27,7 +27,7 @@ internal sealed record PlatformRow(string Name, int CheckedCount, IReadOnlyList<
 /// <summary>A service on all hosts, or on one. A figure that is null is unknown.</summary>
 internal sealed record ServiceRow(string Name)
 {
-    /// <summary>"" for none. Like the other fields that can be null, it is missing from a node of 0.7.0.</summary>
+    /// <summary>"" for none. Like the other fields that can be null, not every node sends it.</summary>
     public string? Project { get; init; }
 
     /// <summary>Its name, or PROJECT/NAME if another project has that name too.</summary>
@@ -160,7 +160,7 @@ internal sealed record ContainerRow(
 
     public string? StartError { get; init; }
 
-    /// <summary>Null from a node before 0.9.0, which lists only containers.</summary>
+    /// <summary>Null stands for containers.</summary>
     public string? Platform { get; init; }
 
     /// <summary>The platform's explanation of the condition.</summary>

@@ -159,7 +159,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
     {
         var instances = all.Where(instance => instance.Platform != PlatformKind.Kubernetes && IsListed(instance))
             .DistinctBy(instance => (instance.Platform, instance.Name)).ToList();
-        instances.ForEach(OlderInstances.AddOlderFields);
+        instances.ForEach(OlderReports.AddOlderFields);
         return instances;
 
         bool IsListed(InstancePart instance) => !instance.IsJudgedByName || index.HasLines(instance)
@@ -238,7 +238,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         {
             var part = GetOrAdd(GetKey(origin));
             if (origin.ProjectLabel.Length > 0) part.ProjectLabel = origin.ProjectLabel;
-            // Up to 0.8.0 the container has named the service, so it also selects lines that are only stored.
+            // A container's name also selects its service, even if its lines are only stored.
             var isNew = origin.Container.Length > 0 && !part.ContainerLabels.Contains(origin.Container);
             if (origin.IsOfKubernetes && isNew) part.ContainerLabels.Add(origin.Container);
             return part;

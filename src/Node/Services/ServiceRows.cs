@@ -7,8 +7,11 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Services;
 
-/// <summary>The answer of one node.</summary>
-internal sealed record NodeServices(string Host, ServiceReport Report);
+/// <summary>The answer of one node. It takes over the report, and brings it into the current form.</summary>
+internal sealed record NodeServices(string Host, ServiceReport Report)
+{
+    public ServiceReport Report { get; } = OlderReports.Upgrade(Report, Host);
+}
 
 /// <summary>Merges the reports of nodes and the findings into one row for each service. It is pure.</summary>
 internal static class ServiceRows
@@ -72,7 +75,7 @@ internal static class ServiceRows
     {
         var byHost = findings.Where(finding => !finding.IsOfWorkload).ToLookup(finding => finding.Host);
         var shares = nodes.OrderBy(node => node.Host, StringComparer.Ordinal).SelectMany(
-            node => node.Report.HasProjects ? node.Report.Services : node.Report.Services.SelectMany(SplitOlder),
+            node => node.Report.Services,
             (node, part) => new Share(node, part, [.. byHost[node.Host].Where(finding => Concerns(finding, part))]))
             .ToList();
         // A finding stays visible while its host does not answer, and that of a workload has no host.
@@ -89,18 +92,6 @@ internal static class ServiceRows
     /// <summary>A Job has a row only if it is named, or has lines or trouble.</summary>
     private static bool IsQuietJob(Share share) => share.IsOfCluster && share.Findings.Length == 0
         && share.Part.Containers.All(job => job.IsJudgedByName && ServiceJudge.GetTrouble(job) == ServiceTrouble.None);
-
-    /// <summary>A node of 0.7.0 has one part for all projects. Only its containers can be told apart.</summary>
-    private static IEnumerable<ServicePart> SplitOlder(ServicePart part)
-    {
-        var projects = part.Containers.Where(container => !container.IsOneOff).ToLookup(container => container.Project);
-        if (projects.Count <= 1) return [new ServicePart(part) { Project = projects.FirstOrDefault()?.Key ?? "" }];
-        var lines = part.Clone();
-        lines.Containers.Clear();
-        lines.ContainerLabels.Clear();
-        return projects.Select(own => new ServicePart { Name = part.Name, Project = own.Key, Containers = { own } })
-            .Append(lines);
-    }
 
     /// <summary>Lines without a project or a container, as in a writer's store, join the only row of their name.
     /// </summary>
@@ -140,7 +131,7 @@ internal static class ServiceRows
         if (label is not null) return [FilterTerms.Create(label, row.Project ?? "")];
         var labels = shares.SelectMany(share => share.Part.ContainerLabels).Distinct().ToList();
         if (labels.Count == 1) return [FilterTerms.Create("container", labels[0])];
-        // A node of 0.9.0 would find nothing with service=/NAME, while this term excludes nothing there.
+        // Not every node knows service=/NAME, while this term excludes nothing on those that do not.
         var hasOnlyLines = row.ContainerNames.Count == 0 && shares.TrueForAll(share => share.Node.Report.HasProjects);
         if (hasOnlyLines && row.Project == "") return [$"service!~{LogFilter.Quote($".+/{Regex.Escape(row.Name)}")}"];
         var hasUnlabelledLines = labels.Count == 0 && shares.Exists(share => share.Part.IsRead);
@@ -263,9 +254,9 @@ internal static class ServiceRows
         container.ExitCode, container.ExitReason, ToSeconds(container.HasExitAgeMs, container.ExitAgeMs),
         container.HasCpuNs ? container.CpuNs / 1e9 : null, container.HasMemoryBytes ? container.MemoryBytes : null)
     {
-        Condition = OlderInstances.ReadWord(container), Platform = PlatformRow.GetName(container.Platform),
+        Condition = container.ConditionWord, Platform = PlatformRow.GetName(container.Platform),
         IsOptional = container.IsOptional || (container.IsJudgedByName && !isNamed),
-        StartError = OlderInstances.ReadCondition(container) == ServiceCondition.FailedToStart ? container.Cause : "",
+        StartError = container.Condition == ServiceCondition.FailedToStart ? container.Cause : "",
         Cause = container.Cause, Remedy = container.Remedy, IsJudgedByName = container.IsJudgedByName,
         WorkloadKind = WorkloadParts.IsWorkload(container) ? container.WorkloadKind : null,
         ReadyReplicas = container.HasReadyReplicas ? container.ReadyReplicas : null,

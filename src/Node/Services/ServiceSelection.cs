@@ -53,7 +53,7 @@ internal static class ServiceSelection
             && (!wanted.Contains('/') || wanted.StartsWith($"{part.Project}/", StringComparison.Ordinal));
     }
 
-    /// <summary>Earlier releases listed the lines of some pods under the pod's name.</summary>
+    /// <summary>The name of a group's only pod, or of one run of a task, selects it too.</summary>
     private static NameMatch MatchPods(string wanted, ServicePart part)
     {
         if (part.PodGroups.Count == 0 || wanted.Length == 0) return NameMatch.None;

@@ -11,9 +11,8 @@ internal sealed record Share(NodeServices Node, ServicePart Part, ServiceFinding
 
     public string Host => Node.Host;
 
-    /// <summary>The workload that the name of its lines' pods shows. A node of 0.9.0 sends only their group.</summary>
-    public string? Workload => Part.Workload.Length > 0
-        ? Part.Workload : PodNames.FindWorkloadOfGroup(Part.PodGroups.FirstOrDefault(""), Host);
+    /// <summary>The workload that the name of its lines' pods shows; null if it shows none.</summary>
+    public string? Workload => Part.Workload.Length > 0 ? Part.Workload : null;
 
     public bool IsOnlyStored => !Part.IsRead && Part.Containers.Count == 0 && Findings.Length == 0;
 

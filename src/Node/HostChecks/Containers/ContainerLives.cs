@@ -236,7 +236,6 @@ internal sealed class ContainerLives(EngineRecord record)
 
         ContainerShortfalls.NoteListed(container, listed, look);
         Replacements.NoteDependencies(container, listed.Labels);
-        ServiceRoles.NoteListed(record, container);
         if (container.IsUp()) _services.NoteRunning(container, look.At);
         if (container.HasRun || listed.State == "created") return;
         container.HasRun = true;

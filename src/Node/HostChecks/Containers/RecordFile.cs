@@ -13,6 +13,17 @@ internal sealed class RecordFile(string? folder, string address)
 {
     private const int Format = 1;
 
-    public EngineRecord Load() =>
-        Load(EngineRecord.Parser, record => record.Format == Format) ?? new EngineRecord { Format = Format };
+    public EngineRecord Load()
+    {
+        var record = Load(EngineRecord.Parser, stored => stored.Format == Format);
+        if (record is null) return new EngineRecord { Format = Format };
+        // Release 0.9.0 stores a success only with its container.
+        foreach (var finished in record.Containers.Values.Where(container => container.ExitReason == "finished"))
+        {
+            var service = record.FindService(finished.GetServiceKey());
+            if (service?.LastExitAt == finished.ExitAt) service.FinishedAt = finished.ExitAt;
+        }
+
+        return record;
+    }
 }

@@ -17,14 +17,6 @@ internal static class ServiceRoles
         if (container.ExitReason == "stopped") service.StoppedVersion = container.Version;
     }
 
-    /// <summary>Release 0.9.0 has recorded a success only with its container.</summary>
-    public static void NoteListed(EngineRecord record, ContainerRecord container)
-    {
-        var service = record.FindService(container.GetServiceKey());
-        if (service?.LastExitAt == container.ExitAt && container.ExitReason == "finished")
-            service.FinishedAt = container.ExitAt;
-    }
-
     /// <summary>Call it when the container's exit is known not to be part of a shutdown, or to be requested.</summary>
     public static void NoteEnd(EngineRecord record, ContainerRecord container)
     {

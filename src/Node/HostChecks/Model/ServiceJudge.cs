@@ -74,10 +74,9 @@ internal static class ServiceJudge
 
     public static ServiceTrouble GetTrouble(InstancePart instance)
     {
-        var condition = OlderInstances.ReadCondition(instance);
         // A mistyped `docker run` leaves such a container behind.
-        var isLeftover = instance.IsOptional && condition == ServiceCondition.FailedToStart;
-        return isLeftover ? ServiceTrouble.None : Judge(condition).Trouble;
+        var isLeftover = instance.IsOptional && instance.Condition == ServiceCondition.FailedToStart;
+        return isLeftover ? ServiceTrouble.None : Judge(instance.Condition).Trouble;
     }
 
     /// <returns>When it becomes a finding, or <see cref="Never"/>.</returns>
