@@ -264,7 +264,7 @@ internal sealed class EngineWatch : IServicePlatform
         }
 
         bool HasFailure() => _record.Containers.Values.Concat(_record.Removed.Values)
-            .Any(known => known.HasFailed() && known.Project == project);
+            .Any(known => (known.HasFailed() || known.IsReplacement) && known.Project == project);
     }
 
     /// <summary>It does not wait for the next look, because a reboot can follow a stop at once.</summary>
