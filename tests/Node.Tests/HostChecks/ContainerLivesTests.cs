@@ -50,6 +50,8 @@ public sealed class ContainerLivesTests
     [InlineData("start die=0 30 web:start cut 400", "")]
     [InlineData("web:start start die=0 2 cut 400", "")]
     [InlineData("start stop=1 400", "")]
+    [InlineData("start die=143 9000", "")]
+    [InlineData("start kill=9 die=137 destroy 9000", "")]
     [InlineData("start kill=15 600 die=1 30", "")]
     [InlineData("start stop destroy 400 reboot 400", "")]
     [InlineData("start stop=137 3 start 400", "")]

@@ -65,6 +65,16 @@ public sealed class ContainerVocabularyTests
         Assert.All(ContainerLivesTests.Play(steps), life => Assert.Equal(hasFinding, HasFinding(life)));
 
     [Theory]
+    [InlineData("start die=1")]
+    [InlineData("start cut")]
+    [InlineData("start stop break start")]
+    [InlineData("start b:create=2 stop destroy")]
+    [InlineData("health=starting start")]
+    public void On_Podman_a_container_that_stays_down_or_starting_raises_nothing(string steps) => Assert.All(
+        ContainerLivesTests.Play($"{steps} 9000", labels: "com.docker.compose.service=db podId="),
+        life => Assert.False(HasFinding(life)));
+
+    [Theory]
     [InlineData("version", "/name")] // a hook, or `docker run` of an image that Compose has built
     [InlineData("version container-number", "shop/web")] // podman-compose
     [InlineData("version oneoff config-hash", "shop/web")]

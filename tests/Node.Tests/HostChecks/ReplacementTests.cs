@@ -9,8 +9,6 @@ namespace Weir.Node.Tests.HostChecks;
 /// <summary>Containers that are created and not started. The steps are those of <see cref="SimulatedLife"/>.</summary>
 public sealed class ReplacementTests
 {
-    private const string Compose = "com.docker.compose.project=shop com.docker.compose.service=db";
-
     /// <summary>In the order of Compose.</summary>
     private const string Replace = "start 9 b:create=2 stop destroy";
 
@@ -56,9 +54,9 @@ public sealed class ReplacementTests
     [InlineData($"{Replace} start 700 stop destroy 9000")]
     [InlineData($"{Replace} b:destroy 9000")]
     [InlineData("start 9 off b:create=2 stop destroy forget on 9000")]
-    [InlineData($"{Replace} 9000", Compose + " podId=")]
-    public void Other_created_containers_raise_nothing(string steps, string labels = Compose) =>
-        Assert.All(ContainerLivesTests.Play(steps, labels: labels), AssertSilent);
+    [InlineData("start 9 b:create=2 9000")]
+    public void Other_created_containers_raise_nothing(string steps) =>
+        Assert.All(ContainerLivesTests.Play(steps), AssertSilent);
 
     [Fact]
     public void Another_attempt_keeps_the_finding_open_until_a_container_runs() => Assert.All(

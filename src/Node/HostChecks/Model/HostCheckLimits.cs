@@ -34,7 +34,7 @@ internal static class HostCheckLimits
     /// <summary>How long a pod may be unable to start, and how long pods that were ready may be unready.</summary>
     public static readonly TimeSpan BrokenPodAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long a wanted instance may not work for any reason, such as a wait for an autoscaler.</summary>
+    /// <summary>How long a wanted instance may not work, as while it waits for an autoscaler.</summary>
     public static readonly TimeSpan ShortfallAfter = TimeSpan.FromMinutes(15);
 
     /// <summary>How long a kill for lack of memory counts.</summary>
