@@ -228,6 +228,41 @@ def break_timers():
     expect("and the repair resolves", list_findings, [])
 
 
+def get_cause(name):
+    return get(f"services/status?brief=true&check=true&name={name}")["services"][0]["containers"][0]["cause"]
+
+
+def list_absent():
+    return list_troubles().keys() & {"typo", "cycle", "killed", "boot-task", "archive.mount"}
+
+
+def break_next_boot():
+    for name in ["typo", "cycle", "killed"]:
+        define(name, SERVER)
+    define("boot-task", "Type=idle", "ExecStart=/bin/true")
+    systemctl("enable --now typo cycle killed boot-task")
+    check("the new servers are seen", wait(lambda: shell("weir services killed --check") == 0, every=1) is not None)
+    define("typo", SERVER.replace("ExecStart", "ExecStar"))
+    define("cycle", SERVER, "[Unit]", "After=multi-user.target", "Before=multi-user.target")
+
+
+def judge_absences():
+    """systemd shows these servers as inactive. Their findings take 15 minutes, so only the list is tested."""
+    write(f"{UNITS}/archive.mount", "[Mount]\nWhat=tmpfs\nWhere=/archive\nType=tmpfs\nOptions=typo\n")
+    shell("systemctl start archive.mount; kill $(systemctl show -p MainPID --value killed)")
+    expect("units that are left down are listed", list_absent, {"typo", "cycle", "killed", "archive.mount"})
+    causes = {"typo": "bad-setting", "cycle": "ordering cycle", "killed": "signal 15"}
+    check("each has its cause", all(cause in get_cause(name) for name, cause in causes.items()))
+    expect("a failed mount is sent", lambda: "archive.mount" in list_sent(), True)
+
+    define("typo", SERVER)
+    define("cycle", SERVER)
+    write(f"{UNITS}/archive.mount", "[Mount]\nWhat=tmpfs\nWhere=/archive\nType=tmpfs\n")
+    systemctl("daemon-reload", "start typo cycle archive.mount", "stop killed")
+    expect("a start and a stop end the trouble", list_absent, set())
+    expect("and the mount resolves", lambda: "archive.mount" in list_sent("resolved"), True)
+
+
 def recover():
     await_watch()
     failed = ["at-boot", "backup", "database@main"]
@@ -267,8 +302,10 @@ if BOOT == 1:
     await_watch()
     operate()
     break_units()
+    break_next_boot()
     reboot()
 recover()
+judge_absences()
 judge_outcomes()
 break_timers()
 if os.path.exists("/root/weir-former.deb"):

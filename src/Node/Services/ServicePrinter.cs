@@ -135,6 +135,7 @@ internal sealed class ServicePrinter(Screen screen)
         ServiceTrouble.Crashed when UnitNames.IsService(service.Name) => $"{service.GetTitle()} has crashed.",
         ServiceTrouble.Crashed when service.IsOfKubernetes => $"A pod of {service.GetTitle()} has crashed.",
         ServiceTrouble.Crashed => $"A container of {service.GetTitle()} has crashed.",
+        ServiceTrouble.Ended when UnitNames.IsService(service.Name) => $"{service.GetTitle()} has ended by itself.",
         ServiceTrouble.Ended => $"A container of {service.GetTitle()} has ended by itself.",
         ServiceTrouble.OutOfMemory => $"{service.GetTitle()} has run out of memory.",
         ServiceTrouble.NotBack => $"{service.GetTitle()} has not come back.",

@@ -5,7 +5,12 @@ namespace Weir.Node.HostChecks.Units;
 internal static class ManagerLines
 {
     private static readonly string[] JobPhrases =
-        ["Starting ", "Started ", "Stopping ", "Stopped ", "Finished ", "Failed to start ", "Dependency failed for "];
+    [
+        "Starting ", "Started ", "Stopping ", "Stopped ", "Finished ", "Failed to start ", "Dependency failed for ",
+        "Mounting ", "Failed to mount ",
+        // mount(8) adds this line to each of its errors.
+        "dmesg(1) may have more information",
+    ];
 
     /// <summary>The program has not run then, so only systemd can name the cause.</summary>
     private static readonly string[] StartFailures = ["Failed at step ", "Failed to load environment files"];

@@ -10,9 +10,6 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
 {
     private const string ManagerPath = "/org/freedesktop/systemd1";
 
-    /// <summary>The units that are read to find out why one has not started.</summary>
-    private const int RequirementsMax = 32;
-
     /// <summary>The default of systemd's own clients. It does not answer during a reload.</summary>
     private static readonly TimeSpan CallTimeMax = TimeSpan.FromSeconds(25);
 
@@ -43,10 +40,21 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         return (long)(value.GetUInt64() / TimeSpan.MicrosecondsPerMillisecond);
     }
 
-    /// <returns>The names of the loaded services.</returns>
+    /// <returns>The names of the loaded services, and of the failed mounts.</returns>
     public async Task<List<string>> ListAsync(CancellationToken cancel) =>
-        await CallManagerAsync("ListUnits", ReadNames, cancel)
-        ?? throw new IOException("systemd did not list its units");
+    [
+        .. from unit in await ListLoadedAsync(cancel)
+        where UnitNames.IsService(unit.Name) || (LoadedUnit.IsMount(unit.Name) && unit.ActiveState == "failed")
+        select unit.Name,
+    ];
+
+    /// <returns>The names of the services whose files systemd rejects.</returns>
+    public async Task<List<string>> ListUnloadableAsync(CancellationToken cancel) =>
+    [
+        .. from unit in await ListLoadedAsync(cancel)
+        where UnitNames.IsService(unit.Name) && LoadedUnit.IsLoadError(unit.LoadState)
+        select unit.Name,
+    ];
 
     /// <returns>Null if systemd rejects the request.</returns>
     public async Task<UnitSetup?> ReadSetupAsync(string unit, CancellationToken cancel)
@@ -68,35 +76,43 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         var properties = await ReadPropertiesAsync(unit, cancel);
         if (properties is null) return null;
         var snapshot = new UnitSnapshot(unit, properties.ReadStatus(), await CompleteSetupAsync(properties, cancel));
-        // systemd keeps no trace of a start that a dependency has prevented, as before Weir's own start in a boot.
         if (!snapshot.Setup.IsEnabled || !properties.IsUntried) return snapshot;
-        if (!await IsWantedAsync(properties, cancel)) return snapshot;
-        return snapshot with { IsBlocked = await HasFailedRequirementAsync(properties, [], cancel) };
+        return await CreateObstacles(properties, cancel).ExplainAsync(snapshot);
     }
 
     public void Dispose() => _bus.Dispose();
 
-    private static List<string> ReadNames(Message answer, object? state)
+    private static List<LoadedUnit> ReadList(Message answer, object? state)
     {
-        var names = new List<string>();
+        var units = new List<LoadedUnit>();
         var reader = answer.GetBodyReader();
         for (var end = reader.ReadArrayStart(DBusType.Struct); reader.HasNext(end);)
         {
             var name = reader.ReadString();
-            if (UnitNames.IsService(name)) names.Add(name);
+            reader.ReadStringAsSpan(); // its description
+            units.Add(new LoadedUnit(name, LoadState: reader.ReadString(), ActiveState: reader.ReadString()));
             // The rest of "ssssssouso". A path is encoded like a string.
-            for (var i = 0; i < 6; i++) reader.ReadStringAsSpan();
+            for (var i = 0; i < 3; i++) reader.ReadStringAsSpan();
             reader.ReadUInt32();
             reader.ReadStringAsSpan();
             reader.ReadStringAsSpan();
         }
 
-        return names;
+        return units;
     }
+
+    private async Task<List<LoadedUnit>> ListLoadedAsync(CancellationToken cancel) =>
+        await CallManagerAsync("ListUnits", ReadList, cancel)
+        ?? throw new IOException("systemd did not list its units");
+
+    private StartObstacles CreateObstacles(UnitProperties unit, CancellationToken cancel) =>
+        new(unit, name => ReadPropertiesAsync(name, cancel));
 
     private async Task<UnitSetup> CompleteSetupAsync(UnitProperties unit, CancellationToken cancel)
     {
         var setup = unit.ReadSetup() with { Trigger = await FindTriggerAsync(unit, cancel) };
+        if (setup.IsEnabled && setup.LoadError.Length > 0)
+            setup = setup with { IsWantedButUnloadable = await CreateObstacles(unit, cancel).IsWantedAsync() };
         if (setup.IsEnabled && unit.HasLeftActive)
             setup = setup with { HasLostDependency = await HasLostBindingAsync(unit, cancel) };
         if (unit.State != UnitState.Deactivating || !unit.HasJob) return setup;
@@ -108,7 +124,7 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
     private async Task<TriggerFacts?> FindTriggerAsync(UnitProperties unit, CancellationToken cancel)
     {
         TriggerFacts? listening = null;
-        foreach (var name in unit.Triggers.Take(RequirementsMax))
+        foreach (var name in unit.Triggers.Take(StartObstacles.RequirementsMax))
         {
             var properties = await ReadPropertiesAsync(name, cancel);
             if (properties is null) continue;
@@ -130,41 +146,12 @@ internal sealed class SystemdClient(string socket, TimeProvider time) : IDisposa
         {
             foreach (var name in unit.StoppedWith)
             {
-                if (++reads > RequirementsMax) return false;
+                if (++reads > StartObstacles.RequirementsMax) return false;
                 var required = await ReadPropertiesAsync(name, cancel);
                 if (required is null) continue;
                 if (unit.Bindings.Contains(name) && required.HasFailedDuring(stopped)) return true;
                 if (!required.IsActive || required.HasJob) pending.Enqueue(required);
             }
-        }
-
-        return false;
-    }
-
-    /// <summary>A unit can be enabled for a target that is not part of a boot, such as <c>suspend.target</c>.</summary>
-    private async Task<bool> IsWantedAsync(UnitProperties unit, CancellationToken cancel)
-    {
-        foreach (var name in unit.Dependents.Take(RequirementsMax))
-        {
-            var dependent = await ReadPropertiesAsync(name, cancel);
-            if (dependent?.IsUntried == false) return true;
-        }
-
-        return false;
-    }
-
-    private async Task<bool> HasFailedRequirementAsync(
-        UnitProperties unit, HashSet<string> visited, CancellationToken cancel)
-    {
-        foreach (var name in unit.Requirements)
-        {
-            if (visited.Count >= RequirementsMax || !visited.Add(name)) continue;
-            var required = await ReadPropertiesAsync(name, cancel);
-            if (required?.State == UnitState.Failed) return true;
-            if (required?.IsUntried != true) continue;
-            // A device never reads "failed": only the wait for it times out.
-            if (name.EndsWith(".device", StringComparison.Ordinal)) return true;
-            if (await HasFailedRequirementAsync(required, visited, cancel)) return true;
         }
 
         return false;

@@ -5,8 +5,8 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Decodes and queues the signals of systemd about service units, for one connection. The queue ends as soon
-/// as a signal may be missing, so that its reader lists the units again.</summary>
+/// <summary>Decodes and queues the signals of systemd about services and mounts, for one connection. The queue ends as
+/// soon as a signal may be missing, so that its reader lists the units again.</summary>
 internal sealed class SystemdSignals
 {
     public const string Service = "org.freedesktop.systemd1";
@@ -19,7 +19,7 @@ internal sealed class SystemdSignals
     private readonly Channel<UnitSignal> _queue = Channel.CreateBounded<UnitSignal>(QueuedMax);
     private readonly Dictionary<string, UnitState> _triggers = [];
 
-    // systemd sends one change as two signals in a row: the properties of the service, and then those of the unit.
+    // systemd sends one change as two signals in a row: the properties of its type, and then those of the unit.
     private string? _changedPath;
     private Dictionary<string, VariantValue>? _changed;
 
@@ -32,7 +32,8 @@ internal sealed class SystemdSignals
         var replaced = new MatchRule { Sender = SystemBus.BusName, Member = "NameOwnerChanged", Arg0 = Service };
         await bus.ListenAsync(replaced, _ => End(), cancel);
         var sender = await bus.FindOwnerAsync(cancel) ?? throw new IOException("systemd is not on the bus");
-        await bus.ListenAsync(MatchChange("Service"), ReceiveServiceChange, cancel);
+        await bus.ListenAsync(MatchChange("Service"), ReceiveTypeChange, cancel);
+        await bus.ListenAsync(MatchChange("Mount"), ReceiveTypeChange, cancel);
         await bus.ListenAsync(MatchChange("Unit"), ReceiveUnitChange, cancel);
         await bus.ListenAsync(MatchManager("JobRemoved"), ReceiveJobEnd, cancel);
         await bus.ListenAsync(MatchManager("Reloading"), _ => Add(new UnitSignal.Reconfigured(IsReload: true)), cancel);
@@ -57,6 +58,8 @@ internal sealed class SystemdSignals
         return signals;
     }
 
+    private static bool IsWatched(string unit) => UnitNames.IsService(unit) || LoadedUnit.IsMount(unit);
+
     private static Dictionary<string, VariantValue> ReadProperties(Message signal)
     {
         var reader = signal.GetBodyReader();
@@ -64,7 +67,7 @@ internal sealed class SystemdSignals
         return reader.ReadDictionaryOfStringToVariantValue();
     }
 
-    private void ReceiveServiceChange(Message signal)
+    private void ReceiveTypeChange(Message signal)
     {
         _changedPath = signal.PathAsString;
         _changed = ReadProperties(signal);
@@ -76,7 +79,7 @@ internal sealed class SystemdSignals
         _changed = null;
         var unit = UnitPaths.Parse(signal.PathAsString ?? "");
         if (TriggerFacts.IsTrigger(unit)) ReceiveTriggerChange(unit, new UnitProperties(ReadProperties(signal)));
-        if (values is null || signal.PathAsString != _changedPath || !UnitNames.IsService(unit)) return;
+        if (values is null || signal.PathAsString != _changedPath || !IsWatched(unit)) return;
         foreach (var (name, value) in ReadProperties(signal)) values[name] = value;
         Add(new UnitSignal.Changed(unit, new UnitProperties(values).ReadStatus()));
     }
@@ -97,7 +100,7 @@ internal sealed class SystemdSignals
         reader.ReadUInt32(); // the job's number and path
         reader.ReadObjectPathAsString();
         var unit = reader.ReadString();
-        if (UnitNames.IsService(unit)) Add(new UnitSignal.JobEnded(unit, reader.ReadString()));
+        if (IsWatched(unit)) Add(new UnitSignal.JobEnded(unit, reader.ReadString()));
         else if (unit.EndsWith(".timer", StringComparison.Ordinal)) Add(new UnitSignal.Reconfigured());
     }
 

@@ -30,6 +30,19 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private string TriggerCause => $"nothing starts it, because {setup?.Trigger?.Cause}";
 
+    private string LoadCause => $"systemd cannot load its file: {setup?.LoadError}".TrimEnd(':', ' ');
+
+    /// <summary>It is enabled and inactive, and that becomes a finding.</summary>
+    private bool IsLeftDown =>
+        unit.LoadFailure is not null || unit.Absence?.Kind is UnitAbsenceKind.NotStarted or UnitAbsenceKind.Killed;
+
+    private bool HasJustEnded =>
+        unit.Absence?.Kind == UnitAbsenceKind.Ended && now - unit.Absence.Since < TimeSpan.MillisecondsPerDay;
+
+    private string AbsenceCause => unit.LoadFailure is null ? unit.Absence.Cause : LoadCause;
+
+    private string AbsenceResult => unit.LoadFailure is null ? UnitRemedy.LeftDown : UnitRemedy.Unloadable;
+
     private bool IsDown => unit.Failure is not null || unit.Phase == UnitPhase.Restarting;
 
     private string ExitCode => unit.ExitCode == 0 ? "" : unit.ExitCode.ToString(CultureInfo.InvariantCulture);
@@ -39,6 +52,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     private string Cause => unit.Result switch
     {
         UnitRules.Dependency => "a dependency has failed",
+        _ when setup?.IsMount == true =>
+            CauseText.Shorten($"systemd cannot mount {setup.MountPoint}: result {unit.Result}"),
         "exit-code" when setup?.FailedProgram.Length > 0 => CauseText.Shorten(
             $"result exit-code, status {UnitFacts.ExecFailure}: systemd cannot execute {setup.FailedProgram}"),
         "exit-code" when unit.ExitCode > 0 => $"result exit-code, status {unit.ExitCode}",
@@ -49,7 +64,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private string State => status?.State switch
     {
-        UnitState.Running => "running",
+        UnitState.Running => setup?.IsMount == true ? "active" : "running",
         UnitState.Exited => "active",
         UnitState.Activating => "starting",
         UnitState.Deactivating => "stopping",
@@ -95,6 +110,9 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         part.Remedy = part.Condition switch
         {
             ServiceCondition.NotBack or ServiceCondition.Awaited => UnitRemedy.ForAbsence(name),
+            ServiceCondition.Ended => UnitRemedy.ForFailure(name, UnitRemedy.LeftDown),
+            ServiceCondition.Failed when unit.Failure is null && IsLeftDown =>
+                UnitRemedy.ForFailure(name, AbsenceResult),
             ServiceCondition.Failed when unit.Failure is null =>
                 UnitRemedy.ForFailure(name, setup?.Trigger?.Name ?? ""),
             ServiceCondition.Failed => UnitRemedy.ForFailure(name, Result),
@@ -131,8 +149,22 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         if (unit.Shortfall is not null)
         {
             var outage = CreateOutage(ServiceCondition.Stalled, unit.Shortfall);
-            yield return outage with { Cause = StateCause };
+            // A crash before this start does not explain it.
+            yield return outage with { Cause = StateCause, LastAt = LastAt >= unit.Shortfall.Since ? LastAt : 0 };
         }
+
+        if (IsLeftDown) yield return DescribeAbsence();
+    }
+
+    private Outage DescribeAbsence()
+    {
+        var since = unit.LoadFailure?.Since ?? unit.Absence.Since;
+        var isInherited = unit.LoadFailure?.IsInherited ?? unit.Absence.IsInherited;
+        var wasKilled = unit.LoadFailure is null && unit.Absence.Kind == UnitAbsenceKind.Killed;
+        return CreateOutage(ServiceCondition.Stalled, since) with
+        {
+            Cause = AbsenceCause, Detail = AbsenceResult, IsAnnounced = !isInherited, LastAt = wasKilled ? since : 0,
+        };
     }
 
     private Outage CreateOutage(ServiceCondition condition, UnitDowntime downtime) =>
@@ -154,10 +186,11 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
 
     private string Explain(ServiceCondition condition) => condition switch
     {
-        ServiceCondition.Failed => TriggerCause,
+        ServiceCondition.Failed => IsLeftDown ? AbsenceCause : TriggerCause,
+        ServiceCondition.Ended => AbsenceCause,
         ServiceCondition.Stalled => StateCause,
         ServiceCondition.Unknown when status?.State == UnitState.Unknown => StateCause,
-        ServiceCondition.Unknown when setup?.LoadError.Length > 0 => $"systemd cannot load its file: {setup.LoadError}",
+        ServiceCondition.Unknown when setup?.LoadError.Length > 0 => LoadCause,
         ServiceCondition.Unknown when KeepsEnding => "it keeps ending with 0 within a minute of its start",
         _ => "",
     };
@@ -165,7 +198,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
     private ServiceCondition Decide()
     {
         if (IsDown && IsInCrashLoop) return ServiceCondition.Crashing;
-        if (unit.Failure is not null || unit.TriggerFailure is not null) return ServiceCondition.Failed;
+        if (unit.Failure is not null || unit.TriggerFailure is not null || IsLeftDown) return ServiceCondition.Failed;
+        if (HasJustEnded) return ServiceCondition.Ended;
         if (unit.Phase == UnitPhase.Restarting) return ServiceCondition.Crashed;
         if (unit.Shortfall is not null && ServiceJudge.IsLasting(unit.Shortfall.Since, now))
             return ServiceCondition.Stalled;
@@ -184,7 +218,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
                 ServiceCondition.Unknown,
             UnitPhase.Active => ServiceCondition.Up,
             UnitPhase.Starting => ServiceCondition.Starting,
-            _ when setup?.Trigger is not null => ServiceCondition.Up,
+            _ when setup?.Trigger is not null =>
+                setup.LoadError.Length > 0 ? ServiceCondition.Unknown : ServiceCondition.Up,
             UnitPhase.Finished => ServiceCondition.Finished,
             _ => unit.HasExited ? ServiceCondition.Exited : ServiceCondition.Stopped,
         };

@@ -14,7 +14,7 @@ internal readonly struct UnitDowntimes(UnitRecord unit, UnitFacts status, UnitSe
     {
         UnitState.Running or UnitState.Exited => false,
         UnitState.Unknown => true,
-        _ when setup.IsJob => false,
+        _ when setup.IsJob || setup.IsMount => false,
         UnitState.Inactive => status.HasJob,
         // A unit whose starts keep timing out passes through "failed" after each.
         UnitState.Failed => unit.Shortfall is not null,

@@ -16,6 +16,9 @@ internal sealed record UnitFacts(UnitState State, string Run = "", string Result
     /// <summary>systemd's exit code for a program that it could not execute.</summary>
     public const int ExecFailure = 203;
 
+    /// <summary>The JVM and many scripts answer SIGTERM with this exit code.</summary>
+    public const int Terminated = SignalBase + 15;
+
     /// <summary>As <c>systemctl status</c> shows the state, such as <c>activating (start-pre)</c>.</summary>
     public string StateText { get; init; } = "";
 
@@ -28,6 +31,9 @@ internal sealed record UnitFacts(UnitState State, string Run = "", string Result
     /// <summary>When it last became active, in milliseconds since the epoch.</summary>
     public long ActiveSince { get; init; }
 
+    /// <summary>When its latest run began, in milliseconds since the epoch; 0 if that is unknown.</summary>
+    public long StartedAt { get; init; }
+
     /// <summary>Of the main process.</summary>
     public int ExitCode { get; init; }
 
@@ -38,6 +44,9 @@ internal sealed record UnitFacts(UnitState State, string Run = "", string Result
 
     /// <summary>The unit was already stopping when its main process exited.</summary>
     public bool HasExitedWhileStopping { get; init; }
+
+    /// <summary>It is stopping without a job, as after its program has sent <c>STOPPING=1</c>.</summary>
+    public bool IsStoppingUnasked { get; init; }
 
     /// <summary>Automatic restarts since it was last started on request.</summary>
     public long Restarts { get; init; }
@@ -65,6 +74,7 @@ internal sealed record UnitFacts(UnitState State, string Run = "", string Result
 /// <summary>How a unit is installed, and the state of related units. systemd sends these only on request.</summary>
 internal sealed record UnitSetup
 {
+    /// <summary>It was created at run time, as by <c>systemd-run</c> or <c>mount</c>.</summary>
     public bool IsTransient { get; init; }
 
     /// <summary>Its file is gone, or it is masked.</summary>
@@ -73,7 +83,16 @@ internal sealed record UnitSetup
     /// <summary>systemd's word for a unit file that it rejects, such as <c>bad-setting</c>; otherwise "".</summary>
     public string LoadError { get; init; } = "";
 
+    /// <summary>It has a load error, and is enabled for a unit that systemd has started in this boot.</summary>
+    public bool IsWantedButUnloadable { get; init; }
+
+    /// <summary>False for a mount, which counts only when systemd shows it as failed.</summary>
     public bool IsEnabled { get; init; }
+
+    /// <summary>"" unless it is a mount.</summary>
+    public string MountPoint { get; init; } = "";
+
+    public bool IsMount => MountPoint.Length > 0;
 
     /// <summary>It is disabled, and no other unit and no bus name can activate it.</summary>
     public bool IsManual { get; init; }
@@ -88,6 +107,9 @@ internal sealed record UnitSetup
 
     /// <summary>Another unit or a bus name starts it when it is needed.</summary>
     public bool IsOnDemand { get; init; }
+
+    /// <summary>It is expected to keep running.</summary>
+    public bool IsServer => !IsJob && !IsOnDemand && !IsMount;
 
     public long RuntimeMsMax { get; init; } = long.MaxValue;
 
@@ -129,10 +151,21 @@ internal sealed record TriggerFacts(string Name, UnitFacts Status, string LoadEr
     public static bool IsTrigger(string unit) => Path.GetExtension(unit) is ".socket" or ".timer" or ".path";
 }
 
+/// <summary>An entry in systemd's list of loaded units.</summary>
+internal sealed record LoadedUnit(string Name, string LoadState, string ActiveState)
+{
+    public static bool IsMount(string unit) => unit.EndsWith(".mount", StringComparison.Ordinal);
+
+    public static bool IsLoadError(string loadState) => loadState is "bad-setting" or "error";
+}
+
 internal sealed record UnitSnapshot(string Name, UnitFacts Status, UnitSetup Setup)
 {
     /// <summary>It should have started in this boot, and a unit that it requires has failed.</summary>
     public bool IsBlocked { get; init; }
+
+    /// <summary>Why it has not started in this boot although it should have; null if it has, or is blocked.</summary>
+    public string? Omission { get; init; }
 }
 
 /// <summary>A signal of systemd.</summary>
@@ -148,5 +181,10 @@ internal abstract record UnitSignal
 
     /// <summary>The <see cref="UnitSetup"/> of any unit may have changed.</summary>
     /// <param name="IsReload">systemd reads all unit files again, which can also break a working unit.</param>
-    public sealed record Reconfigured(bool IsReload = false) : UnitSignal;
+    public sealed record Reconfigured(bool IsReload = false) : UnitSignal
+    {
+        /// <summary>The services whose files systemd rejects. The signal does not name them, so they are read later.
+        /// </summary>
+        public List<string> Unloadable { get; } = [];
+    }
 }

@@ -18,14 +18,17 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         "activating" => UnitState.Activating,
         "active" when GetText("SubState") == "exited" => UnitState.Exited,
         "active" when GetText("SubState").StartsWith("running", StringComparison.Ordinal) => UnitState.Running,
+        "active" when GetText("SubState") == "mounted" => UnitState.Running,
         "reloading" or "refreshing" => UnitState.Running,
         _ => UnitState.Unknown,
     };
 
-    /// <summary>Unlike <see cref="State"/>, it also applies to sockets and mounts.</summary>
+    /// <summary>Unlike <see cref="State"/>, it also applies to sockets and targets.</summary>
     public bool IsActive => GetText("ActiveState") is "active" or "reloading" or "refreshing";
 
-    public string LoadError => GetText("LoadState") is "bad-setting" or "error" ? GetText("LoadState") : "";
+    public string LoadError => LoadedUnit.IsLoadError(GetText("LoadState")) ? GetText("LoadState") : "";
+
+    public bool IsRemoved => GetText("LoadState") is "not-found" or "masked";
 
     public string JobPath => HasJob ? values["Job"].GetItem(1).GetObjectPathAsString() : "";
 
@@ -54,6 +57,12 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
     /// <summary>The units whose start also starts it.</summary>
     public IEnumerable<string> Dependents => ListUnits("WantedBy", "RequiredBy", "BoundBy", "UpheldBy");
 
+    /// <summary>The units that do not run while it does.</summary>
+    public IEnumerable<string> Rivals => ListUnits("Conflicts", "ConflictedBy");
+
+    /// <summary>The units whose start waits for its own.</summary>
+    public IEnumerable<string> Successors => ListUnits("Before");
+
     private long EnteredActiveAt => GetNumber("ActiveEnterTimestampMonotonic");
 
     private long LeftActiveAt => GetNumber("ActiveExitTimestampMonotonic");
@@ -80,6 +89,8 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
             WasKilled = wasKilled,
             HasJob = HasJob,
             HasExitedWhileStopping = wasActive && stoppingAt < GetNumber("ExecMainExitTimestampMonotonic"),
+            IsStoppingUnasked = State == UnitState.Deactivating && !HasJob,
+            StartedAt = FindRunStart() / TimeSpan.MicrosecondsPerMillisecond,
             StateText = $"{GetText("ActiveState")} ({GetText("SubState")})",
             LacksRun = !values.ContainsKey("InvocationID"),
             ActiveMs = wasActive ? Math.Max(0, stoppingAt - EnteredActiveAt) / TimeSpan.MicrosecondsPerMillisecond : 0,
@@ -97,13 +108,18 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         var runtimeMs = GetNumber("RuntimeMaxUSec") / TimeSpan.MicrosecondsPerMillisecond;
         // A timer can also delay the start of a server, which never ends with a success.
         var isServer = GetText("Restart") == "always" || GetText("Type") is "notify" or "notify-reload" or "dbus";
+        var isMount = LoadedUnit.IsMount(GetText("Id"));
+        var fileState = isMount ? "" : GetText("UnitFileState");
+        var isTransient = TryGet("Transient", VariantValueType.Bool, out var transient) && transient.GetBool();
         return new UnitSetup
         {
-            IsTransient = TryGet("Transient", VariantValueType.Bool, out var transient) && transient.GetBool(),
-            IsRemoved = GetText("LoadState") is "not-found" or "masked",
+            // systemd generates a unit file for each line of fstab.
+            IsTransient = isTransient || (isMount && GetText("FragmentPath").Length == 0),
+            IsRemoved = IsRemoved,
             LoadError = LoadError,
-            IsEnabled = GetText("UnitFileState") is "enabled" or "enabled-runtime" or "generated",
-            IsManual = GetText("UnitFileState") == "disabled" && !canBeActivated,
+            IsEnabled = fileState is "enabled" or "enabled-runtime" or "generated",
+            IsManual = fileState == "disabled" && !canBeActivated,
+            MountPoint = isMount ? GetText("Where") : "",
             HasTimer = !isServer && triggers.Exists(unit => unit.EndsWith(".timer", StringComparison.Ordinal)),
             IsOneShot = GetText("Type") == "oneshot",
             IsOnDemand = isOnDemand,
@@ -115,6 +131,15 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
             StartedBy = [.. Dependents],
             FailedProgram = FindFailedProgram("ExecStartPre") ?? FindFailedProgram("ExecStart") ?? "",
         };
+    }
+
+    /// <summary>The main process starts after <c>ExecStartPre</c>. The other two times also move after the end of a
+    /// run: when the wait for a restart begins, and when the start limit rejects a start.</summary>
+    private long FindRunStart()
+    {
+        var triedAt = Math.Max(GetNumber("InactiveExitTimestamp"), GetNumber("ConditionTimestamp"));
+        var mainAt = GetNumber("ExecMainStartTimestamp");
+        return mainAt > 0 ? Math.Min(triedAt, mainAt) : triedAt;
     }
 
     /// <summary>A command is "sasbttttuii": its path, its arguments, whether it may fail, and last its status.

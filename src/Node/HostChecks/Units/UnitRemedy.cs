@@ -13,6 +13,12 @@ internal static class UnitRemedy
     /// </summary>
     public const string NotRunning = "not-running";
 
+    /// <summary>Replaces the result of an enabled unit whose file systemd rejects.</summary>
+    public const string Unloadable = "unloadable";
+
+    /// <summary>Replaces the result of an enabled server that is inactive although nobody stopped it.</summary>
+    public const string LeftDown = "left-down";
+
     public static string ForAbsence(string unit) => "It is not enabled. To start it now and at each boot, run "
         + $"`sudo systemctl enable --now {ShellWord.Quote(unit)}`.";
 
@@ -29,6 +35,11 @@ internal static class UnitRemedy
             EarlierBoot => $"It failed before the last reboot. Fix the cause, and run `sudo systemctl start {quoted}`; "
                 + "if it is no longer needed, stop and disable its timer, or remove the unit.",
             NotRunning => $"Read its state with `systemctl status {quoted}`. {ForCrashes(unit)}",
+            Unloadable => $"Find the error with `sudo systemd-analyze verify {quoted}`. Fix it, and run "
+                + $"`sudo systemctl daemon-reload` and `sudo systemctl start {quoted}`. If it is no longer needed, "
+                + "disable it.",
+            LeftDown => $"Fix the cause, and run `sudo systemctl start {quoted}`. If it should stay down, run "
+                + $"`sudo systemctl stop {quoted}`.",
             _ when TriggerFacts.IsTrigger(result) =>
                 $"Find the cause with `sudo systemctl status {ShellWord.Quote(result)}`. {ForCrashes(result)}",
             _ => $"{ForCrashes(unit)} To dismiss the failure, run `sudo systemctl reset-failed {quoted}`.",

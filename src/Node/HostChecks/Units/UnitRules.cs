@@ -13,8 +13,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private const int CrashesMax = 100;
 
-    /// <summary>The JVM and many scripts answer SIGTERM with this exit code.</summary>
-    private const int Terminated = UnitFacts.SignalBase + 15;
+    private UnitAbsences Absences => new(unit, status, setup, now);
 
     private bool IsKnownFailure => unit.Phase == UnitPhase.Failed && unit.EndedRun == status.Run;
 
@@ -24,15 +23,15 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         && !status.HasJob && status.Run != unit.Failure?.LastRun;
 
     /// <summary>Applies a status whose history is unknown, as after a restart of Weir.</summary>
-    /// <param name="isBlocked">See <see cref="UnitSnapshot.IsBlocked"/>.</param>
-    public void ApplyListed(bool isBlocked)
+    public void ApplyListed(UnitSnapshot listed)
     {
         if (unit.Phase == UnitPhase.Active) unit.HasLostDependency |= setup.HasLostDependency;
         if (status.State == UnitState.Failed && !IsKnownFailure && status.MayHaveBeenStopped(setup)) NoteStop();
-        if (isBlocked && unit.Failure?.IsOfEarlierBoot != false) NoteFailure(Dependency, now);
-        var hadExited = unit.HasExited;
+        if (listed.IsBlocked && unit.Failure?.IsOfEarlierBoot != false) NoteFailure(Dependency, now);
+        if (unit.MissingSince > 0) Absences.NoteBoot(listed.Omission);
+        // An unseen end may have been a requested stop.
+        if (unit.Phase == UnitPhase.Active && status.State == UnitState.Inactive) unit.Phase = UnitPhase.Stopped;
         ApplyChange();
-        unit.HasExited &= hadExited; // an unseen end may have been a requested stop
         if (unit.Phase == UnitPhase.Stopped && unit.Failure is null) ForgetCrashes();
     }
 
@@ -44,6 +43,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         unit.RestartsAtExit = Math.Min(unit.RestartsAtExit, status.Restarts);
         if (status.State != UnitState.Inactive || !setup.IsManual) unit.MissingSince = 0;
         if (status.State != UnitState.Inactive || status.HasJob) unit.HasExited = false;
+        if (status.IsStoppingUnasked && unit.Phase == UnitPhase.Active)
+            unit.HasExited = setup.IsServer;
         // The dependency can be running again before a slow stop has ended.
         if (status.IsActive || status.State == UnitState.Activating) unit.HasLostDependency = false;
         if (unit.Phase == UnitPhase.Active && status.HasJob) unit.HasLostDependency |= setup.HasLostDependency;
@@ -55,6 +56,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         }
 
         new UnitDowntimes(unit, status, setup, now).Update();
+        Absences.Update();
     }
 
     /// <summary>Applies the end of a start, stop or reload. systemd has sent the resulting status before.</summary>
@@ -98,7 +100,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
             // With a job, only the job's result tells a failed start from a requested stop.
             case UnitState.Failed when !status.HasJob && !IsKnownFailure:
                 // Before version 240, systemd can report the end of a stop job ahead of the state.
-                if (status.MayHaveBeenStopped(setup) && status.ExitCode == Terminated) NoteStop();
+                if (status.MayHaveBeenStopped(setup) && status.ExitCode == UnitFacts.Terminated) NoteStop();
                 else NoteFailedRun();
                 break;
         }
@@ -110,7 +112,8 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
         var wasReset = unit.Phase == UnitPhase.Failed && status.Result == UnitFacts.Success;
         var hasFinished = HasSucceeded && status.Run != unit.EndedRun && setup.IsJob;
         var hasEndedUnasked = unit.Phase == UnitPhase.Active && !status.HasJob && !status.HasExitedWhileStopping;
-        unit.HasExited |= hasEndedUnasked && !setup.IsJob && !setup.IsOnDemand;
+        unit.HasExited |= hasEndedUnasked && setup.IsServer;
+        if (unit.HasExited && unit.Phase == UnitPhase.Active) Absences.NoteEnd();
         if (wasReset || HasSucceeded || !IsFailureKept()) Recover();
         if (status.HasJob) unit.Phase = UnitPhase.Starting;
         else unit.Phase = hasFinished ? UnitPhase.Finished : UnitPhase.Stopped;
@@ -198,6 +201,7 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private void EndRun(UnitPhase phase)
     {
+        if (unit.EndedRun != status.Run) unit.RunStartedAt = status.StartedAt;
         unit.Phase = phase;
         unit.EndedRun = status.Run;
     }

@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.HostChecks.Units;
@@ -22,7 +23,9 @@ internal sealed class UnitTable(SystemdRecord record)
     /// <summary>A unit was left out at the limit since the last list.</summary>
     public bool IsIncomplete { get; private set; }
 
-    public IEnumerable<UnitConditions> Judge(long now) => record.Units.Select(unit =>
+    private IEnumerable<KeyValuePair<string, UnitRecord>> Units => record.Units.Concat(record.Mounts);
+
+    public IEnumerable<UnitConditions> Judge(long now) => Units.Select(unit =>
         new UnitConditions(unit.Key, unit.Value, FindStatus(unit.Key), _setups.GetValueOrDefault(unit.Key), now));
 
     public List<InstancePart> Describe(long now)
@@ -33,18 +36,19 @@ internal sealed class UnitTable(SystemdRecord record)
     }
 
     /// <returns>The units that matter even if systemd has unloaded them.</returns>
-    public List<string> ListExpected() => [.. record.Units.Where(unit => !IsIdle(unit.Value)).Select(unit => unit.Key)];
+    public List<string> ListExpected() => [.. Units.Where(unit => !IsIdle(unit.Value)).Select(unit => unit.Key)];
 
     /// <returns>The units whose setup is needed to apply these signals. A reload repeats each unit's status.</returns>
     public List<string> ListAffected(List<UnitSignal> signals) =>
     [
         .. signals.SelectMany(signal => signal switch
         {
-            UnitSignal.Changed changed => IsRepeated(changed) ? [] : [changed.Unit],
-            UnitSignal.JobEnded ended => [ended.Unit],
+            UnitSignal.Changed changed => IsNews(changed) ? [changed.Unit] : [],
+            UnitSignal.JobEnded ended => IsIgnoredMount(ended.Unit) ? [] : [ended.Unit],
             UnitSignal.TriggerChanged trigger => trigger.Services,
-            UnitSignal.Reconfigured { IsReload: true } =>
-                [.. record.Units.Where(unit => unit.Value.HasTimer || !IsIdle(unit.Value)).Select(unit => unit.Key)],
+            UnitSignal.Reconfigured { IsReload: true } reload => Units
+                .Where(unit => unit.Value.HasTimer || !IsIdle(unit.Value)).Select(unit => unit.Key)
+                .Concat(reload.Unloadable),
             _ => ListTroubled(),
         }).Distinct(),
     ];
@@ -59,9 +63,16 @@ internal sealed class UnitTable(SystemdRecord record)
         IsIncomplete = false;
         foreach (var listed in units)
         {
-            Observe(listed.Name, listed.Status, listed.Setup, now)?.ApplyListed(listed.IsBlocked);
-            if (isFirst) Inherit(listed, before: Math.Max(NodeStartedAt, now - FirstListMsMax));
+            Observe(listed.Name, listed.Status, listed.Setup, now)?.ApplyListed(listed);
+            var unit = FindRecord(listed.Name);
+            if (unit is null || record.KnowsAbsences) continue;
+            unit.Absence?.IsInherited = true;
+            unit.LoadFailure?.IsInherited = true;
+            if (isFirst || listed.Setup.IsMount)
+                Inherit(unit, listed.Status, before: Math.Max(NodeStartedAt, now - FirstListMsMax));
         }
+
+        record.KnowsAbsences = true;
     }
 
     /// <param name="setups">For the units of <see cref="ListAffected"/>.</param>
@@ -87,45 +98,55 @@ internal sealed class UnitTable(SystemdRecord record)
     }
 
     private static bool IsTroubled(UnitRecord unit) =>
-        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0 || unit.TriggerFailure is not null;
+        unit.Failure is not null || unit.IsInCrashLoop || unit.MissingSince > 0 || unit.TriggerFailure is not null
+        || unit.Absence is not null || unit.LoadFailure is not null;
 
     private static bool IsIdle(UnitRecord unit) =>
         unit.Phase is UnitPhase.Stopped or UnitPhase.Finished && !IsTroubled(unit);
 
-    private void Inherit(UnitSnapshot listed, long before)
+    private static void Inherit(UnitRecord unit, UnitFacts status, long before)
     {
-        if (!record.Units.TryGetValue(listed.Name, out var unit)) return;
         unit.TriggerFailure?.IsInherited = unit.TriggerFailure.Since < before;
-        if (listed.Status.ChangedAt >= before) return;
+        if (status.ChangedAt >= before) return;
         unit.Failure?.IsInherited = true;
         unit.RestartWait?.IsInherited = true;
         if (unit.RestartWait is not null) unit.Shortfall?.IsInherited = true;
     }
 
-    private bool IsRepeated(UnitSignal.Changed changed)
+    private bool IsNews(UnitSignal.Changed changed)
     {
+        if (IsIgnoredMount(changed.Unit)) return changed.Status.State == UnitState.Failed;
         var known = FindStatus(changed.Unit);
-        return known is not null && changed.Status.CompleteRun(known.Run) == known;
+        return known is null || changed.Status.CompleteRun(known.Run) != known;
     }
+
+    /// <summary>Each container adds mounts, so a mount is watched only from its first failure.</summary>
+    private bool IsIgnoredMount(string name) => LoadedUnit.IsMount(name) && FindRecord(name) is null;
+
+    private MapField<string, UnitRecord> GetMap(string name) => LoadedUnit.IsMount(name) ? record.Mounts : record.Units;
+
+    private UnitRecord? FindRecord(string name) => GetMap(name).GetValueOrDefault(name);
 
     private UnitFacts? FindStatus(string name) => _statuses.GetValueOrDefault(name);
 
     private UnitFacts GetStatus(string name) => FindStatus(name) ?? new UnitFacts(UnitState.Inactive);
 
-    private List<string> ListTroubled() =>
-        [.. record.Units.Where(unit => IsTroubled(unit.Value)).Select(unit => unit.Key)];
+    private List<string> ListTroubled() => [.. Units.Where(unit => IsTroubled(unit.Value)).Select(unit => unit.Key)];
 
     private void NoteBoot(long bootedAt)
     {
         RemoveIdle();
-        foreach (var unit in record.Units.Values)
+        foreach (var (_, unit) in Units)
         {
             // The rules withdraw this for a unit that runs again, or that something can activate.
             if (unit.Phase == UnitPhase.Active && !unit.HasTimer && !record.HasLeftEarly) unit.MissingSince = bootedAt;
+            if (unit.Absence?.Kind == UnitAbsenceKind.Ended) unit.Absence = null;
+            if (unit.Absence is not null) unit.MissingSince = bootedAt;
             unit.Phase = UnitPhase.Stopped;
             unit.HasTimer = false;
             unit.HasExited = false;
             unit.HasLostDependency = false;
+            unit.HasRunWithLoadError = false;
             unit.Shortfall = null;
             if (record.HasLeftEarly) unit.RestartWait = null;
             unit.Failure?.IsOfEarlierBoot = true;
@@ -141,19 +162,20 @@ internal sealed class UnitTable(SystemdRecord record)
             return null;
         }
 
-        if (!record.Units.TryGetValue(name, out var unit))
+        var units = GetMap(name);
+        if (!units.TryGetValue(name, out var unit))
         {
             // A transient unit that has already ended looks like a removed one.
             if (setup.IsRemoved) return null;
-            if (record.Units.Count >= UnitsMax) RemoveIdle();
-            if (record.Units.Count >= UnitsMax)
+            if (units.Count >= UnitsMax) RemoveIdle();
+            if (units.Count >= UnitsMax)
             {
                 IsIncomplete = true;
                 return null;
             }
 
             unit = new UnitRecord();
-            record.Units[name] = unit;
+            units[name] = unit;
         }
 
         _statuses[name] = status;
@@ -163,12 +185,12 @@ internal sealed class UnitTable(SystemdRecord record)
 
     private void RemoveIdle()
     {
-        foreach (var (name, _) in record.Units.Where(unit => IsIdle(unit.Value)).ToList()) Remove(name);
+        foreach (var (name, _) in Units.Where(unit => IsIdle(unit.Value)).ToList()) Remove(name);
     }
 
     private void Remove(string name)
     {
-        record.Units.Remove(name);
+        GetMap(name).Remove(name);
         _statuses.Remove(name);
         _setups.Remove(name);
     }

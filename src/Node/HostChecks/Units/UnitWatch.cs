@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.HostChecks.Units;
 
-/// <summary>Watches the service units of the host's systemd. It lists them once for each connection, and then sleeps
-/// until systemd signals a change.</summary>
+/// <summary>Watches the services and mounts of the host's systemd. It lists them once for each connection, and then
+/// sleeps until systemd signals a change.</summary>
 /// <seealso href="docs/formats/unit-record.md"/>
 internal sealed class UnitWatch : IServicePlatform
 {
@@ -184,6 +184,8 @@ internal sealed class UnitWatch : IServicePlatform
     {
         foreach (var changed in signals.OfType<UnitSignal.TriggerChanged>())
             changed.Services.AddRange(await systemd.ListActivatedAsync(changed.Trigger, cancel));
+        var reload = signals.OfType<UnitSignal.Reconfigured>().LastOrDefault(signal => signal.IsReload);
+        if (reload is not null) reload.Unloadable.AddRange(await systemd.ListUnloadableAsync(cancel));
         List<string> names;
         lock (_gate) names = _table.ListAffected(signals);
         if (names.Count == 0) return;

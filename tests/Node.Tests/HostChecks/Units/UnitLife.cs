@@ -8,11 +8,18 @@ namespace Weir.Node.Tests.HostChecks.Units;
 /// <summary>The life of one unit, with the signals in the order of systemd 252.</summary>
 public abstract class UnitLife
 {
-    protected const string Name = "orders.service";
-
     private int _runs, _boots;
 
-    protected UnitLife() => RestartWeir();
+    protected UnitLife(string name = "orders.service")
+    {
+        Name = name;
+        RestartWeir();
+    }
+
+    protected string Name { get; }
+
+    /// <inheritdoc cref="UnitSnapshot.Omission"/>
+    protected string? Omission { get; set; }
 
     internal UnitTable Table { get; set; } = new(new SystemdRecord());
 
@@ -24,9 +31,11 @@ public abstract class UnitLife
 
     internal ServiceCondition Condition => Table.Describe(Now).Single(unit => unit.Name == Name).Condition;
 
-    internal HostCheck? Finding => Table.Judge(Now).Select(unit => unit.FindOutage()).OfType<Outage>()
+    internal HostCheck? Finding => Reading?.Check;
+
+    internal HostReading? Reading => Table.Judge(Now).Select(unit => unit.FindOutage()).OfType<Outage>()
         .Select(outage => ServiceJudge.CreateReading(outage, Now, isConnected: true))
-        .SingleOrDefault(reading => !reading.IsUnknown)?.Check;
+        .SingleOrDefault(reading => !reading.IsUnknown);
 
     internal void AssertState(ServiceCondition condition, HostCheck? finding) =>
         Assert.Equal((condition, finding), (Condition, Finding));
@@ -35,7 +44,7 @@ public abstract class UnitLife
 
     internal void Start(int restarts = 0)
     {
-        Change(new UnitFacts(Status.State, $"run {++_runs}") { HasJob = true, Restarts = restarts });
+        Change(new UnitFacts(Status.State, $"run {++_runs}") { HasJob = true, Restarts = restarts, StartedAt = Now });
         Change(Status with { State = UnitState.Running, ActiveSince = Now });
         EndJob("done");
     }
@@ -64,16 +73,17 @@ public abstract class UnitLife
     internal void Send(UnitSignal signal) =>
         Table.Apply(signal, Table.ListAffected([signal]).ToDictionary(name => name, _ => Setup), Now);
 
-    internal void Reboot()
+    internal void Reboot(UnitFacts? status = null)
     {
         _boots++;
-        Status = new UnitFacts(UnitState.Inactive);
+        Status = status ?? new UnitFacts(UnitState.Inactive);
         RestartWeir();
     }
 
     internal void RestartWeir()
     {
         Table = new UnitTable(SystemdRecord.Parser.ParseFrom(Table.Record.ToByteArray()));
-        Table.ApplyList([new UnitSnapshot(Name, Status, Setup)], $"boot {_boots}", Now, Now);
+        var unit = new UnitSnapshot(Name, Status, Setup) { Omission = Status.Run.Length == 0 ? Omission : null };
+        Table.ApplyList([unit], $"boot {_boots}", Now, Now);
     }
 }

@@ -1,0 +1,89 @@
+using Weir.Node.HostChecks.Model;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>Finds out why systemd has not tried to start an enabled unit in this boot. systemd keeps no trace of that,
+/// so the reason comes from the units around it.</summary>
+/// <param name="readAsync">Returns the properties of a unit, or null.</param>
+internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<UnitProperties?>> readAsync)
+{
+    /// <summary>The units that are read to follow one kind of dependency.</summary>
+    public const int RequirementsMax = 32;
+
+    /// <summary>The units that are read to find an ordering cycle.</summary>
+    private const int SuccessorsMax = 128;
+
+    /// <summary>A unit can be enabled for a target that is not part of a boot, such as <c>suspend.target</c>.</summary>
+    public Task<bool> IsWantedAsync() => WasAnyTriedAsync(unit.Dependents);
+
+    public async Task<UnitSnapshot> ExplainAsync(UnitSnapshot snapshot)
+    {
+        if (!await IsWantedAsync()) return snapshot;
+        if (await HasFailedRequirementAsync(unit, [])) return snapshot with { IsBlocked = true };
+        // A display manager takes the place of a getty in this way.
+        if (await WasAnyTriedAsync(unit.Rivals)) return snapshot;
+        var reason = await DescribeMissingRequirementAsync();
+        reason ??= await DescribeCycleAsync(snapshot.Name);
+        reason ??= "although it is enabled and ran before";
+        return snapshot with { Omission = CauseText.Shorten($"systemd did not start it at boot, {reason}") };
+    }
+
+    private async Task<bool> WasAnyTriedAsync(IEnumerable<string> names)
+    {
+        foreach (var name in names.Take(RequirementsMax))
+        {
+            var other = await readAsync(name);
+            if (other?.IsUntried == false) return true;
+        }
+
+        return false;
+    }
+
+    private async Task<bool> HasFailedRequirementAsync(UnitProperties dependent, HashSet<string> visited)
+    {
+        foreach (var name in dependent.Requirements)
+        {
+            if (visited.Count >= RequirementsMax || !visited.Add(name)) continue;
+            var required = await readAsync(name);
+            if (required?.State == UnitState.Failed) return true;
+            if (required?.IsUntried != true) continue;
+            // A device never reads "failed": only the wait for it times out.
+            if (name.EndsWith(".device", StringComparison.Ordinal)) return true;
+            if (await HasFailedRequirementAsync(required, visited)) return true;
+        }
+
+        return false;
+    }
+
+    private async Task<string?> DescribeMissingRequirementAsync()
+    {
+        foreach (var name in unit.Requirements.Take(RequirementsMax))
+        {
+            var required = await readAsync(name);
+            if (required?.IsRemoved == true) return $"because it requires {name}, which is missing or masked";
+            if (required?.LoadError.Length > 0) return $"because it requires {name}, whose file has an error";
+        }
+
+        return null;
+    }
+
+    /// <summary>systemd breaks an ordering cycle by dropping the start of one of its units.</summary>
+    private async Task<string?> DescribeCycleAsync(string name)
+    {
+        var pending = new Queue<(UnitProperties Unit, string Path)>([(unit, name)]);
+        var visited = new HashSet<string>();
+        while (pending.TryDequeue(out var earlier))
+        {
+            if (earlier.Unit.Successors.Contains(name))
+                return $"because of an ordering cycle: {name} after {earlier.Path}";
+            foreach (var next in earlier.Unit.Successors)
+            {
+                if (visited.Count >= SuccessorsMax || !visited.Add(next)) continue;
+                var later = await readAsync(next);
+                if (later is not null) pending.Enqueue((later, $"{next} after {earlier.Path}"));
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,54 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.HostChecks.Units;
+
+/// <summary>Records why an enabled unit is inactive although nobody stopped it. systemd sees no failure in that, and
+/// does not try to start it. It has no I/O and no clock.</summary>
+/// <param name="now">Milliseconds since the epoch.</param>
+internal readonly struct UnitAbsences(UnitRecord unit, UnitFacts status, UnitSetup setup, long now)
+{
+    /// <summary>Some tasks of a boot are no oneshots, such as Ubuntu's dmesg.service. They end much sooner.</summary>
+    private const long ServerMsMin = TimeSpan.MillisecondsPerHour;
+
+    /// <summary>Call it for a unit that should have come back after a boot.</summary>
+    /// <param name="omission">See <see cref="UnitSnapshot.Omission"/>.</param>
+    public void NoteBoot(string? omission)
+    {
+        var before = unit.Absence;
+        unit.Absence = omission is null ? null : new UnitAbsence
+        {
+            Kind = UnitAbsenceKind.NotStarted, Cause = omission, Since = before?.Since ?? unit.MissingSince,
+            IsInherited = before?.IsInherited == true,
+        };
+    }
+
+    /// <summary>Call it when a server has ended by itself, with a result that systemd counts as a success.</summary>
+    public void NoteEnd()
+    {
+        // The unit of a JVM often has SuccessExitStatus=143.
+        var wasKilled = status.WasKilled || status.ExitCode == UnitFacts.Terminated;
+        if (!wasKilled && status.ActiveMs < ServerMsMin) return;
+        var cause = wasKilled
+            ? $"signal {status.ExitCode - UnitFacts.SignalBase} has ended it" : "it has ended by itself";
+        unit.RunStartedAt = status.StartedAt;
+        unit.Absence = new UnitAbsence
+        {
+            Kind = wasKilled ? UnitAbsenceKind.Killed : UnitAbsenceKind.Ended, Since = now, Run = status.Run,
+            Cause = $"{cause}, and systemd does not restart it",
+        };
+    }
+
+    public void Update()
+    {
+        // A job is a request to start or stop it, so `systemctl stop` dismisses an absence.
+        var isLeftDown = status.State == UnitState.Inactive && !status.HasJob && setup.IsEnabled;
+        var hasLoadError = setup.LoadError.Length > 0;
+        // systemd takes a file without ExecStart for that of a oneshot.
+        var mayBeServer = hasLoadError ? !setup.IsOnDemand : setup.IsServer;
+        if (!isLeftDown || !mayBeServer || status.Run != unit.Absence?.Run) unit.Absence = null;
+
+        unit.HasRunWithLoadError = hasLoadError && (status.IsActive || unit.HasRunWithLoadError);
+        if (!isLeftDown || !setup.IsWantedButUnloadable || unit.HasRunWithLoadError) unit.LoadFailure = null;
+        else unit.LoadFailure ??= new UnitDowntime { Since = unit.Absence?.Since ?? now };
+    }
+}
