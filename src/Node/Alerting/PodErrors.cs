@@ -26,7 +26,8 @@ internal sealed class PodErrors(
             var readings = watcher.Report.Clusters.SelectMany(cluster => cluster.Readings);
             foreach (var reading in readings.Where(reading => reading.LastAt > 0 && reading.Workload is not null))
             {
-                var key = $"{watcher.Id}/{reading.Check}/{reading.Project}/{reading.Subject}";
+                // The trouble of a new pod has another beginning, and waits for its own error.
+                var key = $"{watcher.Id}/{reading.Check}/{reading.Project}/{reading.Subject}/{reading.FirstAt}";
                 var search = before.GetValueOrDefault(key);
                 if (search is null || (search.CrashedAt != reading.LastAt && search.Trace.IsCompleted))
                 {

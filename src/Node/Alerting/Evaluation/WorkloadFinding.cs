@@ -105,13 +105,19 @@ internal sealed class WorkloadFinding(string watcher, string cluster, HostReadin
 
     private static string Quote(string text) => ShellWord.Quote(Cut(text));
 
-    /// <summary>A node may no longer have the lines, so an alert keeps the error that it has.</summary>
+    /// <summary>A node may no longer have the lines, so an alert keeps the error that it has, until a trouble that
+    /// began later takes its place.</summary>
     private void Annotate(AlertRecord alert)
     {
         alert.HostId = watcher;
         var error = reading.Trace?.Error ?? "";
-        if (!KeepsExample) alert.Example = "";
-        else if (error.Length > 0) alert.Example = FaultText.Cut(error, CountLimits.ExampleBytesMax);
+        if (!KeepsExample || reading.FirstAt > alert.ExampleAt) alert.Example = "";
+        if (KeepsExample && error.Length > 0)
+        {
+            alert.Example = FaultText.Cut(error, CountLimits.ExampleBytesMax);
+            alert.ExampleAt = Math.Max(reading.FirstAt, reading.LastAt);
+        }
+
         if (!IsStored) return;
         alert.Filter = PodNames.CreateFilter(_service.Scope, _service.Name);
         alert.WindowMs = LeadMs;

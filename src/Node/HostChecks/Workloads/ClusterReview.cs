@@ -24,7 +24,7 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
     /// <summary>Without the cluster's id. The caller must not change it.</summary>
     public ClusterReport Report { get; private set; } = new();
 
-    /// <summary>When the next trouble becomes a finding; null if none will.</summary>
+    /// <summary>When the next trouble becomes a finding, or a recovery can end one; otherwise null.</summary>
     public DateTimeOffset? NextAlertAt { get; private set; }
 
     /// <inheritdoc cref="Update"/>
@@ -56,7 +56,9 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             AddReadings(state, outages, now);
         }
 
-        NextAlertAt = ServiceJudge.FindNextAlert(outages, DateTimeOffset.FromUnixTimeMilliseconds(now));
+        NextAlertAt = workloads.SelectMany(workload => workload.Pods).Where(pod => pod.RecoveredAt > now)
+            .Select(pod => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(pod.RecoveredAt))
+            .Append(ServiceJudge.FindNextAlert(outages, DateTimeOffset.FromUnixTimeMilliseconds(now))).Min();
         LimitReadings();
         foreach (var (space, covered) in coverage) HoldUncovered(space, covered);
         if (Report.Held.Count <= HeldMax) return;
@@ -98,6 +100,7 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
 
     private static void Describe(HostReading reading, Workload workload, Trouble trouble, long now)
     {
+        var isAboutTermination = trouble.Pod?.Phase == PodPhase.Terminating && trouble.Container is null;
         reading.Workload = new WorkloadDetails
         {
             Resource = workload.Key.Resource,
@@ -108,10 +111,11 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             ReadyReplicas = workload.Pods.Count(pod =>
                 pod.IsLive && pod.IsReady && !pod.HasCrashedSince(now - CrashLoop.RecentMs)),
             IsOutOfMemory = trouble.Container?.LastExit?.IsOutOfMemory == true,
-            KeepsBrokenPod = workload.Key.Kind == Kinds.StatefulSet && trouble.Condition != ServiceCondition.NoneReady,
+            KeepsBrokenPod = workload.Key.Kind == Kinds.StatefulSet && trouble.Condition != ServiceCondition.NoneReady
+                && !isAboutTermination,
         };
-        reading.IsPruned =
-            !workload.Pods.Exists(pod => pod.Key == trouble.Pod?.Key && pod.Phase != PodPhase.Terminating);
+        reading.IsPruned = !isAboutTermination
+            && !workload.Pods.Exists(pod => pod.Key == trouble.Pod?.Key && pod.Phase != PodPhase.Terminating);
         var rollout = workload.History.FindRolloutBefore(workload, trouble.Pod, trouble.Condition, trouble.Since);
         reading.Deploy = rollout?.Clone();
         reading.Deploy?.FirstPods.Clear();

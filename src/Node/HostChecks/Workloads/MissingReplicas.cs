@@ -65,9 +65,13 @@ internal sealed class MissingReplicas
         if (since == 0) return null;
         var last = workload.Pods.Where(pod => !pod.IsLive || !pod.IsReady).MaxBy(pod => pod.CreatedAt);
         var cause = workload.IsBatch ? "its Job has no pod" : "a replica is missing";
-        if (last?.Phase == PodPhase.Terminating) cause += $": pod {last.Key.Name} is still terminating";
-        else if (last is not null) cause += PodTrouble.Quote(last, workload.Warnings);
-        return Trouble.CreateShortfall(since, cause);
+        if (last is null) return Trouble.CreateShortfall(since, cause);
+        if (last.Phase == PodPhase.Terminating)
+            return Trouble.CreateShortfall(since, $"{cause}: {PodTrouble.DescribeTermination(last)}", last);
+        return Trouble.CreateShortfall(since, cause + PodTrouble.Quote(last, workload.Warnings)) with
+        {
+            Node = last.Node,
+        };
     }
 
     private static long Advance(long since, bool isMissing, long beganAt, long progressAt) =>

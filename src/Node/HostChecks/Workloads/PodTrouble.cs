@@ -13,6 +13,9 @@ internal sealed record Trouble(
     /// </summary>
     public bool MayBeRoutine { get; init; }
 
+    /// <summary>The node on which it shows; "" if there is none.</summary>
+    public string Node { get; init; } = Pod?.Node ?? "";
+
     /// <summary>A single crash is no outage by itself. If its pod stays down, that is a shortfall.</summary>
     public bool IsOutage => Condition is not (ServiceCondition.Crashed or ServiceCondition.RecentlyCrashed);
 
@@ -74,6 +77,12 @@ internal static class PodTrouble
             .Where(warning => warning.Container == container.Name).MaxBy(warning => warning.At);
         if (probe is not null) return $": container {container.Name}: {probe.Message}";
         return pod.Phase == PodPhase.Pending ? $": container {container.Name} is still running" : "";
+    }
+
+    public static string DescribeTermination(PodFacts pod)
+    {
+        var finalizer = pod.Finalizer.Length > 0 ? $", and has the finalizer {pod.Finalizer}" : "";
+        return $"pod {pod.Key.Name} is still terminating{finalizer}";
     }
 
     private static Trouble? FindCrash(PodFacts pod, long now)

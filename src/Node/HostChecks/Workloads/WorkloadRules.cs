@@ -139,8 +139,13 @@ internal sealed class WorkloadRules(Workload workload, long now)
         if (!isExplained && workload.History.NoneReadySince > 0) troubles.Add(DescribeOutage());
         else if (!isInLoop) troubles.AddRange(ListShortfalls());
         var shown = Choose(ofPods, troubles);
-        return new WorkloadState(workload, shown.Condition, shown.Cause, troubles, [.. ListHeld()]);
+        return new WorkloadState(
+            workload, shown.Condition, AddNode(shown).Cause, troubles.ConvertAll(AddNode), [.. ListHeld()]);
     }
+
+    /// <summary>A DaemonSet has one pod on each node, so its trouble is often that of one node.</summary>
+    private Trouble AddNode(Trouble trouble) => workload.Key.Kind == Kinds.DaemonSet && trouble.Node.Length > 0
+        ? trouble with { Cause = $"on node {trouble.Node}, {trouble.Cause}" } : trouble;
 
     private bool IsUnrepaired(PodFacts evicted) => !IsRolledOut || !workload.IsOutdated(evicted);
 
@@ -157,23 +162,28 @@ internal sealed class WorkloadRules(Workload workload, long now)
     {
         var since = workload.History.NoneReadySince;
         var pod = _live.MaxBy(workload.GetUnreadySince);
-        if (pod is null)
-        {
-            var lack = $"it has no pods: {_controller?.Message}".TrimEnd(':', ' ');
-            return new Trouble(ServiceCondition.Starting, since, lack);
-        }
-
+        if (pod is null) return DescribeLackOfPods(since);
         var areSamePods = _live.Count >= _wanted && _live.TrueForAll(HasBeenServing);
         if (areSamePods)
         {
-            var cause = $"its pods are no longer ready{Quote(pod)}";
-            return new Trouble(ServiceCondition.NoneReady, workload.GetUnreadySince(pod), cause, pod);
+            var unreadySince = workload.GetUnreadySince(pod);
+            var state = unreadySince < pod.ReadinessSince ? "unready most of the time" : "no longer ready";
+            return new Trouble(ServiceCondition.NoneReady, unreadySince, $"its pods are {state}{Quote(pod)}", pod);
         }
 
         // A pod that was stuck beside the last ready one keeps its clock.
         since = _live.Where(known => workload.IsShort(known, now)).Select(workload.GetUnreadySince).Append(since).Min();
         if (_live.TrueForAll(known => known.Phase == PodPhase.Pending)) return DescribeStall(pod, since);
         return new Trouble(ServiceCondition.Starting, since, $"no pod has become ready{Quote(pod)}", pod);
+    }
+
+    /// <summary>A StatefulSet, and a Deployment with the strategy Recreate, wait until the old pod is gone.</summary>
+    private Trouble DescribeLackOfPods(long since)
+    {
+        var ending = workload.Pods.Where(pod => pod.Phase == PodPhase.Terminating).MinBy(pod => pod.EndsAt);
+        var lack = ending is null ? "it has no pods" : PodTrouble.DescribeTermination(ending);
+        return new Trouble(
+            ServiceCondition.Starting, since, $"{lack}: {_controller?.Message}".TrimEnd(':', ' '), ending);
     }
 
     private bool HasBeenServing(PodFacts pod) => pod.WasReady && workload.FindNode(pod.Node)?.IsCordoned != true;
@@ -235,11 +245,11 @@ internal sealed class WorkloadRules(Workload workload, long now)
     {
         var lacksPods = _live.Count < _wanted;
         var hasNoneReady = !_live.Exists(pod => pod.IsWorking(now));
-        if (hasNoneReady) yield return HostCheck.WorkloadDown;
+        if (!_live.Exists(pod => pod.IsWorking(now) && pod.RecoveredAt <= now)) yield return HostCheck.WorkloadDown;
         var mayStillCrash = _live.Exists(MayStillCrash) || workload.History.Evictions.Contains(IsUnrepaired);
         if (lacksPods || hasNoneReady || mayStillCrash) yield return HostCheck.WorkloadCrashes;
-        if (lacksPods || hasNoneReady || IsOverdue || _live.Exists(pod => pod.Phase == PodPhase.Pending))
-            yield return HostCheck.WorkloadStuck;
+        var mayStillStall = _live.Exists(pod => pod.Phase == PodPhase.Pending || pod.RecoveredAt > now);
+        if (lacksPods || hasNoneReady || IsOverdue || mayStillStall) yield return HostCheck.WorkloadStuck;
     }
 
     private bool MayStillCrash(PodFacts pod)

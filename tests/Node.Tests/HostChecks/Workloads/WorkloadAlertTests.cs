@@ -117,6 +117,23 @@ public sealed class WorkloadAlertTests
         }
     }
 
+    [Fact]
+    public void A_finding_keeps_the_error_of_its_pod_but_not_that_of_a_replaced_one()
+    {
+        var rig = Crash(new ClusterRig());
+        var report = new ClusterReport(rig.Review.Report) { Id = "one" };
+        report.Readings[0].Trace = new ContainerTrace { Error = "boom" };
+        rig.Evaluate(report);
+        rig.RestartEvaluator();
+        rig.Run(60);
+        Assert.Equal("boom", Assert.Single(rig.Alerts.List().Active).Example);
+
+        rig.PutPod("p", "'uid': 'next',", rig.BackOff(), age: 2);
+        rig.Run();
+
+        Assert.Empty(Assert.Single(rig.Alerts.List().Active).Example);
+    }
+
     private static ClusterRig Crash(ClusterRig rig)
     {
         rig.PutPod("p", "", rig.BackOff());

@@ -97,7 +97,7 @@ public sealed class WorkloadOutcomeTests
     }
 
     [Theory]
-    [InlineData(30, "WorkloadDown critical, resolved")]
+    [InlineData(60, "WorkloadDown critical, resolved")]
     [InlineData(120, "WorkloadDown critical, resolved, WorkloadStuck warning")]
     public void Pods_may_recover_one_by_one_from_a_long_outage(int seconds, string sent)
     {
@@ -107,7 +107,7 @@ public sealed class WorkloadOutcomeTests
         _rig.Run(3600);
 
         _rig.PutPod("db-1", OfSet, Running);
-        _rig.Run(seconds);
+        for (var i = 0; i < seconds / 60; i++) _rig.Run(60);
 
         Assert.Equal(sent, _rig.ListSent("db"));
     }
@@ -138,6 +138,51 @@ public sealed class WorkloadOutcomeTests
         Assert.Equal("WorkloadStuck warning", _rig.ListSent("db"));
     }
 
+    [Theory]
+    [InlineData(0, "WorkloadDown critical")]
+    [InlineData(1, "WorkloadStuck warning")]
+    public void A_finding_names_the_finalizer_that_holds_a_pod(int ready, string sent)
+    {
+        _rig.PutSet(wanted: ready + 1, ready);
+        _rig.PutPod("db-0", $"{OfSet} 'deletionTimestamp': {_rig.Ago(0)}, 'finalizers': ['a.io/backup'],", Unready);
+        _rig.Run(900);
+
+        Assert.Equal(sent, _rig.ListSent("db"));
+        Assert.Contains("a.io/backup", Summary);
+        Assert.Contains("describe pod/db-0", _rig.Sent[0].Annotations["remedy"]);
+    }
+
+    [Fact]
+    public void A_crash_of_a_DaemonSet_names_its_node()
+    {
+        _rig.Put("DaemonSet", "agent", status: "'desiredNumberScheduled': 1");
+        _rig.PutPod("agent-x", Owner("DaemonSet", "agent"), _rig.BackOff());
+        _rig.Run();
+
+        Assert.Contains("n1", Summary);
+        Assert.Contains("n1", _rig["agent"].Cause);
+    }
+
+    [Fact]
+    public void A_CronJob_that_creates_no_Job_is_not_detected()
+    {
+        _rig.Put("CronJob", "db", spec: "'schedule': '* * * * *'");
+        _rig.Run(86_400);
+
+        Assert.Empty(_rig.Sent);
+    }
+
+    [Fact]
+    public void A_node_that_is_not_ready_is_no_finding_by_itself()
+    {
+        _rig.Put("Node", "n1", status: _rig.Condition("Ready", false));
+        _rig.Put("DaemonSet", "agent", status: "'desiredNumberScheduled': 1");
+        _rig.PutPod("agent-x", Owner("DaemonSet", "agent"), Unready);
+        _rig.Run(86_400);
+
+        Assert.Empty(_rig.Sent);
+    }
+
     [Fact]
     public void The_clock_of_a_DaemonSets_pod_begins_when_its_node_is_ready()
     {
@@ -152,6 +197,7 @@ public sealed class WorkloadOutcomeTests
         _rig.Run(10);
 
         Assert.Equal("WorkloadDown critical", _rig.ListSent("agent"));
+        Assert.Contains("n1", Summary);
     }
 
     [Theory]

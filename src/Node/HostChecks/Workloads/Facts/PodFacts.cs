@@ -44,6 +44,11 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
     public bool WasReady { get; private init; }
 
+    public UnreadyClock Unready { get; private init; }
+
+    /// <summary>Until then, its readiness may be a brief recovery; 0 unless it is live and ready.</summary>
+    public long RecoveredAt => IsLive && IsReady ? ReadinessSince + Unready.RecoveryMs : 0;
+
     /// <summary>0 unless the scheduler has found no node for it.</summary>
     public long UnschedulableSince { get; private init; }
 
@@ -56,6 +61,9 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
     /// <summary>When the grace period of its deletion ends; 0 unless it is terminating.</summary>
     public long EndsAt { get; private init; }
 
+    /// <summary>One that keeps it from being removed; "" if there is none.</summary>
+    public string Finalizer { get; private init; } = "";
+
     public long GraceMs { get; private init; }
 
     public bool MayBeStandby { get; private init; }
@@ -67,10 +75,10 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
 
     public long LastExitAt => Containers.Max(container => container.LastExit?.At) ?? 0;
 
-    /// <summary>A worker's pause between two runs does not count.</summary>
+    /// <summary>Of a pod that is not working. A worker's pause between two runs does not count.</summary>
     public long UnreadySince => Containers
         .Where(container => !container.IsReady && container.LastExit?.HasWorked == true)
-        .Select(container => container.StartedAt).Append(ReadinessSince).Max();
+        .Select(container => container.StartedAt).Append(IsReady ? ReadinessSince : Unready.Since).Max();
 
     /// <param name="before">The previous version of the pod, or an earlier pod with that name.</param>
     public static PodFacts Read(ObjectKey key, JsonElement json, PodFacts? before)
@@ -106,6 +114,7 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
             UnschedulableSince = isUnschedulable ? FindFirst(unscheduled.ReadTransition(), createdAt) : 0,
             Message = (unscheduled.IsObject() ? unscheduled : status).ReadMessage(),
             EndsAt = metadata.ReadTime("deletionTimestamp"),
+            Finalizer = metadata.ListItems("finalizers").FirstOrDefault().AsText(),
             GraceMs = Math.Max(spec.ReadNumber("terminationGracePeriodSeconds"), DefaultGraceSeconds)
                 * TimeSpan.MillisecondsPerSecond,
             MayBeStandby = metadata.HasStandbys(),
@@ -116,7 +125,10 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
             pod = pod with { EvictedAt = Math.Max(createdAt, FindFirst(evictedAt, pod.ReadinessSince)) };
         }
 
-        return pod with { Containers = [.. pod.ReadContainers(json, before)] };
+        return pod with
+        {
+            Containers = [.. pod.ReadContainers(json, before)], Unready = UnreadyClock.Follow(before, pod),
+        };
     }
 
     /// <summary>Whether it is unready only because a worker has finished, and waits for its next start.</summary>

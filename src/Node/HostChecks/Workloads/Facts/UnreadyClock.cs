@@ -1,0 +1,38 @@
+using Weir.Node.HostChecks.Model;
+
+namespace Weir.Node.HostChecks.Workloads.Facts;
+
+/// <summary>Since when a pod has been unready for most of the time. A recovery of less than a minute does not restart
+/// it. Times are milliseconds since the epoch.</summary>
+/// <param name="Since">0 if it is not running.</param>
+/// <param name="LeadMs">How much longer the pod has been unready than ready, at its last transition.</param>
+internal readonly record struct UnreadyClock(long Since, long LeadMs)
+{
+    private const long RecoveryMsMin = TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>After a long outage, a pod that is mostly ready again must soon count as recovered.</summary>
+    private const long LeadMsMax = 2 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>How long the pod has to stay ready to stop the clock.</summary>
+    public long RecoveryMs => Math.Min(LeadMs, RecoveryMsMin);
+
+    /// <param name="before">The previous version of the pod, if the watcher has seen one.</param>
+    public static UnreadyClock Follow(PodFacts? before, PodFacts pod)
+    {
+        var restarted = new UnreadyClock(pod.IsReady ? 0 : pod.ReadinessSince, 0);
+        // A new watcher cannot tell a brief recovery from a lasting one yet.
+        if (before is null) return pod.IsReady ? restarted with { LeadMs = RecoveryMsMin } : restarted;
+        var clock = before.Unready;
+        var elapsedMs = pod.ReadinessSince - before.ReadinessSince;
+        if (before.IsReady == pod.IsReady) return elapsedMs == 0 ? clock : restarted;
+        if (pod.IsReady)
+        {
+            // An ordinary start is no outage, however soon a probe fails after it.
+            var wasDown = before.WasReady || ServiceJudge.IsLasting(before.ReadinessSince, pod.ReadinessSince);
+            return wasDown ? clock with { LeadMs = Math.Min(clock.LeadMs + elapsedMs, LeadMsMax) } : restarted;
+        }
+
+        var wasBrief = clock.Since > 0 && elapsedMs >= 0 && elapsedMs < clock.RecoveryMs;
+        return wasBrief ? clock with { LeadMs = clock.LeadMs - elapsedMs } : restarted;
+    }
+}
