@@ -164,6 +164,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         return CreateOutage(ServiceCondition.Stalled, since) with
         {
             Cause = AbsenceCause, Detail = AbsenceResult, IsAnnounced = !isInherited, LastAt = wasKilled ? since : 0,
+            RunStartedAt = unit.RunStartedAt,
         };
     }
 
@@ -181,7 +182,19 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
         return new Outage(PlatformKind.Systemd, new ServiceKey("", name), name, condition, beganAt)
         {
             Detail = Result, Cause = Cause, FirstAt = since, LastAt = LastAt,
+            // A dependency has prevented a run, so no line of the unit explains that.
+            RunStartedAt = unit.Result == UnitRules.Dependency ? LastAt : unit.RunStartedAt,
+            RunEndedAt = FindNextRunStart(),
         };
+    }
+
+    /// <summary>By default, systemd restarts a unit within 100 ms, and the lines of that run must not be quoted.
+    /// </summary>
+    /// <returns>0 unless another run has begun just after the last failure.</returns>
+    private long FindNextRunStart()
+    {
+        if (status is null || status.Run == unit.EndedRun || status.StartedAt <= unit.RunStartedAt) return 0;
+        return status.StartedAt - LastAt < TimeSpan.MillisecondsPerSecond ? status.StartedAt : 0;
     }
 
     private string Explain(ServiceCondition condition) => condition switch

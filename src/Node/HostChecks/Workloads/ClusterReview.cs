@@ -56,9 +56,9 @@ internal sealed class ClusterReview(ClusterTable table, long startedAt)
             AddReadings(state, outages, now);
         }
 
-        NextAlertAt = workloads.SelectMany(workload => workload.Pods).Where(pod => pod.RecoveredAt > now)
-            .Select(pod => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(pod.RecoveredAt))
-            .Append(ServiceJudge.FindNextAlert(outages, DateTimeOffset.FromUnixTimeMilliseconds(now))).Min();
+        var recoveries = workloads.SelectMany(workload => workload.Pods, (_, pod) => pod.RecoveredAt);
+        NextAlertAt = ServiceJudge.FindNext(
+            outages.Select(ServiceJudge.GetAlertAt).Concat(recoveries), DateTimeOffset.FromUnixTimeMilliseconds(now));
         LimitReadings();
         foreach (var (space, covered) in coverage) HoldUncovered(space, covered);
         if (Report.Held.Count <= HeldMax) return;

@@ -28,6 +28,7 @@ internal sealed record Trouble(
         new(PlatformKind.Kubernetes, service, Container?.Name ?? "", Condition, Since)
         {
             Cause = Cause, FirstAt = Since, LastAt = Container?.LastExit?.At ?? 0,
+            RunStartedAt = Container?.LastExit?.StartedAt ?? 0,
         };
 }
 

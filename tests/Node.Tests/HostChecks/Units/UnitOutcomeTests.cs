@@ -43,6 +43,23 @@ public sealed class UnitOutcomeTests : UnitLife
     }
 
     [Fact]
+    public void A_finding_quotes_only_the_run_that_has_failed()
+    {
+        for (var i = 0; i < 2; i++) Crash(restarts: i);
+        Pass(seconds: 10);
+        var startedAt = Now;
+        Start(restarts: 2);
+        Pass(seconds: 5);
+        Fail();
+        // The wait for the restart moves systemd's time of the start.
+        Change(Status with { State = UnitState.AutoRestart, StartedAt = Now });
+        Start(restarts: 3);
+        RestartWeir();
+
+        Assert.Equal((startedAt, Now), (Reading!.RunStartedAt, Reading.RunEndedAt));
+    }
+
+    [Fact]
     public void Starts_that_keep_timing_out_share_one_clock()
     {
         for (var i = 0; i < 3; i++)

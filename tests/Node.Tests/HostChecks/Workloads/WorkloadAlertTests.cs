@@ -132,6 +132,7 @@ public sealed class WorkloadAlertTests
         rig.Run();
 
         Assert.Empty(Assert.Single(rig.Alerts.List().Active).Example);
+        Assert.Equal(rig.Now - 3000, rig.Review.Report.Readings[0].RunStartedAt);
     }
 
     private static ClusterRig Crash(ClusterRig rig)
