@@ -88,8 +88,7 @@ internal sealed class XRayRoutes(
     {
         try
         {
-            var request = await context.Request.ReadFromJsonAsync(JsonText.TypeOf<XRayRequest>())
-                ?? throw new JsonException();
+            var request = await JsonText.ReadAsync<XRayRequest>(context.Request) ?? throw new JsonException();
             await AnswerAsync(context, request);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException)

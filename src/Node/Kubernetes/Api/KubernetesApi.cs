@@ -182,18 +182,23 @@ internal sealed class KubernetesApi(
     {
         try
         {
-            return await ReadAsync<T>(path, cancel);
+            return JsonText.Read<T>(await ReadAsync<JsonElement>(path, cancel), JsonText.Foreign)
+                ?? throw new JsonException("the response is null");
         }
         catch (KubernetesException absent) when (absent.Status == HttpStatusCode.NotFound)
         {
             return null;
+        }
+        catch (JsonException malformed)
+        {
+            throw new KubernetesException($"{Asked(path)}: {FailureText.Of(malformed)}", cause: malformed);
         }
     }
 
     /// <summary>Creates an object with POST, or replaces one with PUT.</summary>
     /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
     public Task WriteAsync(HttpMethod method, string path, JsonObject body, CancellationToken cancel) =>
-        ReadAsync<JsonObject>(path, cancel, method, body);
+        ReadAsync<JsonElement>(path, cancel, method, body);
 
     /// <summary>Asked once for all callers, and again where there was no answer.</summary>
     /// <returns>Null: the server does not tell.</returns>
@@ -206,21 +211,23 @@ internal sealed class KubernetesApi(
     {
         try
         {
-            var about = await ReadAsync<JsonObject>("version", CancellationToken.None);
+            var about = await FindAsync<JsonObject>("version", CancellationToken.None);
             // For example v1.28.9-eks-036c24b.
-            return $"{about["gitVersion"]}".TrimStart('v').Split('.') is [var major, var minor, ..]
+            return $"{about?["gitVersion"]}".TrimStart('v').Split('.') is [var major, var minor, ..]
                 && Version.TryParse($"{major}.{minor}", out var version) ? version : null;
         }
         catch (KubernetesException fault)
         {
-            var isFinal = fault.Status is HttpStatusCode.Forbidden or HttpStatusCode.NotFound;
+            var isFinal = fault.Status == HttpStatusCode.Forbidden;
             lock (_gate) _version = isFinal ? _version : null;
             return null;
         }
     }
 
+    /// <typeparam name="T">A struct: see <see cref="JsonText"/>.</typeparam>
     private async Task<T> ReadAsync<T>(
         string path, CancellationToken cancel, HttpMethod? method = null, JsonObject? sent = null)
+        where T : struct
     {
         using var late = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
@@ -228,8 +235,7 @@ internal sealed class KubernetesApi(
         {
             using var answer = await OpenAsync(_http, path, either.Token, method, sent);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
-            return await JsonSerializer.DeserializeAsync(body, JsonText.TypeOf<T>(JsonText.Foreign), either.Token)
-                ?? throw new JsonException("the response is null");
+            return await JsonSerializer.DeserializeAsync(body, JsonText.TypeOf<T>(JsonText.Foreign), either.Token);
         }
         catch (Exception malformed) when (malformed is JsonException or IOException and not KubernetesException)
         {

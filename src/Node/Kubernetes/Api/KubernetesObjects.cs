@@ -13,7 +13,7 @@ internal enum ChangeKind : byte
 /// <param name="Version">From which on changes can be watched.</param>
 internal readonly record struct ObjectChange<T>(ChangeKind Kind, T Object, string Version);
 
-internal sealed record ObjectList<T>(ListMetadata? Metadata, IReadOnlyList<T>? Items);
+internal readonly record struct ObjectList<T>(ListMetadata? Metadata, IReadOnlyList<T>? Items);
 
 internal sealed record ListMetadata(string? ResourceVersion, string? Continue);
 

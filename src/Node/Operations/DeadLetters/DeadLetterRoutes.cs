@@ -178,7 +178,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
     {
         try
         {
-            var wanted = await context.Request.ReadFromJsonAsync(JsonText.TypeOf<ChosenLetters>());
+            var wanted = await JsonText.ReadAsync<ChosenLetters>(context.Request);
             var ids = wanted?.Ids ?? [];
             if (wanted?.Node == Broker && letters is not null)
             {

@@ -44,7 +44,7 @@ internal sealed class FileRoutes(Participation cluster) : IAdminRoutes
     {
         try
         {
-            return await context.Request.ReadFromJsonAsync(JsonText.TypeOf<FileRestartRequest>());
+            return await JsonText.ReadAsync<FileRestartRequest>(context.Request);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {

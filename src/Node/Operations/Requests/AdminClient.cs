@@ -219,8 +219,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     {
         try
         {
-            return (T)OlderAnswers.Complete(await answer.Content.ReadFromJsonAsync(JsonText.TypeOf<T>(json), cancel)
-                ?? throw new JsonException("null"));
+            var body = await answer.Content.ReadAsByteArrayAsync(cancel);
+            return (T)OlderAnswers.Complete(JsonText.Read<T>(body, json)!);
         }
         catch (JsonException other)
         {

@@ -6,7 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace Weir.Node.Platform.Logging;
 
 /// <summary>How Weir writes JSON: readable, because no page shows it without escaping.</summary>
-/// <remarks>Types are written and read by generated code: <see cref="JsonTypes"/> lists them.</remarks>
+/// <remarks>Types are written and read by generated code: <see cref="JsonTypes"/> lists them. Only structs,
+/// such as <see cref="JsonElement"/>, are deserialized asynchronously. Classes share their generic code, so one such
+/// call for a class adds state machines for all of them to the type tables of the native build: 2.3 MiB.</remarks>
 internal static class JsonText
 {
     public static JavaScriptEncoder Encoder => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
@@ -33,6 +35,16 @@ internal static class JsonText
     /// <exception cref="JsonException">It is something else.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, JsonSerializerOptions? options = null) =>
         JsonSerializer.Deserialize(json, TypeOf<T>(options)) ?? throw new JsonException("unexpected null");
+
+    /// <exception cref="JsonException">It is something else.</exception>
+    public static T? Read<T>(JsonElement json, JsonSerializerOptions? options = null) =>
+        json.Deserialize(TypeOf<T>(options));
+
+    /// <summary>Reads the body of a request.</summary>
+    /// <exception cref="JsonException">It is something else.</exception>
+    /// <exception cref="InvalidOperationException">Its content type is not JSON.</exception>
+    public static async Task<T?> ReadAsync<T>(HttpRequest request) =>
+        Read<T>(await request.ReadFromJsonAsync(TypeOf<JsonElement>()));
 
     private static JsonSerializerOptions Create(JsonNamingPolicy names, bool isIndented) =>
         new(JsonSerializerDefaults.Web)

@@ -22,7 +22,7 @@ internal sealed record PlanRequest(
         var error = "the body must be JSON, such as {\"files\": {\"default.alloy\": \"TEXT\"}}";
         try
         {
-            var request = await context.Request.ReadFromJsonAsync(JsonText.TypeOf<PlanRequest>());
+            var request = await JsonText.ReadAsync<PlanRequest>(context.Request);
             if (request?.Files?.Values.All(text => text is not null) == true)
             {
                 error = PlanLimits.Check(request.SampleSeconds, request.Hosts)
