@@ -11,6 +11,7 @@ internal sealed class GuidedHelp : SynchronousCommandLineAction
         """
         Get started:
           weir run                       # collect this host's logs; needs no configuration
+          weir services                  # list each service with its state
           weir errors                    # see what broke
           weir logs timeout --since 1h   # search
           The web UI is at http://127.0.0.1:12345/ unless --server.http.listen-addr changes that.

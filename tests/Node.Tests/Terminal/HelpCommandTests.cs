@@ -44,7 +44,8 @@ public sealed class HelpCommandTests : CommandTrial
         var text = Output.ToString();
         Assert.All(root.Subcommands, command =>
             Assert.Equal(command.Hidden ? 0 : 1, Regex.Count(text, $"(?m)^  {command.Name}  ")));
-        Assert.Matches(@"(?s)Get started:\n  weir run .*http://127\.0\.0\.1:12345/.*\nRun a node:", text);
+        Assert.Matches(
+            @"(?s)Get started:\n  weir run .*\n  weir services .*http://127\.0\.0\.1:12345/.*\nRun a node:", text);
         Assert.Matches(@"\nExplore logs:\n  logs .*\n  tail ", text);
         Assert.Matches(@"\nOther commands:\n(  .*\n)+  novel +Do something new\n", text);
     }
