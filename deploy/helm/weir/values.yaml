@@ -145,7 +145,7 @@ writers:
   alerting:
     # A Secret with the receiver's URL. Example: {name: slack, key: url}
     urlSecret: {}
-    # alertmanager, webhook, slack, discord or ntfy. The public addresses of the last three need none.
+    # Such as alertmanager or webhook. The public addresses of Slack, Discord and ntfy need none.
     type: ""
     # What to send without further rules: any of problems, workloads, errors and host. Empty: problems.
     notifyOn: []

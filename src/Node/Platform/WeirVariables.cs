@@ -70,7 +70,7 @@ internal static class WeirVariables
         new(LokiPassword, VariableScope.BuiltIn, "The password of that user."),
         new(LokiTenant, VariableScope.BuiltIn, "The tenant of all lines at that URL."),
         new(NotifyUrl, VariableScope.Alerting, "The URL of a [receiver](alerts.md) of notifications."),
-        new(NotifyType, VariableScope.Alerting, "Its type: alertmanager, webhook, slack, discord or ntfy."),
+        new(NotifyType, VariableScope.Alerting, "Its type, such as alertmanager, webhook, slack or ntfy."),
         new(NotifyOn, VariableScope.Alerting, "The [kinds of messages](alerts.md#what-fires) to send."),
         new(ExternalUrl, VariableScope.Alerting, "The address of the web UI, for links in messages."),
         new(Token, VariableScope.Node, "The token of the web UI and the API. Commands send it.",

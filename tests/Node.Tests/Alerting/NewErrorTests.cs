@@ -330,8 +330,8 @@ public sealed class NewErrorTests
         Skip(hours: 5);
 
         var message = Assert.Single(_fleet.Sent);
-        using var content = ReceiverRequests.Create(_fleet.Settings.Receivers[0], message).Content;
-        var text = $"{JsonNode.Parse(await content.ReadAsStringAsync())}";
+        using var request = _fleet.Settings.Receivers[0].CreateRequest(message);
+        var text = $"{JsonNode.Parse(await request.Content!.ReadAsStringAsync())}";
         var id = message.Alerts[0].Labels["error_kind"];
         string[] parts = ["at shop.Pay.run", $"weir errors {id}", $"https://weir.example/#/logs/errors/{id}?"];
         Assert.All(parts, part => Assert.Contains(part, text, StringComparison.Ordinal));

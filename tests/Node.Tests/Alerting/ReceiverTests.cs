@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Weir.Node.Alerting.Notifying;
+using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Values;
@@ -36,6 +37,22 @@ public sealed class ReceiverTests
         Assert.Equal(("429", seconds), (outcome.Failure?["status"], outcome.RetryAfter.TotalSeconds));
     }
 
+    [Theory]
+    [InlineData("discord.com", "discord")]
+    [InlineData("ptb.discordapp.com", "discord")]
+    [InlineData("notdiscord.com", null)]
+    public void The_host_decides_whose_Retry_After_is_expected(string host, string? expected) =>
+        Assert.Equal(expected, ReceiverTypes.FindService(host)?.Name);
+
+    /// <summary>A writer relays a message only for a receiver with the same identity, also for another release.
+    /// </summary>
+    [Theory]
+    [InlineData("alertmanager", "", "Alertmanager")]
+    [InlineData("webhook", "", "Webhook")]
+    [InlineData("", "{{ .Title }}", "Webhook")]
+    public void The_identity_of_a_receiver_is_as_released(string type, string body, string hashed) => Assert.Equal(
+        AlertRule.Hash("a", hashed, "http://127.0.0.1:1/", body, ""), CreateReceiver(type, body: body).Identity);
+
     [Fact]
     public async Task Slack_gets_at_most_4000_characters_after_escaping_and_no_half_entity()
     {
@@ -64,10 +81,9 @@ public sealed class ReceiverTests
     {
         var message = CreateMessage(severity, isResolved);
 
-        var (url, content) = ReceiverRequests.Create(CreateReceiver("ntfy", $"http://127.0.0.1/a{query}"), message);
+        using var request = CreateReceiver("ntfy", $"http://127.0.0.1/a{query}").CreateRequest(message);
 
-        content.Dispose();
-        Assert.Equal(expected, System.Web.HttpUtility.ParseQueryString(url.Query)["priority"]);
+        Assert.Equal(expected, System.Web.HttpUtility.ParseQueryString(request.RequestUri!.Query)["priority"]);
     }
 
     [Theory]
@@ -115,8 +131,8 @@ public sealed class ReceiverTests
 
     private static async Task<string> WriteAsync(AlertReceiver receiver, Notification message)
     {
-        using var content = ReceiverRequests.Create(receiver, message).Content;
-        return await content.ReadAsStringAsync();
+        using var request = receiver.CreateRequest(message);
+        return await request.Content!.ReadAsStringAsync();
     }
 
     private static AlertReceiver CreateReceiver(string type, string url = "http://127.0.0.1:1/", string body = "") =>

@@ -46,7 +46,7 @@ public sealed class RuleTests
             null, name => name == "WEIR_NOTIFY_URL" ? url : name == "WEIR_NOTIFY_TYPE" ? type : null, null);
 
         Assert.Equal(
-            expected, $"{settings.Receivers.SingleOrDefault()?.Type}{settings.Faults.SingleOrDefault()?.Code}");
+            expected, $"{settings.Receivers.SingleOrDefault()?.TypeId}{settings.Faults.SingleOrDefault()?.Code}");
     }
 
     [Theory]

@@ -264,8 +264,8 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         successor.Notified.Clear();
 
         // Only a receiver that identifies alerts by their labels is told that the old labels have resolved.
-        var carried = receivers.Where(receiver => isNewIncident || receiver.IsChat).Select(receiver => receiver.Name)
-            .Intersect(alert.Notified.Union(alert.Owed)).ToList();
+        var carried = receivers.Where(receiver => isNewIncident || receiver.Type.IsChat)
+            .Select(receiver => receiver.Name).Intersect(alert.Notified.Union(alert.Owed)).ToList();
         var told = alert.Notified.ToList();
         alert.Notified.Add(alert.Owed.Except(carried).Except(told).ToList());
         successor.Owed.Clear();

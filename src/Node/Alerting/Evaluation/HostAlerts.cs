@@ -152,7 +152,7 @@ internal sealed class HostAlerts(
             var readings = nodes.GetValueOrDefault(alert.HostId)?.Report.Readings ?? [];
             if (!readings.Any(reading => reading.Check == HostCheck.UnitCrashes && reading.Subject == unit)) continue;
             alert.IsSuperseded = true;
-            foreach (var receiver in settings.Receivers.Where(receiver => receiver.Type != ReceiverType.Alertmanager))
+            foreach (var receiver in settings.Receivers.Where(receiver => !receiver.Type.GroupsAlerts))
                 alert.Owed.Remove(receiver.Name);
         }
     }

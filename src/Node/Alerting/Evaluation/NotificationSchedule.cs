@@ -1,3 +1,4 @@
+using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
@@ -9,9 +10,6 @@ namespace Weir.Node.Alerting.Evaluation;
 /// survives a restart with them. It lives for one term of the evaluator.</summary>
 internal sealed class NotificationSchedule(AlertMemory memory)
 {
-    /// <summary>Prometheus' <c>resend-delay</c>.</summary>
-    public const long ResendMs = 60_000;
-
     /// <summary>An alert that a receiver still rejects this long after its end is given up.</summary>
     private const long RejectedMsMax = TimeSpan.MillisecondsPerDay;
 
@@ -78,7 +76,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             {
                 head.Notified.Add(receiver.Name);
                 head.IsLate |= head.ResolvedAt > 0;
-                if (receiver.Type == ReceiverType.Alertmanager) head.AnnouncedAt = now;
+                if (receiver.Type.GroupsAlerts) head.AnnouncedAt = now;
             }
 
             if (!isFiring) head.Owed.Remove(receiver.Name);
@@ -121,7 +119,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         var missed = alerts.Where(alert => !IsKnown(receiver, alert)).Reverse().MaxBy(AlertTracker.RankSeverity);
         var head = missed ?? alerts[^1];
         // Alertmanager drops an alert that resolves within its group_wait.
-        var lingers = receiver.Type == ReceiverType.Alertmanager && head.IsLate && now - head.AnnouncedAt < ResendMs;
+        var lingers = receiver.Type.GroupsAlerts && head.IsLate && now - head.AnnouncedAt < IReceiverType.ResendMs;
         return new SeriesUpdate(
             head, missed is not null || head.ResolvedAt == 0 || lingers,
             [.. alerts.TakeWhile(alert => !ReferenceEquals(alert, head))]);
@@ -130,7 +128,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     private void Show(AlertReceiver receiver, SeriesUpdate update, bool hidesExample)
     {
         // An earlier alert with the same labels is not shown: its end would also end the head.
-        var replaced = update.Earlier.Where(alert => !receiver.IsChat && IsKnown(receiver, alert)
+        var replaced = update.Earlier.Where(alert => !receiver.Type.IsChat && IsKnown(receiver, alert)
             && AlertTracker.GetSeverity(alert) != AlertTracker.GetSeverity(update.Head));
         foreach (var alert in replaced.Prepend(update.Head))
         {
@@ -168,7 +166,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         var elapsed = now - memory.Snapshot.SentAt.GetValueOrDefault(key);
         var news = updates.FindAll(update => !IsKnown(receiver, update.Head));
         var ended = updates.FindAll(update => !update.IsFiring);
-        if (receiver.Type == ReceiverType.Alertmanager) return news.Count + ended.Count > 0 || elapsed >= ResendMs;
+        if (receiver.Type.GroupsAlerts) return news.Count + ended.Count > 0 || elapsed >= IReceiverType.ResendMs;
 
         var interval = receiver.Options.GroupInterval.TotalMilliseconds;
         var knowsFiring = updates.Count > news.Count + ended.Count;
@@ -187,7 +185,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     private void NoteSent(AlertReceiver receiver, DueMessage message, long now)
     {
         var (times, firings, options) = (memory.Snapshot.SentAt, memory.Snapshot.Firings, receiver.Options);
-        var keptMs = (options.RepeatInterval + options.GroupInterval).TotalMilliseconds + ResendMs;
+        var keptMs = (options.RepeatInterval + options.GroupInterval).TotalMilliseconds + IReceiverType.ResendMs;
         foreach (var (key, _) in times.Where(one => now - one.Value > keptMs).ToList())
         {
             if (!key.StartsWith($"{receiver.Name}\n", StringComparison.Ordinal)) continue;

@@ -1,5 +1,5 @@
-using System.Text;
 using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Logging;
@@ -21,7 +21,6 @@ internal static class ChatText
     private static readonly string[] SummaryNames =
         ["summary", "description", "message", AlertRule.ConditionAnnotation];
 
-    /// <summary>The state, the name and the services. Contains no free text from a log line.</summary>
     public static string CreateTitle(Notification message)
     {
         var state = message.IsFiring ? "FIRING" : message.Alerts.All(alert => alert.IsRemoved) ? "REMOVED" : "RESOLVED";
@@ -34,7 +33,6 @@ internal static class ChatText
         return $"{title}: {string.Join(", ", services.Take(TitleServicesMax))}{more}";
     }
 
-    /// <summary>One line with the name and the first alert's summary.</summary>
     public static string CreateSummary(Notification message)
     {
         var summary = Summarize(ListFiringFirst(message).First().Annotations);
@@ -67,14 +65,6 @@ internal static class ChatText
             .Where(labels => labels.Length > 0).Take(OthersNamedMax).ToList();
         if (others.Count > 0) lines.Add($"Their labels: {string.Join("; ", others)}");
         return string.Join('\n', lines.Select(line => Flatten(FaultText.Cut(line, LineLengthMax))));
-    }
-
-    /// <summary>Cuts a text to a number of UTF-8 bytes, at a character boundary.</summary>
-    public static string Fit(string text, int bytesMax)
-    {
-        var bytes = Encoding.UTF8.GetBytes(text);
-        return bytes.Length <= bytesMax ? text
-            : Encoding.UTF8.GetString(bytes, 0, bytesMax - "…"u8.Length).TrimEnd('\ufffd') + "…";
     }
 
     /// <summary>A message is cut, and resolved alerts must not take the place of those that need attention.</summary>
@@ -116,7 +106,7 @@ internal static class ChatText
         var labels = ListLabels(alert);
         if (labels.Count > 0) yield return $"Labels: {string.Join(", ", labels)}";
         if (alert.Node.Length > 0) yield return $"Last seen on: {alert.Node}";
-        yield return $"Since: {Notification.FormatTime(alert.ActiveAt)}"
+        yield return $"Since: {MessageText.FormatTime(alert.ActiveAt)}"
             + (alert.Filter.Length > 0 && !isFinding ? $", value {GoNumber.Shortest(Math.Round(alert.Value, 4))}" : "")
             + (isResolved
                 ? $", resolved after {Amount.Time(TimeSpan.FromMilliseconds(alert.ResolvedAt - alert.ActiveAt))}" : "");
@@ -136,7 +126,7 @@ internal static class ChatText
         yield return Summarize(alert.Annotations);
         yield return $"Labels: {string.Join(", ", ListLabels(alert))}";
         var place = alert.Node.Length > 0 ? $" on {alert.Node}" : "";
-        yield return $"First seen: {Notification.FormatTime(alert.ActiveAt)}{place}";
+        yield return $"First seen: {MessageText.FormatTime(alert.ActiveAt)}{place}";
         if (alert.Annotations.TryGetValue(HostAlerts.DeployAnnotation, out var deploy))
             yield return $"Deploy: {deploy}";
         yield return $"Details: {alert.Annotations.GetValueOrDefault("details", "")}";

@@ -15,7 +15,8 @@ internal sealed class MessageSender(
     public async Task<SendOutcome> SendAsync(DueMessage message)
     {
         // A chat's text shows only the first alerts.
-        var isTooLarge = !receiver.IsChat && message.Updates.Count > 1 && message.Bytes > AlertLimits.MessageBytesMax;
+        var isTooLarge = !receiver.Type.IsChat && message.Updates.Count > 1
+            && message.Bytes > AlertLimits.MessageBytesMax;
         if (!isTooLarge)
         {
             var externalUrl = state.Settings.Options.ExternalUrl;

@@ -1,5 +1,5 @@
-using System.Globalization;
 using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
@@ -7,8 +7,7 @@ using Weir.Protocol.Cluster;
 namespace Weir.Node.Alerting.Notifying;
 
 /// <summary>One message: alerts with the same name and tenant, the news first.</summary>
-/// <param name="Alerts">Copies, without the example lines that the receiver may not see.</param>
-internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string ExternalUrl, long Now)
+internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string ExternalUrl, long Now) : INotification
 {
     private static readonly string[] Severities = ["info", "warning", "error", "critical"];
 
@@ -19,12 +18,8 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
 
     public string Tenant => Alerts[0].Tenant;
 
-    /// <summary>Also true if the firing alerts of the name and tenant are in other messages, because a receiver can
-    /// close an incident on a resolved one.</summary>
     public bool IsFiring { get; init; } = Alerts.Any(alert => alert.ResolvedAt == 0);
 
-    /// <summary>The highest among the firing alerts, or among all if none fires: <c>critical</c>, <c>error</c>,
-    /// <c>warning</c> or <c>info</c>.</summary>
     public string Severity
     {
         get
@@ -34,18 +29,29 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
         }
     }
 
-    public static string FormatTime(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)
-        .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    public string Title => ChatText.CreateTitle(this);
+
+    public string Summary => ChatText.CreateSummary(this);
+
+    public string Body => ChatText.CreateBody(this);
+
+    public string Link => CreateLink(Alerts[0]) is { Length: <= MessageText.LinkLengthMax } fitting ? fitting : "";
+
+    /// <summary>An event is a group of its own, or a receiver would take it for an update of the last one.</summary>
+    public IEnumerable<KeyValuePair<string, string>> GroupLabels => Alerts[0].Labels.Where(label =>
+        label.Key is "alertname" or "tenant"
+        || (IsEvent && label.Key is RuleLabels.Service or RuleLabels.Scope or RuleLabels.ErrorKind));
 
     /// <returns>The fragment of the web UI's address that searches for an alert's lines; "" if it has none.</returns>
     public static string CreateSearchLink(AlertRecord alert) => alert.Filter.Length == 0 ? ""
         : $"{GetScreen(alert)}?filter={Uri.EscapeDataString(alert.Filter)}"
-            + $"&since={FormatTime(alert.ActiveAt - alert.WindowMs)}"
+            + $"&since={MessageText.FormatTime(alert.ActiveAt - alert.WindowMs)}"
             + (alert.Tenant is "" or StoreRoutes.DefaultTenant ? "" : $"&tenant={Uri.EscapeDataString(alert.Tenant)}")
             + (alert.StoredOn.Length > 0 ? $"&node={Uri.EscapeDataString(alert.StoredOn)}" : "")
             + (alert.IsEvent ? "" : "&whole&order=oldest");
 
-    /// <returns>"" without an external URL.</returns>
+    public string GetFingerprint(AlertRecord alert) => AlertRule.Hash(alert.Key);
+
     public string CreateLink(AlertRecord alert) => ExternalUrl.Length == 0 ? ""
         : $"{ExternalUrl.TrimEnd('/')}/{GetFragment(alert)}";
 

@@ -1,6 +1,5 @@
-using System.Globalization;
 using System.Net.Http.Headers;
-using System.Text.RegularExpressions;
+using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Expressions.Templates;
@@ -19,7 +18,7 @@ internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter 
 
 /// <summary>Posts messages to a receiver. A failure contains neither its URL nor its response, which may echo it.
 /// </summary>
-internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClient
+internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 {
     private readonly KeptHttpClient _http = new(time);
 
@@ -37,9 +36,8 @@ internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClien
         try
         {
             var http = _http.Of(UserInfo.Into(receiver.Options.Http, receiver.Url));
-            var (url, content) = ReceiverRequests.Create(receiver, message);
-            using var request = new HttpRequestMessage(HttpMethod.Post, url);
-            (request.Content, request.Version) = (content, http.DefaultRequestVersion);
+            using var request = receiver.CreateRequest(message);
+            request.Version = http.DefaultRequestVersion;
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             if (response.IsSuccessStatusCode) return default;
             var status = (int)response.StatusCode;
@@ -87,31 +85,12 @@ internal sealed partial class ReceiverClient(TimeProvider time) : IReceiverClien
         return path.Length > 1 ? text.Replace(path, "/PATH", StringComparison.Ordinal) : text;
     }
 
-    /// <summary>Reads seconds or a date. Discord's API gives milliseconds before version 8, and so does an address
-    /// without a version; its own header is always in seconds.</summary>
     private TimeSpan ReadRetryAfter(AlertReceiver receiver, HttpResponseHeaders headers)
     {
-        var isDiscord = receiver.Type == ReceiverType.Discord || DiscordHost().IsMatch(receiver.Url.Host);
-        var seconds = ReadNumber(headers, "Retry-After");
-        if (isDiscord)
-        {
-            if (!DiscordVersionInSeconds().IsMatch(receiver.Url.AbsolutePath)) seconds /= 1000;
-            seconds = Math.Max(seconds, ReadNumber(headers, "X-RateLimit-Reset-After"));
-        }
-
+        var service = ReceiverTypes.FindService(receiver.Url.Host) ?? receiver.Type;
+        var seconds = service.ReadRetrySeconds(receiver.Url, headers);
         // The receiver's own Date makes the result independent of the two clocks.
         if (headers.RetryAfter?.Date is { } date) seconds = (date - (headers.Date ?? time.GetUtcNow())).TotalSeconds;
         return TimeSpan.FromSeconds(Math.Clamp(seconds, 0, TimeSpan.SecondsPerDay));
     }
-
-    private static double ReadNumber(HttpResponseHeaders headers, string name) =>
-        headers.NonValidated.TryGetValues(name, out var values)
-        && double.TryParse(values.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        && double.IsFinite(number) ? number : 0;
-
-    [GeneratedRegex(@"(^|\.)discord(app)?\.com$")]
-    private static partial Regex DiscordHost();
-
-    [GeneratedRegex("/api/v([89]|[1-9][0-9]+)/")]
-    private static partial Regex DiscordVersionInSeconds();
 }

@@ -1,3 +1,5 @@
+using Weir.Node.Alerting.Receivers;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Expressions.Patterns;
@@ -5,10 +7,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Rules;
 
-internal enum ReceiverType : byte { Alertmanager, Webhook, Slack, Discord, Ntfy }
-
 /// <summary>A valid receiver, and the alerts that it gets.</summary>
-internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType type, Uri url)
+internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType type, Uri url)
 {
     private readonly Dictionary<string, GoRegex?> _match = options.Match.ToDictionary(
         label => label.Key, label => GoRegex.TryCompileAnchored(label.Value, out var regex, out _) ? regex : null);
@@ -17,7 +17,10 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
 
     public string Name => options.Name;
 
-    public ReceiverType Type => type;
+    public IReceiverType Type => type;
+
+    /// <summary>The type in the hashes that writers of all releases compare, such as <c>Slack</c>.</summary>
+    public string TypeId => char.ToUpperInvariant(type.Name[0]) + type.Name[1..];
 
     /// <summary>A secret.</summary>
     public Uri Url => url;
@@ -25,7 +28,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     /// <summary>Equal on two writers if a message through either reaches the same people in the same form. A header or
     /// a username can select a tenant, while passwords, certificates and proxies may differ.</summary>
     public string Identity => AlertRule.Hash([
-        Name, $"{type}", url.AbsoluteUri, options.Body.Reveal(), options.Http.BasicAuth?.Username ?? "",
+        Name, TypeId, url.AbsoluteUri, options.Body.Reveal(), options.Http.BasicAuth?.Username ?? "",
         .. options.Http.HttpHeaders.OrderBy(header => header.Key, StringComparer.Ordinal)
             .SelectMany(header => header.Value.Select(value => $"{header.Key}: {value.Reveal()}")),
     ]);
@@ -39,12 +42,9 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     /// <summary>The same for the findings about Kubernetes workloads.</summary>
     public bool TakesWorkloads { get; set; }
 
-    /// <summary>People read its messages.</summary>
-    public bool IsChat => type is not (ReceiverType.Alertmanager or ReceiverType.Webhook) || Body is not null;
-
     /// <summary>The pause after a message: Slack and Telegram allow one a second. ntfy allows a burst of 60, and the
     /// others announce their limits with status 429.</summary>
-    public TimeSpan Pause => TimeSpan.FromSeconds(IsChat ? 1 : 0);
+    public TimeSpan Pause => TimeSpan.FromSeconds(type.IsChat ? 1 : 0);
 
     /// <returns>Null after adding a fault.</returns>
     public static AlertReceiver? Create(AlertReceiverOptions options, List<Fault> faults)
@@ -54,10 +54,13 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
         else if (!HttpAddress.TryParse(options.Url.Reveal().Trim(), out var url, out var error))
             faults.Add(fault.With("error", error));
         else if (!options.Body.IsEmpty) return CreateWithBody(options, url, faults);
-        else if (FindType(options.Type, url.Host) is { } type) return new AlertReceiver(options, type, url);
+        else if (ReceiverTypes.Find(options.Type, url.Host) is { } type) return new AlertReceiver(options, type, url);
         else faults.Add(fault.With("type", true));
         return null;
     }
+
+    public HttpRequestMessage CreateRequest(INotification message) =>
+        type.CreateRequest(Name, new UriBuilder(UserInfo.Without(url)), message);
 
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
         && (!HostCheckKind.IsFinding(alert) || (HostCheckKind.IsOfWorkload(alert) ? TakesWorkloads : TakesFindings))
@@ -86,19 +89,8 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     {
         var error = "only the type webhook takes a body";
         if (options.Type is "" or "webhook" && BodyTemplate.Compile(options.Body.Reveal(), out error) is { } body)
-            return new AlertReceiver(options, ReceiverType.Webhook, url) { Body = body };
+            return new AlertReceiver(options, new TemplateWebhook(body), url) { Body = body };
         faults.Add(NotificationFaults.BodyInvalid.Create(options.Name).With("error", error));
         return null;
     }
-
-    private static ReceiverType? FindType(string name, string host) => (name, host) switch
-    {
-        ("alertmanager", _) => ReceiverType.Alertmanager,
-        ("webhook", _) => ReceiverType.Webhook,
-        ("slack", _) or ("", "hooks.slack.com" or "hooks.slack-gov.com") => ReceiverType.Slack,
-        ("discord", _) or ("", "discord.com" or "discordapp.com" or "ptb.discord.com" or "canary.discord.com") =>
-            ReceiverType.Discord,
-        ("ntfy", _) or ("", "ntfy.sh") => ReceiverType.Ntfy,
-        _ => null,
-    };
 }

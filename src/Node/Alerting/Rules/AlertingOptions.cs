@@ -141,8 +141,8 @@ public sealed record AlertReceiverOptions : IValidated
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary><c>alertmanager</c>, <c>webhook</c>, <c>slack</c>, <c>discord</c> or <c>ntfy</c>. The public addresses
-    /// of the last three need no type.</summary>
+    /// <summary>One of the [receiver types](../alerts.md#receivers), such as <c>webhook</c>. The public addresses of
+    /// Slack, Discord and ntfy need no type.</summary>
     [Argument("type")]
     public string Type { get; init; } = "";
 

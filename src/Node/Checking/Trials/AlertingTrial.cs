@@ -89,7 +89,7 @@ internal static class AlertingTrial
         try
         {
             var alert = new AlertRecord { Name = "Example", Labels = { ["alertname"] = "Example" } };
-            ReceiverRequests.Create(receiver, new Notification([alert], "", 0)).Content.Dispose();
+            receiver.CreateRequest(new Notification([alert], "", 0)).Dispose();
             if (receiver.Body?.FindUnknownField() is not { } name) return null;
             var hint = Suggestion.DidYouMean(name, BodyTemplate.FieldNames) ?? "it would print <no value>";
             return CreateNote($"a message has no field .{name}: {hint}");

@@ -1,0 +1,43 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Receivers;
+
+/// <summary>One message, as a receiver type reads it: alerts with the same name and tenant.</summary>
+internal interface INotification
+{
+    /// <summary>At least one, the news first. They lack the example lines that the receiver may not see.</summary>
+    IReadOnlyList<AlertRecord> Alerts { get; }
+
+    /// <summary>Also true if the firing alerts of the name and tenant are in other messages, because a receiver can
+    /// close an incident on a resolved one.</summary>
+    bool IsFiring { get; }
+
+    /// <summary>The highest among the firing alerts, or among all if none fires: <c>critical</c>, <c>error</c>,
+    /// <c>warning</c> or <c>info</c>.</summary>
+    string Severity { get; }
+
+    /// <summary>One line with the state, the name and the services. It has no free text from a log line.</summary>
+    string Title { get; }
+
+    /// <summary>One line with the name and the first alert's summary.</summary>
+    string Summary { get; }
+
+    /// <summary>Plain text for people. It can quote log lines.</summary>
+    string Body { get; }
+
+    /// <summary>To the web UI, for the first alert; "" without an external URL, or if it is too long.</summary>
+    string Link { get; }
+
+    string ExternalUrl { get; }
+
+    /// <summary>Milliseconds since the epoch.</summary>
+    long Now { get; }
+
+    /// <summary>The labels that all messages about this incident share.</summary>
+    IEnumerable<KeyValuePair<string, string>> GroupLabels { get; }
+
+    /// <returns>"" without an external URL.</returns>
+    string CreateLink(AlertRecord alert);
+
+    string GetFingerprint(AlertRecord alert);
+}
