@@ -120,7 +120,6 @@ internal sealed record ReadConfiguration(
 /// <summary>Reads configuration files and turns them into plans of components.</summary>
 internal sealed class ConfigurationReader
 {
-    private readonly ComponentCatalog _catalog;
     private readonly Stability _least;
     private readonly ConfigurationFormat _format;
     private readonly IHostInspection? _host;
@@ -135,8 +134,10 @@ internal sealed class ConfigurationReader
         (_host, _isRunning) = (host, isRunning);
         _format = format;
         _least = least;
-        _catalog = ComponentCatalog.Scan(typeof(Graph).Assembly, typeof(ConfigurationReader).Assembly);
     }
+
+    public ComponentCatalog Catalog { get; init; } =
+        ComponentCatalog.Scan(typeof(Graph).Assembly, typeof(ConfigurationReader).Assembly);
 
     public Func<string, string?> GetVariable { get; init; } = Environment.GetEnvironmentVariable;
 
@@ -221,7 +222,7 @@ internal sealed class ConfigurationReader
     {
         var isChecking = _host is not null && !_isRunning;
         var facts = FactsOfHost(isChecking, HostNameForm) with { Environment = environment };
-        return new ConfigurationLoader(_catalog, StandardLibrary.For(facts), _least, _format.SkipsUnsupported);
+        return new ConfigurationLoader(Catalog, StandardLibrary.For(facts), _least, _format.SkipsUnsupported);
     }
 
     private static GraphPlan Plan(

@@ -1,15 +1,23 @@
 using System.Runtime.CompilerServices;
 using Weir.Node.Metrics.Exporters.Blackbox;
+using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Wiring;
 
-/// <summary>Tells the redactor about the node's components and YAML documents. It hides the values of all others.
-/// </summary>
+/// <summary>Tells the redactor and the remedies about the node's components and YAML documents. The redactor hides the
+/// values of all others.</summary>
 internal static class NodeSchema
 {
+    private static readonly Lazy<ComponentCatalog> Catalog =
+        new(() => ComponentCatalog.Scan(typeof(NodeSchema).Assembly));
+
     [ModuleInitializer]
-    internal static void Register() => Redactor.Extend(
-        typeof(NodeSchema).Assembly, probeModule: typeof(ProbeModule), tenant: typeof(TenantOptions));
+    internal static void Register()
+    {
+        Redactor.Extend(typeof(NodeSchema).Assembly, probeModule: typeof(ProbeModule), tenant: typeof(TenantOptions));
+        SettingNames.HasArgument = (component, argument) => Catalog.Value.HasArgument(component, argument);
+    }
 }

@@ -22,7 +22,6 @@ internal sealed class ConfiguredGraph : IAsyncDisposable
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly ConfigurationReader _reader = new(Stability.Experimental, new ConfigurationFormat());
     private readonly NodeDelivery _delivery;
     private readonly ComponentFactory _factory;
     private readonly Graph _graph;
@@ -42,6 +41,8 @@ internal sealed class ConfiguredGraph : IAsyncDisposable
             Labels, events, time);
         _running = Task.WhenAll(StartDeliveryAsync(), _graph.RunAsync(_stop.Token), own.RunAsync(_stop.Token));
     }
+
+    public ConfigurationReader Reader { get; init; } = new(Stability.Experimental, new ConfigurationFormat());
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("weir-graph-").FullName;
 
@@ -73,7 +74,7 @@ internal sealed class ConfiguredGraph : IAsyncDisposable
         return path;
     }
 
-    public ReadConfiguration Read(string text) => _reader.Read([new SourceFile("main.alloy", Expand(text))]);
+    public ReadConfiguration Read(string text) => Reader.Read([new SourceFile("main.alloy", Expand(text))]);
 
     /// <returns>The errors, a line each.</returns>
     public async Task<string> TryLoadAsync(string text)

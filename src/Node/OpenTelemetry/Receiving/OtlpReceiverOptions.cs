@@ -40,7 +40,7 @@ public sealed record OtlpReceiverOptions : IValidated
 }
 
 /// <summary>Block <c>grpc</c>.</summary>
-public sealed record GrpcListenerOptions
+public sealed record GrpcListenerOptions : IListenerOptions
 {
     private const int BytesDefault = 4 * 1024 * 1024;
 
@@ -85,6 +85,8 @@ public sealed record GrpcListenerOptions
 
     [Block("keepalive")]
     public ListenerKeepAliveOptions? KeepAlive { get; init; }
+
+    ListenerArguments IListenerOptions.Listener => new("endpoint");
 
     internal long BytesMax => MessageSizeMax.Bytes > 0 ? MessageSizeMax.Bytes : BytesDefault;
 }
@@ -148,7 +150,7 @@ public sealed record KeepAlivePolicyOptions : IValidated
 }
 
 /// <summary>Block <c>http</c>.</summary>
-public sealed record HttpListenerOptions : IValidated
+public sealed record HttpListenerOptions : IValidated, IListenerOptions
 {
     private const int BytesDefault = 20 * 1024 * 1024;
 
@@ -219,6 +221,8 @@ public sealed record HttpListenerOptions : IValidated
     /// <summary>Accepted encodings; "" means uncompressed. An empty list accepts all supported encodings.</summary>
     [Argument("compression_algorithms")]
     public IReadOnlyList<string> Compressions { get; init; } = [];
+
+    ListenerArguments IListenerOptions.Listener => new("endpoint");
 
     internal long BytesMax => MessageSizeMax.Bytes > 0 ? MessageSizeMax.Bytes : BytesDefault;
 

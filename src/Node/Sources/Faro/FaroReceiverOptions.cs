@@ -48,7 +48,7 @@ public sealed record FaroReceiverOptions
 }
 
 /// <summary><c>server</c> sets up the listener.</summary>
-public sealed record FaroServerOptions
+public sealed record FaroServerOptions : IListenerOptions
 {
     private const long PayloadBytesCeiling = 64 * 1024 * 1024;
 
@@ -81,6 +81,8 @@ public sealed record FaroServerOptions
     /// <summary>How many requests are taken.</summary>
     [Block("rate_limiting")]
     public FaroRateOptions Rate { get; init; } = new();
+
+    ListenerArguments IListenerOptions.Listener => new("listen_address", "listen_port");
 
     internal long PayloadBytesMax =>
         PayloadSizeMax.Bytes is > 0 and < PayloadBytesCeiling ? PayloadSizeMax.Bytes : PayloadBytesCeiling;

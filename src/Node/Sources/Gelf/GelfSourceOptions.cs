@@ -7,7 +7,7 @@ namespace Weir.Node.Sources.Gelf;
 
 /// <summary><c>loki.source.gelf</c> receives messages in Graylog's format (GELF) over UDP.</summary>
 [Component("loki.source.gelf")]
-public sealed record GelfSourceOptions : IValidated
+public sealed record GelfSourceOptions : IValidated, IListenerOptions
 {
     /// <summary>Receivers of the lines.</summary>
     [Argument("forward_to", Required = true)]
@@ -26,6 +26,8 @@ public sealed record GelfSourceOptions : IValidated
     /// <c>_version</c> and <c>_facility</c>.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
+
+    ListenerArguments IListenerOptions.Listener => new("listen_address", IsUdp: true);
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)

@@ -73,7 +73,7 @@ public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOption
 }
 
 /// <summary><c>http</c> sets up the listener.</summary>
-public sealed record ApiHttpOptions
+public sealed record ApiHttpOptions : IListenerOptions
 {
     /// <summary>Stands for "no timeout": nothing waits for ever.</summary>
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(1);
@@ -122,6 +122,8 @@ public sealed record ApiHttpOptions
     /// <summary>Requires authentication. Without this block, anyone who can reach the listener can push.</summary>
     [Block("auth")]
     public ApiAuthOptions? Auth { get; init; }
+
+    ListenerArguments IListenerOptions.Listener => new("listen_address", "listen_port");
 
     /// <summary>Whether it asks who pushes.</summary>
     public bool AsksWho => Auth is not null || Tls?.ClientAuthType == HttpTlsOptions.VerifiedClients;

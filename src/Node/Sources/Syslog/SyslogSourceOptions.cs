@@ -58,7 +58,7 @@ public sealed record SyslogSourceOptions : IValidated
 }
 
 /// <summary><c>listener</c> sets an address to listen on, and the format of the messages.</summary>
-public sealed record ListenerOptions : IValidated
+public sealed record ListenerOptions : IValidated, IListenerOptions
 {
     /// <summary><c>host:port</c>. With <c>:port</c> it listens on all addresses of the host.</summary>
     [Argument("address", Required = true)]
@@ -128,6 +128,8 @@ public sealed record ListenerOptions : IValidated
     /// <summary>Certificate for TLS over TCP. With certificate authorities, clients need a certificate too.</summary>
     [Block("tls_config")]
     public TlsOptions? Tls { get; init; }
+
+    ListenerArguments IListenerOptions.Listener => new("address", IsUdp: Protocol == ListenerProtocol.Udp);
 
     internal int MessageBytes => MessageBytesMax == 0 ? 8192 : MessageBytesMax;
 

@@ -23,6 +23,9 @@ internal sealed class BodyView(BlockSyntax syntax, object options)
     /// <summary>The block's name and label.</summary>
     public SourcePlace Header => syntax.HeaderPlace;
 
+    /// <summary>Null unless the block opens a port.</summary>
+    public ListenerArguments? Listener => (options as IListenerOptions)?.Listener;
+
     /// <summary>The nested blocks, in file order.</summary>
     public IEnumerable<BodyView> Blocks
     {

@@ -13,9 +13,9 @@ internal sealed class Ipv4ListenerCheck(IHostInspection host) : IConfigurationCh
     public void Examine(ConfigurationView configuration, Findings findings)
     {
         if (!host.IsDualStack) return;
-        foreach (var component in configuration.Components)
-        foreach (var (body, argument) in AddressesOf(component))
+        foreach (var body in configuration.Bodies)
         {
+            if (body.Listener?.Address is not { } argument) continue;
             var address = body.Text(argument);
             if (address.Split(':')[0] != Wildcard) continue;
             var both = address == Wildcard ? "::" : $"[::]{address[Wildcard.Length..]}";
@@ -24,20 +24,4 @@ internal sealed class Ipv4ListenerCheck(IHostInspection host) : IConfigurationCh
                 $"to accept both, set {argument} = \"{both}\"");
         }
     }
-
-    private static IEnumerable<(BodyView Body, string Argument)> AddressesOf(ComponentView component) =>
-        component.Name switch
-        {
-            "otelcol.receiver.otlp" => In(component, "endpoint", "grpc", "http"),
-            "loki.source.syslog" => In(component, "address", "listener"),
-            "loki.source.gelf" => [(component.Body, "listen_address")],
-            "faro.receiver" => In(component, "listen_address", "server"),
-            "loki.source.api" or "prometheus.receive_http" or "loki.source.heroku" or "loki.source.awsfirehose" =>
-                In(component, "listen_address", "http"),
-            _ => [],
-        };
-
-    private static IEnumerable<(BodyView, string)> In(
-        ComponentView component, string argument, params string[] blocks) =>
-        component.Body.Blocks.Where(block => blocks.Contains(block.Name)).Select(block => (block, argument));
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Weir.Routing.Configuration.Doctor;
 
 /// <summary>Listeners that want the same port: only the first gets it.</summary>
@@ -23,36 +21,25 @@ internal sealed class PortClashCheck : IConfigurationCheck
         }
     }
 
-    private static IEnumerable<Listener> ListenersOf(ComponentView component) => component.Name switch
+    private static IEnumerable<Listener> ListenersOf(ComponentView component)
     {
-        "otelcol.receiver.otlp" => BlocksOf(component, "grpc", "http")
-            .Select(block => Listener.Of(component, block, "endpoint")),
-        "loki.source.syslog" => BlocksOf(component, "listener")
-            .Select(block => Listener.Of(component, block, "address") with { Protocol = block.Text("protocol") }),
-        "loki.source.api" or "prometheus.receive_http" => BlocksOf(component, "http").Select(block => new Listener(
-            component, block, "listen_port", block.Text("listen_address"),
-            Convert.ToString(block.Value("listen_port"), CultureInfo.InvariantCulture) ?? "")),
-        _ => [],
-    };
-
-    private static IEnumerable<BodyView> BlocksOf(ComponentView component, params string[] names) =>
-        component.Body.Blocks.Where(block => names.Contains(block.Name));
+        foreach (var body in component.Body.All)
+        {
+            if (body.Listener is not { } names) continue;
+            var address = body.Text(names.Address);
+            var colon = address.LastIndexOf(':');
+            if (names.Port is not null)
+                yield return new Listener(component, body, names.Port, address, body.Text(names.Port), names.IsUdp);
+            else if (colon >= 0)
+                yield return new(component, body, names.Address, address[..colon], address[(colon + 1)..], names.IsUdp);
+        }
+    }
 
     /// <param name="Argument">Has the port.</param>
-    private sealed record Listener(ComponentView Owner, BodyView Body, string Argument, string Address, string Port)
+    private sealed record Listener(
+        ComponentView Owner, BodyView Body, string Argument, string Address, string Port, bool IsUdp)
     {
-        public string Protocol { get; init; } = "tcp";
-
-        /// <param name="argument">Has address and port.</param>
-        public static Listener Of(ComponentView owner, BodyView body, string argument)
-        {
-            var endpoint = body.Text(argument);
-            var colon = endpoint.LastIndexOf(':');
-            return new Listener(
-                owner, body, argument, colon < 0 ? "" : endpoint[..colon], colon < 0 ? "" : endpoint[(colon + 1)..]);
-        }
-
-        public bool ClashesWith(Listener other) => Port == other.Port && Protocol == other.Protocol
+        public bool ClashesWith(Listener other) => Port == other.Port && IsUdp == other.IsUdp
             && (Address == other.Address || AnyAddress.Contains(Address) || AnyAddress.Contains(other.Address));
     }
 }

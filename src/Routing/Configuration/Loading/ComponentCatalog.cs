@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Loading;
 
@@ -27,6 +28,16 @@ public sealed class ComponentCatalog : IComponentCatalog
     /// <inheritdoc/>
     public bool TryFind(string name, [NotNullWhen(true)] out BlockDescription? description) =>
         _blocks.TryGetValue(name, out description);
+
+    /// <summary>Whether the component with this id has the argument, itself or in one of its blocks.</summary>
+    internal bool HasArgument(string id, string argument)
+    {
+        if (!TryFind(id, out var component) && !TryFind(id[..Math.Max(id.LastIndexOf('.'), 0)], out component))
+            return false;
+        var blocks = RecordSchema.Of(component.Options).Blocks.Values;
+        return blocks.Select(block => ValueTypes.ListElement(block.Type) ?? block.Type).Append(component.Options)
+            .Any(record => RecordSchema.Of(record).Arguments.ContainsKey(argument));
+    }
 
     private static IEnumerable<BlockDescription> Describe(Type type)
     {

@@ -41,9 +41,7 @@ internal static class SettingNames
         new("own_time_zone", [Loki], "the location of the timestamp stage"),
         new("own_rate_limit", [Loki], "the rate of any stage.limit in its pipeline",
             Promtail: "readline_rate or the rate of any limit stage"),
-        new("own_incoming_time",
-            ["loki.source.syslog", "loki.source.gelf", "loki.source.api", "loki.source.kafka", "loki.source.heroku",
-                "loki.source.awsfirehose"], "use_incoming_timestamp"),
+        new("own_incoming_time", [], "use_incoming_timestamp"),
         new("own_path", [Loki, "local."], "__path__"),
         new("own_path", [Otel], "include"),
         new("own_glob", [Loki, "local."], "local.file_match", Promtail: "__path__"),
@@ -63,15 +61,23 @@ internal static class SettingNames
         new("own_scrape_time", [Operator], "honorTimestamps: false in the resource"),
     ];
 
+    /// <summary>Whether the component with an id has an argument. The program sets it, because it has the components.
+    /// </summary>
+    public static Func<string, string, bool> HasArgument { get; set; } = (_, _) => false;
+
     /// <param name="component">Its id without a module; "" if it is unknown.</param>
     /// <returns>"" if the component has no such setting.</returns>
     public static string Find(string name, string component = "", bool isPromtail = false)
     {
-        var row = Array.Find(Rows, row => row.Name == name && (component.Length == 0
-            || Array.Exists(row.Components, start => component.StartsWith(start, StringComparison.Ordinal))));
+        var row = Array.Find(Rows, row => row.Name == name && (component.Length == 0 || row.AppliesTo(component)));
         return (isPromtail ? row?.Promtail : null) ?? row?.Alloy ?? "";
     }
 
+    /// <param name="Components">Empty for every component with an argument named <paramref name="Alloy"/>.</param>
     /// <param name="Promtail">Null if it is the same as in Alloy syntax.</param>
-    private sealed record Row(string Name, string[] Components, string Alloy, string? Promtail = null);
+    private sealed record Row(string Name, string[] Components, string Alloy, string? Promtail = null)
+    {
+        public bool AppliesTo(string component) => Components.Length == 0 ? HasArgument(component, Alloy)
+            : Array.Exists(Components, start => component.StartsWith(start, StringComparison.Ordinal));
+    }
 }
