@@ -2,6 +2,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
 
+/// <summary>A property is null if the response does not say. Lists for which that makes no difference are read as
+/// empty.</summary>
 /// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
 /// <param name="Evaluator">The name of the node that evaluates; "" while there is none.</param>
 /// <param name="History">Resolved alerts and new errors, the newest first.</param>
@@ -17,11 +19,11 @@ internal sealed record AlertsAnswer(
     /// <summary>The caller sees only the alerts of some tenants, and so no findings.</summary>
     public bool IsLimitedToTenants { get; init; }
 
-    /// <summary>The <c>new</c> rules that are in their first hour. Null from a node of 0.4.0.</summary>
-    public IReadOnlyList<LearningRule>? Learning { get; init; }
+    /// <summary>The <c>new</c> rules that are in their first hour.</summary>
+    public IReadOnlyList<LearningRule> Learning { get; init => field = value ?? []; } = [];
 
-    /// <summary>The nodes whose errors the <c>new</c> rules do not see. Null from a node of 0.4.0.</summary>
-    public IReadOnlyList<string>? NodesWithoutErrors { get; init; }
+    /// <summary>The nodes whose errors the <c>new</c> rules do not see.</summary>
+    public IReadOnlyList<string> NodesWithoutErrors { get; init => field = value ?? []; } = [];
 
     /// <summary>The new kinds of errors that wait for the next summary of their service.</summary>
     public long WithheldErrors { get; init; }
@@ -29,19 +31,19 @@ internal sealed record AlertsAnswer(
     /// <summary>The number of rules that no receiver matches.</summary>
     public int UnroutedRules { get; init; }
 
-    /// <summary>The names of the firing log alerts that no receiver matches. Null from a node of 0.4.0.</summary>
-    public IReadOnlyList<string>? UnroutedAlerts { get; init; }
+    /// <summary>The names of the firing log alerts that no receiver matches.</summary>
+    public IReadOnlyList<string> UnroutedAlerts { get; init => field = value ?? []; } = [];
 
     /// <summary>The findings of host checks are sent, and not only shown.</summary>
     public bool SendsHostFindings { get; init; }
 
-    /// <summary>At least one node follows a container engine. Null from a node before 0.9.0.</summary>
+    /// <summary>At least one node follows a container engine.</summary>
     public bool? ChecksContainers { get; init; }
 
-    /// <summary>At least one node watches systemd. Null from a node before 0.9.0.</summary>
+    /// <summary>At least one node watches systemd.</summary>
     public bool? ChecksUnits { get; init; }
 
-    /// <summary>At least one node watches Kubernetes workloads. Null from a node before 0.9.0.</summary>
+    /// <summary>At least one node watches Kubernetes workloads.</summary>
     public bool? ChecksWorkloads { get; init; }
 
     /// <summary>Workloads are checked, but their findings are not sent.</summary>
@@ -53,7 +55,7 @@ internal sealed record AlertsAnswer(
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 
-    /// <summary>The first parts that the host checks cannot see. Null from a node of 0.4.0.</summary>
+    /// <summary>The first parts that the host checks cannot see.</summary>
     public IReadOnlyList<UncheckedPart>? Unchecked { get; init; }
 
     /// <summary>The number of all those parts.</summary>
@@ -78,7 +80,7 @@ internal sealed record AlertView(
 
     public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Annotations.GetValueOrDefault("remedy"));
 
-    /// <summary>The commands in its remedy that ask this node; null from a node of 0.7.0 or earlier.</summary>
+    /// <summary>The commands in its remedy that ask this node; null if the node does not list them.</summary>
     public IReadOnlyList<string>? Commands { get; init; }
 }
 
@@ -91,5 +93,5 @@ internal sealed record SilenceView(
 internal sealed record UncountedNode(string Name, string Reason);
 
 /// <param name="Error">"" if the receiver has accepted the message.</param>
-/// <param name="Note">How the message got there, unless the evaluator sent it. Null from a node of 0.7.0.</param>
+/// <param name="Note">How the message got there, unless the evaluator sent it.</param>
 internal sealed record ReceiverTest(string Receiver, string Error, string? Note = null);

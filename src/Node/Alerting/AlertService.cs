@@ -59,7 +59,7 @@ internal sealed class AlertService : IAsyncDisposable
         {
             _backup = new SilenceBackup(new StateFile(Path.Combine(node.ClusterFolder, "silences"), node.Time), State);
             _backup.Restore();
-            _backup.Save(); // release 0.8.0 kept the silences only in the spool
+            _backup.Save(); // the spool can have silences that the backup lacks
         }
 
         if (node.Copies is not null)

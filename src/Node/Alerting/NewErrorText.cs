@@ -23,8 +23,9 @@ internal static class NewErrorText
                 + $"limit, and will be in the next summary. {screen.Suggest("weir errors")} lists them.", Tone.Warning);
         }
 
-        foreach (var rule in answer.Learning ?? []) PrintLearning(rule.Name, rule.Until, screen);
-        if (answer.NodesWithoutErrors is not { Count: > 0 } older) return;
+        foreach (var rule in answer.Learning) PrintLearning(rule.Name, rule.Until, screen);
+        var older = answer.NodesWithoutErrors;
+        if (older.Count == 0) return;
         screen.WriteWrapped(
             Readable.Line($"New errors are not announced for {Amount.Of(older.Count, "node")} with an older release: "
                 + $"{Join(older)}."), Tone.Warning);

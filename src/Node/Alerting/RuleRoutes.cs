@@ -26,8 +26,8 @@ internal sealed record RuleView(
 
     public DateTimeOffset? LearningUntil { get; init; }
 
-    /// <summary>The services that are in their first hour. Null from a node of 0.4.0.</summary>
-    public IReadOnlyList<string>? LearningServices { get; init; }
+    /// <summary>The services that are in their first hour.</summary>
+    public IReadOnlyList<string> LearningServices { get; init => field = value ?? []; } = [];
 }
 
 /// <summary><c>/api/v1/alerts/rules</c>.</summary>

@@ -149,7 +149,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     {
         var overflow = OverflowAlerts.Create(
             policy, excess, receivers, key => before.ContainsKey(GetKey(policy.Rule, policy.Tenant, key)));
-        // Release 0.4.0 had one overflow alert without a route. Its receivers must not hear that it has resolved.
+        // When an overflow alert without a route gets one, its receivers must not hear that it has resolved.
         var unrouted = GetKey(policy.Rule, policy.Tenant, OverflowAlerts.Key);
         var heir = overflow.Select(one => GetKey(policy, one)).FirstOrDefault(key => !before.ContainsKey(key));
         var isRouted = !overflow.Exists(one => one.Key == OverflowAlerts.Key);

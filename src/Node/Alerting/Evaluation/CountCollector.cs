@@ -63,6 +63,7 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
     /// <summary>Adds a report unless it is a repeat, and confirms it.</summary>
     public void Add(EvaluationRound round, Member sender, CountReport report)
     {
+        OlderAlerting.Upgrade(report);
         if (nodes.Confirm(round, sender, report) is not { } node) return;
         var skewMs = GetSkewMs(report.ClockMs, round.Now);
         var since = report.SinceMs == 0 ? round.Now
@@ -86,9 +87,8 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
                 continue;
             }
 
-            var streams = report.ClockMs > 0 ? series.Streams : null;
             if (counter.Spec.NamesStreams)
-                TenantMoves.Note(record, sender.Id, streams, tenant, round.Now, counter.WindowMs);
+                TenantMoves.Note(record, sender.Id, series.Streams, tenant, round.Now, counter.WindowMs);
             var partition = new CountPartition(counter.Id, "", tenant);
             var isLate = round.Now - since > Math.Min(counter.RangeMs / 2, nodes.GapMs + TransitMs);
             AddBuckets(new Arrival(node, sender.State.Name, skewMs, isLate, round.Now), counter, partition, series);

@@ -140,12 +140,9 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         events.Add(kept);
     }
 
-    /// <summary>An event of a release before 0.10.0 has only its label.</summary>
-    private static string GetPath(AlertRecord alert) => alert.ShownName.Length > 0
-        ? new ServiceIdentity(alert.Scope, alert.ShownName).Path
-        : alert.Labels.GetValueOrDefault(RuleLabels.Service, "");
+    private static string GetPath(AlertRecord alert) => new ServiceIdentity(alert.Scope, alert.ShownName).Path;
 
-    /// <summary>An Alertmanager merges alerts with the same labels. The first event keeps the released ones.</summary>
+    /// <summary>An Alertmanager merges alerts with the same labels. The first event gets no scope label.</summary>
     private static void AddScopeLabel(AlertRecord alert)
     {
         if (alert.Scope.Length > 0) alert.Labels.TryAdd(RuleLabels.Scope, alert.Scope);
@@ -198,7 +195,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
             || IsInSilencedRow(alert, service, details.Identity.Wording);
     }
 
-    /// <summary>A silence for an id of an earlier release covers all its kinds.</summary>
+    /// <summary>A silence for a base or a former id covers all its kinds.</summary>
     private bool IsSilenced(AlertRecord alert, string errorId)
     {
         var copy = alert.Clone();

@@ -6,7 +6,7 @@ namespace Weir.Node.Alerting.Evaluation;
 /// <summary>A service, as one rule knows it. Fingerprints of different versions cannot be compared, so each version
 /// learns by itself.</summary>
 /// <param name="Memory">The key of the rule's <see cref="KindRule"/>.</param>
-/// <param name="Scope">"" in the record of all scopes, which is the only one that 0.9.0 has.</param>
+/// <param name="Scope">"" in the record of all scopes.</param>
 internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version, string Scope = "")
 {
     /// <summary>It holds the kinds that differ from their base. They are kept apart, because a writer of 0.5.0 can take

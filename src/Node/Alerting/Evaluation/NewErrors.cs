@@ -258,7 +258,7 @@ internal sealed class NewErrors(AlertMemory memory)
         var hasScope = key.Scope.Length > 0;
         if (hasScope && !IsInherited(key, fingerprint, readAt))
             Store(key.ToOwnScope(), fingerprint, new KnownKind(readAt, FirstAt: 0));
-        // A host of 0.9.0 reports no scope, and its errors must not be new once it is upgraded.
+        // An error that was reported without a scope must not be new when it is reported with one.
         Store(key.ToAllScopes(), fingerprint, new KnownKind(readAt, FirstAt: hasScope ? readAt : 0));
         return isNew;
     }

@@ -3,7 +3,6 @@ using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Counting;
-using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
 
@@ -11,6 +10,9 @@ namespace Weir.Node.Alerting.Evaluation;
 /// changes only the nodes of the snapshot, and lives for one term of the evaluator.</summary>
 internal sealed class NodeRoster
 {
+    /// <summary>In the place of what a node had matched, if that is not known.</summary>
+    public const string Everything = "*";
+
     /// <summary>All nodes together report about this often, unless a short window needs more.</summary>
     private const int ReportsPerSecond = 500;
 
@@ -25,9 +27,6 @@ internal sealed class NodeRoster
 
     /// <summary>A broken link, a blocked source and a lag take up to this long to show.</summary>
     private const long NoticeMs = 10_000;
-
-    /// <summary>In the place of what a node had matched, if that is not known.</summary>
-    private const string Everything = "*";
 
     private readonly AlertMemory _memory;
     private readonly string _self;
@@ -49,11 +48,9 @@ internal sealed class NodeRoster
         _self = self;
         _slots = [.. Nodes.Select(node => node.Slot)];
         foreach (var partition in memory.Counts.Partitions) RecallMatches(partition, round.Rules);
-        foreach (var node in Nodes.Where(node => node.StatusSince == 0 || node.Status == CountStatus.Current))
+        foreach (var node in Nodes.Where(node => node.Status == CountStatus.Current))
         {
-            // Release 0.4.0 did not record what a missing node had matched.
-            if (node.Status != CountStatus.Current) node.Matched.Add(Everything);
-            else Change(node, CountStatus.Connecting, Math.Min(memory.SavedAt, round.Now));
+            Change(node, CountStatus.Connecting, Math.Min(memory.SavedAt, round.Now));
             node.StatusSince = round.Now;
         }
     }
@@ -202,11 +199,6 @@ internal sealed class NodeRoster
             if (!node.Matched.Contains(key)) node.Matched.Add(key);
     }
 
-    /// <summary>A node of 0.4.0 does not say so in its reports.</summary>
-    private static bool ShowsBlockedSources(NodeState state) => state.Lanes.Any(lane => lane.BlockedSources.Count > 0)
-        || state.Faults.Select(fault => fault.Code)
-            .Any(code => code == ComponentFaults.Blocked.Code || code == ComponentFaults.Lagging.Code);
-
     /// <summary>The stored series know their nodes, but not when each has matched.</summary>
     private void RecallMatches(CountPartition partition, RuleSet rules)
     {
@@ -237,7 +229,7 @@ internal sealed class NodeRoster
 
         if (contact.IsOutdated) return CountStatus.Outdated;
         if (!isInStep) return CountStatus.Connecting;
-        if (!(contact.IsBlocked ?? ShowsBlockedSources(member.State)))
+        if (!(contact.IsBlocked ?? OlderAlerting.ShowsBlockedSources(member.State)))
             return round.Now - contact.InStepSince >= SettleMs ? CountStatus.Current : CountStatus.Connecting;
         contact.InStepSince = round.Now;
         return CountStatus.Blocked;
@@ -321,7 +313,7 @@ internal sealed class NodeRoster
 
         public bool IsOutdated { get; set; }
 
-        /// <summary>Null for a node of 0.4.0.</summary>
+        /// <summary>Null if its reports do not say.</summary>
         public bool? IsBlocked { get; set; }
 
         public HashSet<string> ReadCounters { get; set; } = [];

@@ -153,7 +153,7 @@ internal sealed class RuleSet
             foreach (var use in same) _resolved[use.Counter.Id] = Counters[same.Key];
         }
 
-        // A counter of 0.4.0 has no fingerprint yet, and is found by its own id.
+        // A stored counter with the same id comes before one with the same fingerprint.
         string ChooseId(string own, string fingerprint) =>
             stored.Counters.ContainsKey(own) || known.TryAdd(fingerprint, own) ? own : known[fingerprint];
     }

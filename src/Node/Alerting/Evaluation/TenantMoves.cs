@@ -12,12 +12,11 @@ internal static class TenantMoves
     /// <summary>A move, its rollback and the next attempt are three. With more, the tenants share the labels.</summary>
     private const int MovesMax = 3;
 
-    /// <param name="streams">As in a series; null from a node of 0.4.0, which then counts as one stream.</param>
+    /// <param name="streams">As in a series.</param>
     public static void Note(
-        CounterRecord record, string node, IReadOnlyList<ulong>? streams, string tenant, long now, long windowMs)
+        CounterRecord record, string node, IReadOnlyList<ulong> streams, string tenant, long now, long windowMs)
     {
         var nodeHash = StreamHashes.Hash(node);
-        streams ??= [0, 0];
         for (var i = 0; i + 1 < Math.Min(streams.Count, 2 * CountLimits.StreamsMax); i += 2)
         {
             var (all, withoutTenant) = (nodeHash ^ streams[i], nodeHash ^ streams[i + 1]);

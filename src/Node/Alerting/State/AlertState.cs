@@ -37,8 +37,10 @@ internal sealed class AlertState
         _self = self;
         _clock = new ClockWatch(time);
         // A clock that was set back meanwhile shows in a save from the future. One that was set forward is a downtime.
-        var skewMs = CountCollector.GetSkewMs(_memory.SavedAt, ReadClock());
+        var now = ReadClock();
+        var skewMs = CountCollector.GetSkewMs(_memory.SavedAt, now);
         if (skewMs < 0) _memory.Shift(skewMs);
+        OlderAlerting.Upgrade(stored, now);
     }
 
     /// <summary>Wakes the loop that evaluates and saves.</summary>
@@ -298,7 +300,8 @@ internal sealed class AlertState
     {
         lock (_gate)
         {
-            var skewMs = CountCollector.GetSkewMs(sentAt, ReadClock());
+            var now = ReadClock();
+            var skewMs = CountCollector.GetSkewMs(sentAt, now);
             var own = _memory.Snapshot;
             var isNewer = other.SavedAt > own.SavedAt || (isFromEvaluator && other.SavedAt != own.SavedAt);
             if (isNewer && !_isEvaluating)
@@ -308,6 +311,7 @@ internal sealed class AlertState
                 _memory.Kinds.Merge(other.Kinds?.Recent ?? []);
                 _rules = null;
                 if (skewMs != 0) _memory.Shift(skewMs);
+                OlderAlerting.Upgrade(other, now);
             }
             else if (!MergeSilences(own, other)) return;
             _memory.NoteChange(Urgency.Now);
