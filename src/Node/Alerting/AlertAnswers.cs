@@ -93,5 +93,5 @@ internal sealed record SilenceView(
 internal sealed record UncountedNode(string Name, string Reason);
 
 /// <param name="Error">"" if the receiver has accepted the message.</param>
-/// <param name="Note">How the message got there, unless the evaluator sent it.</param>
+/// <param name="Note">How the message got there, unless the evaluator sent it; or a hint for the error.</param>
 internal sealed record ReceiverTest(string Receiver, string Error, string? Note = null);

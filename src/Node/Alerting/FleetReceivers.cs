@@ -4,6 +4,7 @@ using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
 
@@ -82,11 +83,12 @@ internal sealed class FleetReceivers
         var results = await Task.WhenAll(settings.Receivers.Select(async receiver =>
         {
             using var client = OpenClient();
-            var outcome = await Paths.SendAsync(client, receiver, message, cancel);
+            var failure = (await Paths.SendAsync(client, receiver, message, cancel)).Failure;
+            var hint = failure?[AlertFaults.ContainerLoopback].Length > 0 ? failure.Remedy : "";
             return new TestedReceiver
             {
-                Name = receiver.Name, Error = outcome.Failure?.Cause ?? "",
-                Note = Paths.FindDetour(receiver)?.Cause ?? "",
+                Name = receiver.Name, Error = failure?.Cause ?? "",
+                Note = Paths.FindDetour(receiver)?.Cause ?? hint,
             };
         }));
         var invalid = settings.InvalidReceivers

@@ -5,6 +5,7 @@ using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Alerting;
@@ -36,6 +37,32 @@ public sealed class ReceiverTests
 
         Assert.Equal(("429", seconds), (outcome.Failure?["status"], outcome.RetryAfter.TotalSeconds));
     }
+
+    [Theory]
+    [InlineData("localhost", true)]
+    [InlineData("127.0.0.1", true)]
+    [InlineData("localhost", false)]
+    public async Task A_refused_loopback_address_is_named_and_gets_a_hint_only_in_a_container(
+        string host, bool isInContainer)
+    {
+        var address = $"{host}:{LoopbackPort.Pick()}";
+        using var client = new ReceiverClient(TimeProvider.System) { IsInContainer = isInContainer };
+
+        var outcome = await client.SendAsync(
+            CreateReceiver("webhook", $"http://walrus:walrus@{address}/walrus?key=walrus"), CreateMessage(), default);
+
+        Assert.Contains(address, outcome.Failure!["error"], StringComparison.Ordinal);
+        Assert.DoesNotMatch("walrus|HOST", outcome.Failure.Message);
+        Assert.Equal(isInContainer, outcome.Failure[AlertFaults.ContainerLoopback].Length > 0);
+    }
+
+    [Theory]
+    [InlineData("Connection refused (walrus.example:8443)", "Connection refused (port 8443)")]
+    [InlineData("no certificate for WALRUS.example at /hook/walrus", "no certificate for its host at /…")]
+    public void Any_other_host_is_a_secret(string error, string expected) => Assert.Equal(
+        expected,
+        ReceiverClient.Describe(
+            CreateReceiver("webhook", "https://walrus.example:8443/hook/walrus"), new IOException(error)));
 
     [Theory]
     [InlineData("discord.com", "discord")]

@@ -1,7 +1,9 @@
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using Weir.Node.Alerting.Receivers;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Expressions.Templates;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
@@ -16,11 +18,13 @@ internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter 
         && (Failure["status"].Length == 0 || Failure["proxied"].Length > 0);
 }
 
-/// <summary>Posts messages to a receiver. A failure contains neither its URL nor its response, which may echo it.
-/// </summary>
+/// <summary>Posts messages to a receiver. A failure contains neither the secrets of its URL nor its response, which may
+/// echo them.</summary>
 internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 {
     private readonly KeptHttpClient _http = new(time);
+
+    public bool IsInContainer { get; init; } = ContainerMarks.ArePresent || OwnPod.Exists;
 
     /// <summary>Plain HTTP has no tunnel, so a connection ends at the proxy, whose errors look like the receiver's.
     /// </summary>
@@ -55,7 +59,10 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or ComponentException)
         {
-            return new(fault.With("error", Describe(receiver, failure)));
+            var socket = FailureText.Find<SocketException>(failure);
+            var isRefused = socket?.SocketErrorCode == SocketError.ConnectionRefused;
+            return new(fault.With("error", Describe(receiver, failure))
+                .With(AlertFaults.ContainerLoopback, isRefused && IsInContainer && receiver.Url.IsLoopback));
         }
     }
 
@@ -78,11 +85,15 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 
     public void Dispose() => _http.Dispose();
 
-    private static string Describe(AlertReceiver receiver, Exception failure)
+    /// <summary>The name of a host can be the secret of a webhook, unless it is this machine's loopback.</summary>
+    public static string Describe(AlertReceiver receiver, Exception failure)
     {
-        var text = FailureText.Of(failure).Replace(receiver.Url.IdnHost, "HOST", StringComparison.OrdinalIgnoreCase);
-        var path = receiver.Url.AbsolutePath;
-        return path.Length > 1 ? text.Replace(path, "/PATH", StringComparison.Ordinal) : text;
+        var url = receiver.Url;
+        var text = FailureText.Of(failure);
+        if (url.AbsolutePath.Length > 1) text = text.Replace(url.AbsolutePath, "/…", StringComparison.Ordinal);
+        if (url.IsLoopback) return text;
+        return text.Replace($"{url.Host}:{url.Port}", $"port {url.Port}", StringComparison.OrdinalIgnoreCase)
+            .Replace(url.IdnHost, "its host", StringComparison.OrdinalIgnoreCase);
     }
 
     private TimeSpan ReadRetryAfter(AlertReceiver receiver, HttpResponseHeaders headers)

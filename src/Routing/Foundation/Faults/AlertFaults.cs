@@ -3,6 +3,9 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of alert rules and receivers. Data flows in spite of them, so none is an error.</summary>
 internal static class AlertFaults
 {
+    /// <summary>The fact which says that Weir runs in a container, and a receiver's URL leads back into it.</summary>
+    public const string ContainerLoopback = "container_loopback";
+
     public static readonly FaultKind RuleInvalid = new("alert.rule_invalid", FaultLevel.Warning)
     {
         Meaning = "A rule is invalid, or cannot be counted on separate hosts, and is skipped. If it was valid before, "
@@ -62,7 +65,9 @@ internal static class AlertFaults
         Meaning = "A receiver is unreachable or rejects messages. Weir retries with backoff.",
         Cause = "the receiver {subject} [[returned status {status}]][[{proxied:if}, or its proxy did]]"
             + "[[is unreachable: {error}]][[did not respond in {timeout:time}]]",
-        Remedy = "check its URL and credentials, then run `weir alerts test`",
+        Remedy = "[[{container_loopback:if}in a container, localhost is Weir's own container or pod, so use the name "
+            + "of the receiver's service, or an address of its host; ]]"
+            + "check its URL and credentials, then run `weir alerts test`",
     };
 
     public static readonly FaultKind Rejected = new("alert.rejected", FaultLevel.Warning)
