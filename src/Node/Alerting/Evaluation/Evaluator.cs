@@ -49,7 +49,8 @@ internal sealed class Evaluator
     public NotificationSchedule Schedule { get; }
 
     /// <summary>Whether the next round has work, even if nothing is reported.</summary>
-    public bool IsBusy => _nodes.IsSettling || _late.IsWaiting || ErrorEvents.IsGathering(_memory.Snapshot.Kinds);
+    public bool IsBusy => _nodes.IsSettling || _late.IsWaiting || Schedule.IsGathering
+        || ErrorEvents.IsGathering(_memory.Snapshot.Kinds);
 
     public RoundOutput Run(EvaluationRound round, RoundInput input)
     {

@@ -13,8 +13,16 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     /// <summary>An alert that a receiver still rejects this long after its end is given up.</summary>
     private const long RejectedMsMax = TimeSpan.MillisecondsPerDay;
 
+    /// <summary>A critical finding of another service waits this long for those that fail with it.</summary>
+    private const long GatherMs = 20_000;
+
     private readonly Dictionary<Rejection, (long Until, Fault Fault)> _setAside = [];
     private string _settingsDigest = "";
+
+    /// <summary>Whether a message about a critical finding can become due within seconds.</summary>
+    public bool IsGathering { get; private set; }
+
+    private IEnumerable<AlertRecord> Alerts => memory.Snapshot.Active.Values.Concat(memory.Snapshot.Resolved);
 
     /// <summary>The alerts that were set aside are sent again.</summary>
     public void NoteReload() => _setAside.Clear();
@@ -24,9 +32,9 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     {
         if (settings.Digest != _settingsDigest) NoteReload();
         _settingsDigest = settings.Digest;
+        IsGathering = Alerts.Any(alert => now - alert.FiredAt < GatherMs && IsCriticalFinding(alert));
         if (_setAside.Count == 0) return [];
-        var keys = memory.Snapshot.Active.Keys.Concat(
-            memory.Snapshot.Resolved.Concat(memory.Snapshot.Events).Select(alert => alert.Key)).ToHashSet();
+        var keys = Alerts.Concat(memory.Snapshot.Events).Select(alert => alert.Key).ToHashSet();
         foreach (var (rejection, (until, _)) in _setAside)
             if (now >= until || !keys.Contains(rejection.Key)) _setAside.Remove(rejection);
         return _setAside.Values.Select(one => one.Fault).Distinct();
@@ -42,7 +50,8 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             .Concat(active.Where(alert => receiver.Accepts(alert) && !memory.IsSilenced(alert, now)))
             .GroupBy(alert => GetKey(receiver, alert))
             .Select(alerts => (alerts.Key, Updates: Plan(receiver, alerts, now)))
-            .Where(group => group.Updates.Count > 0 && IsDue(receiver, group.Key, group.Updates, now))
+            .Where(group => group.Updates.Count > 0 && (IsDue(receiver, group.Key, group.Updates, now)
+                || HasOtherService(receiver, group.Updates, now)))
             .OrderBy(group => memory.Snapshot.SentAt.GetValueOrDefault(group.Key)).ToList();
         due.AddRange(ListEvents(receiver, now));
         if (due.Count == 0) return null;
@@ -52,10 +61,13 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         foreach (var update in updates) Show(receiver, update, hidesExamples);
         var isFiring = updates.Exists(update => update.IsFiring) || active.Exists(alert =>
             GetKey(receiver, alert) == key && (IsKnown(receiver, alert) || alert.Owed.Contains(receiver.Name)));
+        // A message that is early because of another service must not delay the next repeated firing.
+        var hasNewFiring =
+            updates.Exists(update => !IsKnown(receiver, update.Head)) && IsDue(receiver, key, updates, now);
         return new DueMessage(
             key,
             [.. updates.OrderBy(update => !IsKnown(receiver, update.Head) ? 0 : update.IsFiring ? 2 : 1)], isFiring,
-            updates.Exists(update => !IsKnown(receiver, update.Head)), now);
+            hasNewFiring, now);
     }
 
     /// <summary>Records an accepted message. An alert that has resolved since then is still owed.</summary>
@@ -107,6 +119,14 @@ internal sealed class NotificationSchedule(AlertMemory memory)
     private static bool IsKnown(AlertReceiver receiver, AlertRecord alert) => alert.Notified.Contains(receiver.Name);
 
     private static string GetKey(AlertReceiver receiver, AlertRecord alert) => GetKey(receiver.Name, alert);
+
+    private static bool IsCriticalFinding(AlertRecord alert) =>
+        HostCheckKind.IsFinding(alert) && AlertTracker.GetSeverity(alert) == "critical";
+
+    /// <returns>The same text for the findings with one name, subject and severity on all nodes.</returns>
+    private static string GetSubject(AlertRecord alert) =>
+        string.Join('\n', alert.Labels.Where(label => label.Key != "node").Select(label => $"{label}")
+            .Order(StringComparer.Ordinal));
 
     private static Rejection Identify(AlertReceiver receiver, SeriesUpdate update) =>
         new(receiver.Name, update.Head.Key, update.Head.FiredAt, update.IsFiring);
@@ -168,7 +188,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         var ended = updates.FindAll(update => !update.IsFiring);
         if (receiver.Type.GroupsAlerts) return news.Count + ended.Count > 0 || elapsed >= IReceiverType.ResendMs;
 
-        var interval = receiver.Options.GroupInterval.TotalMilliseconds;
+        var interval = receiver.GroupInterval.TotalMilliseconds;
         var knowsFiring = updates.Count > news.Count + ended.Count;
         if (!knowsFiring && news.Count == 0) return true;
         if (elapsed >= receiver.Options.RepeatInterval.TotalMilliseconds) return true;
@@ -182,10 +202,26 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         return elapsed >= interval && ended.Exists(update => now - update.Head.ResolvedAt >= interval);
     }
 
+    /// <summary>Whether a critical finding has waited long enough, and the receiver has not heard of its service within
+    /// the interval. So a service that flaps, or fails on one node after another, is early only once.</summary>
+    private bool HasOtherService(AlertReceiver receiver, List<SeriesUpdate> updates, long now)
+    {
+        if (receiver.Options.GroupInterval is not null) return false;
+        var waiting = updates.Select(update => update.Head)
+            .Where(alert => !IsKnown(receiver, alert) && IsCriticalFinding(alert) && now - alert.FiredAt >= GatherMs)
+            .ToList();
+        if (waiting.Count == 0) return false;
+
+        var interval = receiver.GroupInterval.TotalMilliseconds;
+        var told = Alerts.Where(alert => alert.Rule == waiting[0].Rule && IsKnown(receiver, alert))
+            .Where(alert => alert.ResolvedAt == 0 || now - alert.ResolvedAt < interval);
+        return waiting.Select(GetSubject).Except(told.Select(GetSubject)).Any();
+    }
+
     private void NoteSent(AlertReceiver receiver, DueMessage message, long now)
     {
         var (times, firings, options) = (memory.Snapshot.SentAt, memory.Snapshot.Firings, receiver.Options);
-        var keptMs = (options.RepeatInterval + options.GroupInterval).TotalMilliseconds + IReceiverType.ResendMs;
+        var keptMs = (options.RepeatInterval + receiver.GroupInterval).TotalMilliseconds + IReceiverType.ResendMs;
         foreach (var (key, _) in times.Where(one => now - one.Value > keptMs).ToList())
         {
             if (!key.StartsWith($"{receiver.Name}\n", StringComparison.Ordinal)) continue;

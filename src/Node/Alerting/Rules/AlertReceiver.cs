@@ -42,6 +42,8 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
     /// <summary>The same for the findings about Kubernetes workloads.</summary>
     public bool TakesWorkloads { get; set; }
 
+    public TimeSpan GroupInterval => options.GroupInterval ?? TimeSpan.FromMinutes(5);
+
     /// <summary>The pause after a message: Slack and Telegram allow one a second. ntfy allows a burst of 60, and the
     /// others announce their limits with status 429.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(type.IsChat ? 1 : 0);

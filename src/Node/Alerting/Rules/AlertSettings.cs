@@ -57,7 +57,7 @@ internal sealed class AlertSettings
             $"{Options.Problems} {Options.ProblemsFor}{HostChecks?.Digest}{(SendsWorkloads ? " workloads" : "")}",
             .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.TypeId} {one.Url} {string.Join(',', one.Options.Match)} "
-                + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}"
+                + $"{string.Join(',', one.Options.Tenants)} {one.GroupInterval} {one.Options.RepeatInterval}"
                 + one.Options.Body.Reveal())
         ]);
     }

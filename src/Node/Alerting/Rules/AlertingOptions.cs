@@ -163,9 +163,10 @@ public sealed record AlertReceiverOptions : IValidated
     [Argument("tenants")]
     public IReadOnlyList<string> Tenants { get; init; } = [];
 
-    /// <summary>After a message, further alerts with the same name and tenant are collected for this long.</summary>
+    /// <summary>After a message, further alerts with the same name and tenant are collected for this long. If
+    /// it is not set, that is 5 minutes, but a critical finding of another service waits only 20 seconds.</summary>
     [Argument("group_interval"), Range(Min = "1s", Max = "24h")]
-    public TimeSpan GroupInterval { get; init; } = TimeSpan.FromMinutes(5);
+    public TimeSpan? GroupInterval { get; init; }
 
     /// <summary>How often firing alerts are sent again. Alertmanager gets them every minute.</summary>
     [Argument("repeat_interval"), Range(Min = "1s")]
