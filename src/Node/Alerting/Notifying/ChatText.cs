@@ -96,7 +96,8 @@ internal static class ChatText
     {
         var isFinding = HostCheckKind.IsFinding(alert);
         var gone = isFinding ? "The node is gone" : "The rule was removed";
-        if (alert.AwayAt == 0 && HostCheckKind.Find(alert)?.Check == HostCheck.Down) gone = "The container was removed";
+        if (alert.AwayAt == 0 && HostCheckKind.Find(alert)?.Check is HostCheck.Down or HostCheck.Crashes)
+            gone = "The container was removed";
         if (HostCheckKind.IsOfWorkload(alert))
             gone = alert.AwayAt == 0 ? "The workload was deleted" : "No node is watching the cluster";
         if (alert.IsRemoved) yield return $"{gone}, so this alert is no longer checked.";
