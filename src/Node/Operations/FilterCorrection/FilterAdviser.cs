@@ -42,9 +42,8 @@ internal sealed class FilterAdviser(IFilterEvidence evidence)
             advice = Combine(advice, await names.CorrectAsync(advice?.Terms ?? terms));
         }
 
-        if (!FoundNothing) return advice;
-        advice = Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
-        return advice ?? await new HiddenFieldCorrection(evidence, queries).CorrectAsync(terms);
+        if (FoundNothing) advice = Combine(advice, await RegexCorrection.CorrectAsync(advice?.Terms ?? terms, queries));
+        return advice ?? await new HiddenFieldCorrection(evidence, queries, FoundNothing).CorrectAsync(terms);
     }
 
     private static FilterAdvice? Combine(FilterAdvice? first, FilterAdvice? next)

@@ -2,26 +2,22 @@ using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.FilterCorrection;
 
-/// <summary>Corrects a term such as <c>job=235</c> that was meant for a field of the line, and has tested the label of
-/// that name. For a filter that has found nothing.</summary>
-internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorrection queries)
+/// <summary>Corrects a term such as <c>job=235</c> or <c>host!=db1</c> that was meant for a field of the line, and has
+/// tested the label of that name.</summary>
+internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorrection queries, bool foundNothing)
 {
     private static readonly string[] Parsers = ["json", "logfmt"];
 
-    /// <returns>Null unless a stored line has the field, with a value that the term accepts.</returns>
+    /// <returns>Null unless a stored line has the field, with a value that would have changed the result.</returns>
     public async Task<FilterAdvice?> CorrectAsync(IReadOnlyList<string> terms)
     {
         foreach (var text in terms)
         {
             var term = FilterTerms.Read(text);
-            var test = CreateTest(term);
-            if (test is null || !await IsLabelAsync(term.Name)) continue;
+            if (CreateTest(term, IsExclusion(term)) is null || !await IsSuspectAsync(term, text)) continue;
             foreach (var parser in Parsers)
             {
-                // Only lines with a plain value are worth parsing.
-                var word = term.Sign == "=" && term.Value.All(char.IsAsciiLetterOrDigit) ? $"|= \"{term.Value}\" " : "";
-                var stages = $"{word}| {parser} {GetAlias(term)}=\"{term.Name}\" | {test}";
-                var advice = await TryStagesAsync(term, stages, [.. terms.Where(other => other != text)]);
+                var advice = await TryParserAsync(term, parser, [.. terms.Where(other => other != text)]);
                 if (advice is not null) return advice;
             }
         }
@@ -31,37 +27,64 @@ internal sealed class HiddenFieldCorrection(IFilterEvidence evidence, QueryCorre
 
     private static string GetAlias(TypedTerm term) => $"{term.Name}_field";
 
+    private static bool IsExclusion(TypedTerm term) => term.IsNegated != term.Sign.StartsWith('!');
+
+    /// <param name="excludes">Whether the test rejects the term's value, whatever the term does.</param>
     /// <returns>The label filter of LogQL for the extracted field; null for other terms.</returns>
-    private static string? CreateTest(TypedTerm term)
+    private static string? CreateTest(TypedTerm term, bool excludes)
     {
         var isLabelName = term.Name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
-        if (!isLabelName || term.IsNegated || term.Value.Length == 0) return null;
+        if (!isLabelName || term.Value.Length == 0) return null;
         var alias = GetAlias(term);
         var isWildcard = !term.IsQuoted && term.Value.AsSpan().ContainsAny('*', '|');
+        var regexSign = excludes ? "!~" : "=~";
         return term.Sign switch
         {
-            "=" when isWildcard => $"{alias}=~{LogFilter.Quote(FieldCondition.ToRegex(term.Value))}",
-            "=" or "=~" => alias + term.Sign + LogFilter.Quote(term.Value),
-            "<" or "<=" or ">" or ">=" => alias + term.Sign + term.Value,
+            "=" or "!=" when isWildcard => alias + regexSign + LogFilter.Quote(FieldCondition.ToRegex(term.Value)),
+            "=" or "!=" => alias + (excludes ? "!=" : "=") + LogFilter.Quote(term.Value),
+            "=~" or "!~" => alias + regexSign + LogFilter.Quote(term.Value),
+            "<" or "<=" or ">" or ">=" when !excludes => alias + term.Sign + term.Value,
             _ => null,
         };
+    }
+
+    private static string CreateStages(TypedTerm term, string parser, bool excludes)
+    {
+        // Only lines with a plain value are worth parsing.
+        var isPlain = !excludes && term.Sign is ("=" or "!=") && term.Value.All(char.IsAsciiLetterOrDigit);
+        var word = isPlain ? $"|= \"{term.Value}\" " : "";
+        return $"{word}| {parser} {GetAlias(term)}=\"{term.Name}\" | {CreateTest(term, excludes)}";
+    }
+
+    /// <summary>Whether the term tests a label, and seems to have missed its aim. An exclusion has if it excludes all
+    /// lines or none.</summary>
+    private async Task<bool> IsSuspectAsync(TypedTerm term, string text)
+    {
+        if (!IsExclusion(term)) return foundNothing && await IsLabelAsync(term.Name);
+        if (!await IsLabelAsync(term.Name)) return false;
+        var opposite = term.IsNegated ? text[1..] : $"-{text}";
+        return await evidence.FindLineAsync(foundNothing ? text : opposite) is null;
     }
 
     /// <summary>Every stream has a service, also without that label.</summary>
     private async Task<bool> IsLabelAsync(string name) =>
         name == "service" || await evidence.FindLineAsync($"{{{name}=~\".+\"}}") is not null;
 
-    private async Task<FilterAdvice?> TryStagesAsync(TypedTerm term, string stages, List<string> others)
+    private async Task<FilterAdvice?> TryParserAsync(TypedTerm term, string parser, List<string> others)
     {
-        var anywhere = $"{{}} {stages}";
-        if (FilterTerms.TryParse(anywhere) is null || await evidence.FindLineAsync(anywhere) is null) return null;
+        var stages = CreateStages(term, parser, IsExclusion(term));
+        // The proof is a line that the term has wrongly rejected or accepted. An exclusion accepts a missing field.
+        var proof = foundNothing
+            ? $"{{}} {stages} | {GetAlias(term)}!=\"\"" : $"{{}} {CreateStages(term, parser, excludes: false)}";
+        if (FilterTerms.TryParse(proof) is null || await evidence.FindLineAsync(proof) is null) return null;
 
+        var anywhere = $"{{}} {stages}";
         var reason = $"The label {term.Name} hides the field {term.Name} of the lines. To test the field, use LogQL";
         var fields = others.FindAll(other => FilterTerms.Read(other).Name.Length > 0);
         var texts = others.Except(fields).Select(FilterTerms.Read).Select(RegexCorrection.CreateStage);
         var query = await queries.CreateAsync(fields, string.Join(' ', texts.Append(stages)));
         if (query is null) return new FilterAdvice(FilterAdvice.HiddenField, $"{reason}, such as {anywhere}.", []);
-        if (query != anywhere && await evidence.FindLineAsync(query) is null) return null;
+        if (foundNothing && query != anywhere && await evidence.FindLineAsync(query) is null) return null;
         return new FilterAdvice(FilterAdvice.HiddenField, $"{reason}.", [query]) { IsQuery = true };
     }
 }

@@ -40,6 +40,8 @@ public sealed class FilterAdviserTests
     [InlineData("""{"service":"billing"}""", "service=billing", "")]
     [InlineData("msg=done pod=235", "pod=23*", "service=app")]
     [InlineData("msg=done pod=235", "pod>200", "")]
+    [InlineData("msg=done pod=235", "pod!=web-0", "")]
+    [InlineData("msg=done pod=235", "-pod=web*", "")]
     public async Task A_field_that_a_label_hides_gets_a_query_that_finds_it(string line, string typed, string within)
     {
         var evidence = new OneLine(line);
@@ -50,6 +52,34 @@ public sealed class FilterAdviserTests
         Assert.Equal(FilterAdvice.HiddenField, advice!.Code);
         Assert.NotNull(await evidence.FindLineAsync(Assert.Single(advice.Terms)));
     }
+
+    [Theory]
+    [InlineData("pod!=db1")]
+    [InlineData("-pod=db1 done")]
+    [InlineData("pod!=db1* namespace=shop")]
+    [InlineData("pod!~db1.*")]
+    public async Task An_exclusion_that_a_label_defeats_gets_a_query_that_excludes_the_field(string typed)
+    {
+        var excluded = new OneLine("""{"msg":"done","pod":"db1"}""");
+
+        var advice = await new FilterAdviser(excluded).AdviseAsync(typed);
+
+        Assert.NotNull(await excluded.FindLineAsync(typed));
+        Assert.Equal(FilterAdvice.HiddenField, advice!.Code);
+        var query = Assert.Single(advice.Terms);
+        Assert.Null(await excluded.FindLineAsync(query));
+        Assert.NotNull(await new OneLine("""{"msg":"done","pod":"db2"}""").FindLineAsync(query));
+        Assert.NotNull(await new OneLine("done, in plain text").FindLineAsync(query));
+    }
+
+    [Theory]
+    [InlineData("pod=db2", "pod!=db1", false)]
+    [InlineData("pod=web-0", "pod!=web-0", false)]
+    [InlineData("task=7", "task!=7", false)]
+    [InlineData("task=7", "pod!=web-0", true)]
+    [InlineData("pod=db2", "pod!=db1 task=7", true)]
+    public async Task An_exclusion_that_works_gets_no_advice(string line, string typed, bool foundNothing) =>
+        Assert.Null(await new FilterAdviser(new OneLine(line)) { FoundNothing = foundNothing }.AdviseAsync(typed));
 
     [Theory]
     [InlineData("pod=23")]
