@@ -42,15 +42,19 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task RunAsync(CancellationToken cancel)
+    /// <summary>The threads of the pool are for delivery, so it has its own. That thread also waits between runs:
+    /// <c>ArrayPool</c> keeps a buffer of each size for each thread, and those of an ended thread are garbage.
+    /// </summary>
+    private Task RunAsync(CancellationToken cancel) =>
+        Task.Factory.StartNew(() => Run(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private void Run(CancellationToken cancel)
     {
         while (true)
         {
-            // On a thread of its own: those of the pool are for delivery.
-            await Task.Factory.StartNew(
-                () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            Work(cancel);
             var longest = _store.Maintenance.IsWaiting ? LookEvery : Timeout.InfiniteTimeSpan;
-            await _needsWork.WaitAsync(longest, _time, cancel);
+            _needsWork.WaitAsync(longest, _time, cancel).AsTask().GetAwaiter().GetResult();
         }
     }
 

@@ -34,14 +34,14 @@ internal sealed class BlockEncoder
                 {
                     if (reader.Timestamp < keptFrom) continue;
                     stream ??= GetColumns(Encoding.UTF8.GetString(reader.Labels));
-                    stream.Add(reader);
+                    stream.Add(request, reader);
                     _times.Add(reader.Timestamp);
                 }
 
                 if (stream is not null) AddToRun(stream);
             }
 
-            Write(labels, lines);
+            Write(request, labels, lines);
             return _instants.Count == 0 ? null : (_instants.Keys.Min(), _instants.Keys.Max());
         }
         finally
@@ -80,19 +80,19 @@ internal sealed class BlockEncoder
         _times.Clear();
     }
 
-    private void Write(PooledBytes labels, PooledBytes lines)
+    private void Write(ReadOnlySpan<byte> request, PooledBytes labels, PooledBytes lines)
     {
         foreach (var (text, stream) in _streams)
         {
             labels.WriteText(text);
-            labels.WriteNumber(stream.Times.Length + stream.Metadata.Length + stream.Texts.Length);
+            labels.WriteNumber(stream.Times.Length + stream.Metadata.Length + stream.TextBytes);
             labels.WriteNumber(stream.Oldest);
         }
 
         foreach (var stream in _streams.Values) lines.WriteBytes(stream.Times.Span);
         foreach (var stream in _streams.Values) lines.WriteBytes(stream.Lengths.Span);
         foreach (var stream in _streams.Values) lines.WriteBytes(stream.Metadata.Span);
-        foreach (var stream in _streams.Values) lines.WriteBytes(stream.Texts.Span);
+        foreach (var stream in _streams.Values) stream.WriteTexts(request, lines);
         foreach (var run in _runs.OrderBy(run => run.Round).ThenBy(run => run.Stream))
         {
             lines.WriteNumber(run.Stream);
@@ -108,6 +108,8 @@ internal sealed class BlockEncoder
 
     private sealed class Columns(int index) : IDisposable
     {
+        // The texts are most of a block, so they stay in the request until they are written.
+        private readonly List<Range> _texts = [];
         private long _time;
 
         public int Index => index;
@@ -122,14 +124,15 @@ internal sealed class BlockEncoder
 
         public PooledBytes Metadata { get; } = new();
 
-        public PooledBytes Texts { get; } = new();
+        public int TextBytes { get; private set; }
 
-        public void Add(in PushRequestReader entry)
+        public void Add(ReadOnlySpan<byte> request, in PushRequestReader entry)
         {
             Times.WriteSigned(unchecked(entry.Timestamp - _time));
             _time = entry.Timestamp;
             Oldest = Math.Min(Oldest, _time);
-            Texts.Append(entry.Line);
+            if (request.Overlaps(entry.Line, out var start)) _texts.Add(start..(start + entry.Line.Length));
+            TextBytes += entry.Line.Length;
             var before = Metadata.Length;
             for (var fields = new FieldReader(entry.EntryContent); fields.TryRead();)
             {
@@ -142,12 +145,17 @@ internal sealed class BlockEncoder
             Lengths.WriteNumber(Metadata.Length - before);
         }
 
+        public void WriteTexts(ReadOnlySpan<byte> request, PooledBytes lines)
+        {
+            lines.WriteNumber(TextBytes);
+            foreach (var text in _texts) lines.Append(request[text]);
+        }
+
         public void Dispose()
         {
             Times.Dispose();
             Lengths.Dispose();
             Metadata.Dispose();
-            Texts.Dispose();
         }
     }
 }

@@ -35,14 +35,21 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
     private readonly ErrorSummary _errors = new(labelSets);
     private readonly StreamCache<LabelSet> _streams = new(labelSets, pushed => ServiceName.AddTo(pushed, labelSets));
 
+    /// <param name="pushes">A <c>PushRequest</c>. It is disposed early: each buffer for the whole block is returned
+    /// before a third one is rented.</param>
     /// <param name="sources">The parts that the lines come from, in their order.</param>
     /// <param name="keptFrom">Older lines are left out, ns since the epoch.</param>
     /// <returns>Null if there is no line.</returns>
-    public StoreBlock? Build(ReadOnlySpan<byte> pushes, IReadOnlyList<StorePart> sources, long keptFrom)
+    public StoreBlock? Build(PooledBytes pushes, IReadOnlyList<StorePart> sources, long keptFrom)
     {
         using var labels = new PooledBytes();
         using var lines = new PooledBytes(pushes.Length);
-        if (_encoder.Encode(pushes, keptFrom, labels, lines) is not var (oldest, newest)) return null;
+        if (_encoder.Encode(pushes.Span, keptFrom, labels, lines) is not var (oldest, newest)) return null;
+        var pushedBytes = pushes.Length;
+        pushes.Dispose();
+        var packed = _codec.Pack(lines.Span);
+        using var quiet = new PooledBytes();
+        QuietStreams.Write(labels.Span, lines.Span, quiet);
 
         // Lost lines can be the first or the last, and a query of their time has to meet the block.
         foreach (var damaged in sources.Where(source => source.HasLostLines))
@@ -52,8 +59,9 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         }
 
         // The summary describes the lines in the form in which queries read them.
-        using var request = new PooledBytes(pushes.Length);
+        using var request = new PooledBytes(pushedBytes);
         BlockDecoder.Decode(labels.Span, lines.Span, null, request);
+        lines.Dispose();
         var block = new StoreBlock
         {
             Tenant = sources[0].Tenant, FirstPush = sources[0].FirstPush, LastPush = sources[^1].LastPush,
@@ -63,7 +71,6 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         var indexes = IndexStreams(labels.Span);
         int GetIndex(LabelSet stream) => indexes[ServiceName.AddTo(stream, labelSets)];
 
-        var packed = _codec.Pack(lines.Span);
         var spareShare = StoredShareMax * request.Length / packed.Length - 1;
         var wordsShare = Math.Clamp(spareShare, ShareMin, WordsShareMax);
         var errorsShare = Math.Clamp(spareShare - wordsShare, ShareMin, ErrorsShareMax);
@@ -74,8 +81,6 @@ internal sealed class BlockBuilder(LabelSets labelSets) : IDisposable
         _errors.Write(request.Span, oldest, GetIndex, errors);
         var packedErrors = _codec.Pack(errors.Span);
         if (packedErrors.Length > ErrorBytesAllowed + packed.Length * errorsShare) packedErrors = _codec.Pack([]);
-        using var quiet = new PooledBytes();
-        QuietStreams.Write(labels.Span, lines.Span, quiet);
         block.Sections =
         [
             _codec.Pack(labels.Span), packed, _codec.Pack(words.Shrink().Bytes, compresses: false),

@@ -7,7 +7,6 @@ namespace Weir.Node.Store.Parts;
 /// Not thread-safe.</summary>
 internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
 {
-    private readonly PartReader _reader = new(catalog);
     private readonly BlockBuilder _builder = new(catalog.LabelSets);
 
     /// <summary>Merges a segment, or gives a block a new summary. A part without a readable line stays, so that
@@ -33,7 +32,7 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
     public void Evict(StorePart part, Func<StreamRow, bool> isKept, long keptFrom, long evictedUntil = 0)
     {
         catalog.Seal(part);
-        var keepsLines = part.Newest >= keptFrom && _reader.ReadLabels(part).Streams.Any(isKept);
+        var keepsLines = part.Newest >= keptFrom && catalog.ReadLabels(part).Streams.Any(isKept);
         var block = keepsLines ? Build(part, isKept, keptFrom) : null;
         block?.IsReserved = true;
         try
@@ -49,22 +48,26 @@ internal sealed class PartRewriter(PartCatalog catalog) : IDisposable
     /// <summary>Changes nothing if one of the blocks turns out to be damaged.</summary>
     public void Join(StoreBlock[] blocks)
     {
-        using var lines = new PooledBytes();
-        foreach (var block in blocks) lines.Append(_reader.ReadLines(block, _ => true));
+        using var lines = ReadLines(blocks, _ => true);
         if (blocks.Any(block => block.HasLostLines)) return;
-        catalog.Join(blocks, _builder.Build(lines.Span, blocks, long.MinValue));
+        catalog.Join(blocks, _builder.Build(lines, blocks, long.MinValue));
     }
 
-    public void Dispose()
+    public void Dispose() => _builder.Dispose();
+
+    /// <summary>The reader's buffers go back to the pool, where the builder finds them.</summary>
+    private PooledBytes ReadLines(IEnumerable<StorePart> parts, Func<StreamRow, bool> isKept)
     {
-        _reader.Dispose();
-        _builder.Dispose();
+        using var reader = new PartReader(catalog);
+        var lines = new PooledBytes();
+        foreach (var part in parts) lines.Append(reader.ReadLines(part, isKept));
+        return lines;
     }
 
     private StoreBlock? Build(StorePart part, Func<StreamRow, bool> isKept, long keptFrom)
     {
         catalog.Seal(part);
-        var lines = _reader.ReadLines(part, isKept);
+        using var lines = ReadLines([part], isKept);
         var isBuilt = false;
         try
         {

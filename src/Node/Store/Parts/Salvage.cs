@@ -101,6 +101,6 @@ internal sealed class Salvage(PartCatalog catalog, StoreLoss loss) : IDisposable
             Tenant = segment.Tenant, FirstPush = StoredPush.GetArrival(rows[0]), LastPush = segment.LastPush,
             BeganAt = segment.BeganAt, IsReserved = segment.IsReserved,
         };
-        return _builder.Build(request.Span, [remaining], long.MinValue);
+        return _builder.Build(request, [remaining], long.MinValue);
     }
 }
