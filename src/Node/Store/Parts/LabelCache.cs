@@ -33,7 +33,7 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
     /// <param name="text">Malformed labels count as none.</param>
     public StreamRow GetStream(string tenant, ReadOnlySpan<byte> text)
     {
-        lock (_gate) return GetOrAddStream(tenant, text);
+        lock (_gate) return GetOrAddStream(tenant, text, labelSets);
     }
 
     public PartLabels? Find(StorePart part)
@@ -54,10 +54,12 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
 
         total = Math.Max(1, total);
         var labels = new PartLabels(block, new StreamRow[count], new int[count], new long[count]);
+        // The shared table would keep an entry for each stream that the cache rejects.
+        var sets = Volatile.Read(ref _rejectedBytes) == 0 ? labelSets : new LabelSets();
         var reader = new LabelsReader(section.Span);
         for (var i = 0; reader.TryRead(); i++)
         {
-            labels.Streams[i] = GetStream(block.Tenant, reader.Text);
+            lock (_gate) labels.Streams[i] = GetOrAddStream(block.Tenant, reader.Text, sets);
             labels.Bytes[i] = (int)((block.Bytes * reader.Bytes + total - 1) / total);
             labels.Starts[i] = reader.Oldest;
         }
@@ -94,13 +96,13 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
 
     private static int GetSize(PartLabels labels) => BlockBytes + labels.Streams.Length * BytesPerBlockStream;
 
-    private StreamRow GetOrAddStream(string tenant, ReadOnlySpan<byte> text)
+    private StreamRow GetOrAddStream(string tenant, ReadOnlySpan<byte> text, LabelSets sets)
     {
         var hash = TableHash.Of(text, (ulong)tenant.GetHashCode(StringComparison.Ordinal));
         if (_streams.TryGetValue(hash, out var known) && known.Row.Tenant == tenant && text.SequenceEqual(known.Text))
             return known.Row;
-        var pushed = PushDecoder.ParseLabels(Encoding.UTF8.GetString(text), labelSets) ?? labelSets.Empty;
-        var row = new StreamRow(tenant, ServiceName.AddTo(pushed, labelSets));
+        var pushed = PushDecoder.ParseLabels(Encoding.UTF8.GetString(text), sets) ?? sets.Empty;
+        var row = new StreamRow(tenant, ServiceName.AddTo(pushed, sets));
         if (TryCharge(StreamBytes + text.Length * BytesPerLabelByte)) _streams[hash] = (text.ToArray(), row);
         return row;
     }

@@ -18,9 +18,13 @@ namespace Weir.Node.Store.Search;
 internal sealed class ErrorScan(
     LineQuery query, LabelSets labelSets, Action<ErrorEntry> visit, CancellationToken cancel)
 {
-    /// <summary>Streams whose labels are remembered, and sources whose entries are held. Beyond that, all entries end,
-    /// which splits a trace only if it also spans two pushes.</summary>
+    /// <summary>Sources whose entries are held. Beyond that, all entries end, which splits a trace only if it also
+    /// spans two pushes.</summary>
     private const int SourcesMax = 10_000;
+
+    /// <summary>Streams whose labels are remembered. Further ones are parsed each time, because replacing entries would
+    /// leave garbage in the oldest generation of the heap.</summary>
+    private const int StreamsMax = 10_000;
 
     private readonly FilterMatcher _matcher = new(query.Filter) { IgnoresLevel = true };
     private readonly int _levels = GetLevels(query.Filter);
@@ -129,12 +133,13 @@ internal sealed class ErrorScan(
         var firstOfKey = new Dictionary<ulong, KnownStream>();
         var interleaved = new HashSet<ulong>();
         KnownStream? stream = null;
+        LabelSets? transient = null;
         var reader = new PushRequestReader(request);
         for (var index = 0; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
         {
             if (token == PushToken.Stream)
             {
-                stream = Find(tenant, reader.Labels);
+                stream = Find(tenant, reader.Labels, ref transient);
                 if (stream is not null && keys?.Contains(stream.SourceKey) == false) stream = null;
                 if (stream is null) continue;
                 streams.Add(stream);
@@ -160,21 +165,25 @@ internal sealed class ErrorScan(
         (long, int) GetRank(Line line) => (isInterleaved[line.Stream] ? line.Time : 0, line.Index);
     }
 
-    private KnownStream? Find(string tenant, ReadOnlySpan<byte> labels)
+    /// <param name="transient">For streams that are not remembered. The shared table would keep an entry for each.
+    /// </param>
+    private KnownStream? Find(string tenant, ReadOnlySpan<byte> labels, ref LabelSets? transient)
     {
         var text = Encoding.UTF8.GetString(labels);
         if (_streams.TryGetValue((tenant, text), out var known)) return known;
-        if (_streams.Count >= SourcesMax) _streams.Clear();
-        if (PushDecoder.ParseLabels(text, labelSets) is { } stream)
+        var hasRoom = _streams.Count < StreamsMax;
+        var sets = hasRoom ? labelSets : transient ??= new LabelSets();
+        if (PushDecoder.ParseLabels(text, sets) is { } stream)
         {
             var sourceKey = EntrySource.GetKey(stream);
             var key = TableHash.Of(MemoryMarshal.AsBytes(tenant.AsSpan()), sourceKey);
             known = new KnownStream(
-                ServiceName.AddTo(stream, labelSets), sourceKey, key, ServiceName.OfErrors(stream),
+                ServiceName.AddTo(stream, sets), sourceKey, key, ServiceName.OfErrors(stream),
                 LineLevels.OfStream(stream), query.Filter.Selects(stream));
         }
 
-        return _streams[(tenant, text)] = known;
+        if (hasRoom) _streams[(tenant, text)] = known;
+        return known;
     }
 
     private Source Enter(ulong id, List<Source> touched, bool followsGap)
@@ -205,7 +214,7 @@ internal sealed class ErrorScan(
         }
         else if (source.Held is not null) source.Entry.Continue(text);
 
-        source.Entry.Level = level;
+        if (source.Held is not null) source.Entry.Level = level;
         if (!source.Reader.IsOpen) End(source);
     }
 
@@ -260,7 +269,8 @@ internal sealed class ErrorScan(
 
         public ulong Id => id;
 
-        public ErrorEntry Entry { get; } = new();
+        /// <summary>Most sources never have an error.</summary>
+        public ErrorEntry Entry => field ??= new();
 
         public RoutineHeaders Headers { get; } = new();
 
