@@ -194,6 +194,24 @@ public sealed class StoreRecoveryTests : StoreTrial
     }
 
     [Fact]
+    public void Pushes_that_another_program_has_put_into_an_unused_store_are_no_damage()
+    {
+        Assert.True(Store.IsEmpty);
+        Close();
+        var push = CreatePush("imported");
+        Execute("INSERT INTO streams VALUES(1, 't', '{app=\"a\"}')");
+        Execute("INSERT INTO occurrences VALUES(1, 7)");
+        Execute($"INSERT INTO pushes VALUES(7, 't', {push.Oldest}, {push.Newest}, {push.Body.Length}, "
+            + $"{push.Unpacked}, 1, x'{Convert.ToHexString(push.Body.Span)}')");
+
+        Store.Add("t", push);
+        Close();
+
+        Assert.Empty(Notes);
+        Assert.Equal(2 * push.Body.Length, Store.Catalog.Bytes);
+    }
+
+    [Fact]
     public void A_changed_byte_in_a_push_loses_that_push_and_moves_nothing()
     {
         Push(3);
@@ -238,6 +256,34 @@ public sealed class StoreRecoveryTests : StoreTrial
         Assert.Equal(0, Model.Compare(Store, queries: 2));
         Assert.Null(Store.Maintenance.MeasureConversion());
         Assert.Empty(Notes);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_backup_that_is_older_than_the_damage_reports_the_lines_since(bool wasReplacedBefore)
+    {
+        Fill();
+        if (wasReplacedBefore) ZeroRoot("streams");
+        Fill();
+        var backup = Path.Combine(Folder, "backup");
+        Execute($"VACUUM INTO '{backup}'");
+        Clock.Advance(TimeSpan.FromMinutes(1));
+        Fill();
+        ZeroRoot("streams");
+        Fill();
+        Close();
+
+        Array.ForEach(Directory.GetFiles(Folder, "store.db-???"), File.Delete);
+        File.Move(backup, StorePath, overwrite: true);
+
+        Assert.NotEmpty(Note["period"]);
+        Assert.True(IsPartial(from: Model.Lines[^1].Time));
+        var loss = Store.Recovery.Loss;
+        Assert.True(loss.From > Model.Lines[0].Time);
+        Close();
+        Clock.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(loss, Store.Recovery.Loss);
     }
 
     [Fact]

@@ -81,13 +81,13 @@ internal static class StoreCheck
     public static bool IsBalanced(SqliteDatabase database) =>
         database.Number($"SELECT value = {Balance} FROM marks WHERE name = 'balance'") == 1;
 
-    /// <summary>Triggers keep the balance, so it stays right while an earlier release uses the file.</summary>
+    /// <summary>Begins the balance with the rows that the file has. Triggers keep it, so it stays right after a
+    /// rollback. The caller opens a transaction.</summary>
     public static void Install(SqliteDatabase database)
     {
         if (IsInstalled(database)) return;
         database.Execute(
             $"""
-            BEGIN IMMEDIATE;
             CREATE TRIGGER push_removed AFTER DELETE ON pushes WHEN old.id > 0 BEGIN
               {UpdateBalance} - 1 WHERE name = 'balance'; END;
             CREATE TRIGGER block_added AFTER INSERT ON blocks BEGIN
@@ -95,7 +95,6 @@ internal static class StoreCheck
             CREATE TRIGGER block_removed AFTER DELETE ON blocks BEGIN
               {UpdateBalance} - {HashBlock("old")} WHERE name = 'balance'; END;
             INSERT OR REPLACE INTO marks VALUES('balance', {Balance});
-            COMMIT;
             """);
     }
 

@@ -13,6 +13,7 @@ internal sealed class StoreFile : IDisposable
     private readonly StoreLimits _limits;
     private readonly long _pageBytes;
     private long _leakedBytes;
+    private bool _hasWritten;
 
     /// <exception cref="SpoolException">A newer build made the file.</exception>
     /// <exception cref="DatabaseException">The file is damaged or busy, or the disk failed.</exception>
@@ -42,7 +43,6 @@ internal sealed class StoreFile : IDisposable
                 PRAGMA journal_size_limit = {DatabaseReserve.FileBytes};
                 {Schema}
                 """);
-            if (CanShrink) StoreCheck.Install(_database);
             _reserve = _database.Reserve(path);
             _pageBytes = _database.Number("PRAGMA page_size");
             Blocks = new BlockTable(_database);
@@ -173,6 +173,8 @@ internal sealed class StoreFile : IDisposable
         try
         {
             _database.Execute("BEGIN IMMEDIATE");
+            // The balance vouches for what Weir has written. Until then, another program may fill the file.
+            if (CanShrink && !_hasWritten) StoreCheck.Install(_database);
             isFreeing = true;
             free?.Invoke();
             isFreeing = false;
@@ -180,6 +182,7 @@ internal sealed class StoreFile : IDisposable
             Measure();
             _database.Execute("COMMIT");
             isCommitted = true;
+            _hasWritten = true;
         }
         catch (DatabaseException failure) when (failure.IsDamage && !isFreeing)
         {

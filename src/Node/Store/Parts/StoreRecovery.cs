@@ -138,6 +138,7 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
             if (file.ReadLastPush() == 0 && File.Exists(_damaged.Path)) file.BeginRecovery(CreateLoss());
             var loss = file.Blocks.ReadLoss() with { Generation = _loss.Generation };
             catalog.Load(file);
+            loss = AddLossOfRestore(loss);
             IsNew = file.IsNew && !loss.IsRecovering;
             _loss = loss;
         }
@@ -148,6 +149,19 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
             else file.Dispose();
             throw;
         }
+    }
+
+    /// <summary>A store that is older than the damaged file is a restored backup. It never got that file's lines.
+    /// </summary>
+    private StoreLoss AddLossOfRestore(StoreLoss loss)
+    {
+        var damaged = _damaged.Measure();
+        if (damaged is null || damaged.SetAsideAt <= loss.ReplacedAt) return loss;
+        var now = getNow();
+        var newest = catalog.List().Select(part => part.Newest).Where(time => time < now).DefaultIfEmpty().Max();
+        loss = loss.Add(newest, now) with { ReplacedAt = damaged.SetAsideAt };
+        catalog.Restore(null, loss, 0);
+        return loss;
     }
 
     /// <summary>New pushes need higher ids than the recovered ones. The last id may be unreadable, but no store has had

@@ -169,7 +169,7 @@ internal static class NodeFaults
         Cause = "the store was damaged, and its old file {subject} takes {size:bytes}: "
             + "[[{is_pending:if}its lines are missing until they have been copied back]]"
             + "[[, for which the disk needs {missing:bytes} more free space]][[lines {period} may be missing]]"
-            + "[[{is_pending:unless}{period:unless}no line is missing]]",
+            + "[[{is_pending:unless}{period:unless}all its lines have been copied back]]",
         Remedy = "[[{missing:if}free space on the disk, or delete the old file to give up its lines]]"
             + "[[{missing:unless}check the disk and the kernel log, unless the store was copied while it ran]]"
             + "[[{is_pending:unless}; delete the old file to end this problem, or Weir does when its lines expire]]",
