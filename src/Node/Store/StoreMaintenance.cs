@@ -176,7 +176,7 @@ internal sealed class StoreMaintenance : IDisposable
         if (parts.Exists(part => part.Oldest < before)) _catalog.RequestWork();
     }
 
-    /// <returns>Null unless the file is that of a release up to 0.9.0, or such a release has filled its head.</returns>
+    /// <returns>Null if the file can shrink, and the segments that were full at the start are merged.</returns>
     public StoreConversion? MeasureConversion()
     {
         var unmerged = _catalog.List().Where(IsSealed).ToList();

@@ -202,7 +202,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
                 starts[stream.Row] = Math.Max(keptFrom, reserved.From);
         }
 
-        // The reserve of a release up to 0.9.0 is in the head until it is converted.
+        // Reserved pushes stay in the head until they are merged.
         var segments = store.List(query.Tenant, keptFrom, long.MaxValue).OfType<HeadSegment>();
         foreach (var segment in segments.Where(segment => segment.IsReserved))
         {

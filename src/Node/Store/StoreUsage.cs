@@ -11,7 +11,7 @@ internal sealed record StoreUsage(
     /// <summary>A local copy removes older lines; null for a store that only its size limits.</summary>
     public TimeSpan? RetentionSeconds { get; init; }
 
-    /// <summary>Null unless the store of an earlier release is being converted.</summary>
+    /// <summary>Null unless the store is being converted to blocks.</summary>
     public StoreConversion? Conversion { get; init; }
 
     /// <summary>The days that fit into the size limit, the free disk and the retention. Null if the rate is unknown.

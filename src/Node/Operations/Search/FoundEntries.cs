@@ -90,7 +90,7 @@ internal static class FoundEntries
         return entries;
     }
 
-    /// <summary>The text is judged again, because an older node has judged it by an older rule. Only the node has
+    /// <summary>The text is judged again, so that one rule holds for the lines of all nodes. Only the node has
     /// seen all of a truncated line.</summary>
     private static LineLevel? GetStatedLevel(FoundLine line) =>
         line.CutBytes > 0 ? line.Level : DetectedLevel.FindStated(line.Stream, line.Fields);

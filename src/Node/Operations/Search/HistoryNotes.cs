@@ -18,7 +18,7 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     private bool _hasMatches;
     private bool _hasEndpointStore;
 
-    /// <summary>The filter has <c>service=</c>, for which nodes before 0.10.0 know fewer names.</summary>
+    /// <summary>The filter has <c>service=</c>, which needs <see cref="SearchPart.HasScopes"/>.</summary>
     public bool SelectsService { get; init; }
 
     public void Add(string node, SearchPart part)

@@ -3,7 +3,7 @@ using Weir.Node.Spool;
 
 namespace Weir.Node.Store.Parts;
 
-/// <summary>Copies a store of a release up to 0.9.0 into a file that can shrink, one part at a time. SQLite's
+/// <summary>Copies a store whose file cannot shrink into one that can, one part at a time. SQLite's
 /// <c>VACUUM</c> would block all pushes until it ends. Not thread-safe.</summary>
 /// <remarks>The original stays the store until one rename, so after a crash the copy is simply discarded.</remarks>
 internal sealed class FileCompaction(PartCatalog catalog) : IDisposable

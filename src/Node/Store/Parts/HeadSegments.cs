@@ -18,7 +18,7 @@ internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opene
         {
             _open[push.Tenant] = segment = new HeadSegment
             {
-                Tenant = push.Tenant, FirstPush = push.Arrival, BeganAt = push.Newest, IsReserved = push.Id < 0,
+                Tenant = push.Tenant, FirstPush = push.Arrival, BeganAt = push.Newest, IsReserved = push.IsReserved,
             };
             opened(segment);
         }
@@ -48,6 +48,6 @@ internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opene
     /// <summary>A quiet tenant gets a block for each hour, so that its lines are evicted with others of their age.
     /// </summary>
     private bool Fits(HeadSegment segment, StoredPush push) =>
-        segment.IsReserved == push.Id < 0 && segment.Unpacked + push.Unpacked <= limits.BlockBytes
+        segment.IsReserved == push.IsReserved && segment.Unpacked + push.Unpacked <= limits.BlockBytes
         && push.Newest - segment.BeganAt <= StoreLimits.Hour;
 }

@@ -14,9 +14,6 @@ internal readonly record struct StoreSpace(long UsedBytes, long FreeBytes, long 
 /// after a transaction has been committed.</remarks>
 internal sealed class PartCatalog : IDisposable
 {
-    /// <summary>A full store of 0.9.0 is a little below its limit.</summary>
-    private const double FullShare = 0.9;
-
     private readonly Lock _gate = new();
     private readonly List<StorePart> _parts = []; // in their order of arrival
     private readonly Func<long> _getNow;
@@ -117,7 +114,7 @@ internal sealed class PartCatalog : IDisposable
         lock (_gate)
         {
             if (_file is not { } file) return new StoreSpace(0, 0, -Limits.UsedBytesMax, CanShrink: true);
-            // Until the file of 0.9.0 has been replaced, the limit counts only the content, as it did then.
+            // Until a file is converted, the limit counts only its content, so that the conversion evicts nothing.
             var excess = file.CanShrink ? file.UsedBytes - Limits.UsedBytesMax : Bytes - Limits.BytesMax;
             return new StoreSpace(file.UsedBytes, file.FreeBytes, excess, file.CanShrink);
         }
@@ -371,19 +368,15 @@ internal sealed class PartCatalog : IDisposable
     private void LoadHead()
     {
         var hasBlocks = _parts.Count > 0;
-        var hasReserve = false;
-        StoredPush? first = null;
-        foreach (var push in GetFile().Pushes.List())
+        var pushes = GetFile().Pushes;
+        foreach (var push in pushes.List())
         {
             LastLoadedPush = _head.Add(push).LastPush;
             Bytes += push.Bytes;
-            if (push.Id < 0) hasReserve = true;
-            else first ??= push;
         }
 
         foreach (var part in _parts.Where(part => part.IsReserved)) Seal(part);
-        // Releases up to 0.9.0 did not record their evictions.
-        var wasFull = hasReserve || (!hasBlocks && Bytes >= Limits.BytesMax * FullShare);
-        if (wasFull && first?.Id > 1) EvictedUntil = Math.Max(EvictedUntil, first.Value.Oldest);
+        var headShare = hasBlocks ? 0 : (double)Bytes / Limits.BytesMax;
+        EvictedUntil = Math.Max(EvictedUntil, pushes.InferEvictedUntil(headShare));
     }
 }

@@ -86,7 +86,7 @@ internal sealed class PartReader(PartCatalog catalog) : IDisposable
         var block = catalog.CopySummary(listed, section, _stored);
         if (block is null) return null;
         var stored = new SectionReader(_stored.Span).ReadBytes();
-        if (stored.IsEmpty && section == Section.QuietStreams) return null; // 0.10.0 did not write it
+        if (stored.IsEmpty && section == Section.QuietStreams) return null; // it is optional
         var content = _codec.Unpack(stored);
         if (content is not null) return (block, content);
         catalog.DiscardSummary(block);

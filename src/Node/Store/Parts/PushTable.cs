@@ -15,6 +15,8 @@ internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, 
     /// <summary>The id of the push that its lines came with.</summary>
     public long Arrival => GetArrival(Id);
 
+    public bool IsReserved => Id < 0;
+
     public static long GetArrival(long id) => id > 0 ? id : (id + (1L << 62)) >> 20;
 }
 
@@ -57,6 +59,17 @@ internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
             "SELECT id, tenant, oldest, newest, bytes, unpacked FROM pushes WHERE id >= ? ORDER BY id");
         row.Bind(1, from);
         while (row.Step()) yield return new(row.Long(0), row.Text(1), row.Long(2), row.Long(3), row.Int(4), row.Int(5));
+    }
+
+    /// <summary>Releases up to 0.9.0 did not record their evictions. A reserve or a full head shows them.</summary>
+    /// <param name="headShare">Of the size limit; 0 if the store has blocks.</param>
+    /// <returns>0 if there is no sign of an eviction.</returns>
+    public long InferEvictedUntil(double headShare)
+    {
+        const double FullShare = 0.9;
+        var wasFull = headShare >= FullShare || List().FirstOrDefault().IsReserved;
+        var first = List(from: 1).FirstOrDefault();
+        return wasFull && first.Id > 1 ? first.Oldest : 0;
     }
 
     public HashSet<StreamRow> ListStreams(List<long> pushes) =>

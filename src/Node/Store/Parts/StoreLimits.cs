@@ -9,7 +9,7 @@ internal sealed record StoreLimits(long BytesMax)
 
     public const long ReservedAgeMax = 30 * 24 * Hour;
 
-    /// <summary>The reserve of releases up to 0.9.0 has room for no higher id, so such an id is damage.</summary>
+    /// <summary><see cref="StoredPush.GetArrival"/> has room for no higher id, so such an id is damage.</summary>
     public const long IdMax = 1L << 42;
 
     /// <summary>A segment is read and deleted under the lock that pushes need.</summary>
