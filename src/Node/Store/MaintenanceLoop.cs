@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Linux;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Filters;
@@ -30,6 +31,8 @@ internal sealed class MaintenanceLoop : IAsyncDisposable
         _log = log;
         _time = time;
         store.Catalog.NeedsWork += _needsWork.Set;
+        // Pushes of other senders pass no spool, whose commits pace the collector.
+        store.Catalog.Added = new GarbagePace(time).Look;
         var supervisor = parent.CreateChild("store", "loop");
         _running = Task.Run(() => supervisor.RunAsync(RunAsync, RestartPolicy.Forever, _stop.Token));
     }

@@ -36,6 +36,9 @@ internal sealed class PartCatalog : IDisposable
     /// <summary>There is something to merge, evict or rebuild. Handlers must not block.</summary>
     public event Action? NeedsWork;
 
+    /// <summary>Called after each push, by one thread at a time.</summary>
+    public Action? Added { get; set; }
+
     public string Path { get; }
 
     public LabelSets LabelSets { get; }
@@ -133,6 +136,7 @@ internal sealed class PartCatalog : IDisposable
             _head.Add(stored).Streams?.UnionWith(streams);
             Bytes += stored.Bytes;
             if (_head.SealedCount > sealedBefore || Measure().Excess > 0) RequestWork();
+            Added?.Invoke();
             return stored.Id;
         }
     }
