@@ -12,8 +12,7 @@ internal sealed record LateHour(int Hour, int Stream, string Destination = "", s
 
 /// <summary>Records when lines were read or delivered long after their timestamps. An audit needs this to cover what
 /// was delivered in a period, and to know what Loki cannot show yet. A part of the index's transactions.</summary>
-/// <remarks>Current lines write nothing. The table is not part of the layout, so older releases can open the spool.
-/// </remarks>
+/// <remarks>Current lines write nothing. The table is not part of the layout, so it prevents no rollback.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class LateHourTable(SqliteDatabase database)
 {

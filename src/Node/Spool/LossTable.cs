@@ -6,8 +6,8 @@ namespace Weir.Node.Spool;
 
 /// <summary>Records when data was lost, in the transaction that loses it. The ledger cannot tell, because it counts a
 /// line in the hour in which it was read.</summary>
-/// <remarks>The table is created at the first loss and is not part of the layout, so older releases can still open the
-/// spool. Only <see cref="List"/> is thread-safe.</remarks>
+/// <remarks>The table is created at the first loss and is not part of the layout, so it prevents no rollback.
+/// Only <see cref="List"/> is thread-safe.</remarks>
 internal sealed class LossTable
 {
     /// <summary>Pairs of component and reason. The most recent ones are kept.</summary>

@@ -66,7 +66,7 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
         return false;
     }
 
-    /// <summary>The position names no run: there is none yet, or it is of an older release.</summary>
+    /// <summary>For a container without a position, or whose position names no run.</summary>
     private async Task BeginAsync(ContainerStatus status, CancellationToken cancel)
     {
         var latest = _lines.Place.Latest;

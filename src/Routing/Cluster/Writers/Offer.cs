@@ -79,7 +79,8 @@ internal sealed class Offer
 
     public OfferProgress Progress { get; }
 
-    /// <summary>Of its lane when it was proposed. Hosts of 0.6.0 report none.</summary>
+    /// <summary>Of its lane when it was proposed. Hosts of 0.6.0 report none, and hosts before 0.8.0 do not count
+    /// their input.</summary>
     public SourceBacklog Backlog =>
         new($"{Host.Id} {Proposal.Destination} {Proposal.Tenant} {Proposal.Partition}",
             Math.Max(Proposal.BacklogBytes, 0), TimeSpan.FromSeconds(Proposal.BacklogSeconds))

@@ -67,7 +67,6 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
     public TimeSpan? SinceAccepted => _tenant.SinceAccepted;
 
-    /// <summary>Hosts of earlier releases have none.</summary>
     public int SetAsideRoom => (int)Math.Min(
         ListWithRoom().Sum(offer => (long)offer.Proposal.SetAsideRoom), FailingStreamsMax);
 

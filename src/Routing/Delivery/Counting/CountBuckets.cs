@@ -47,7 +47,7 @@ internal static class CountBuckets
         series.Values.RemoveAt(0);
     }
 
-    /// <summary>Release 0.4.0 stored buckets in the order of their arrival.</summary>
+    /// <summary>For a series that is read from storage, where its buckets may be in any order.</summary>
     public static void Sort(CountSeries series)
     {
         var sorted = series.Buckets.Zip(series.Lines, series.Values).OrderBy(one => one.First).ToList();

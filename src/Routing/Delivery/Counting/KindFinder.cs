@@ -190,9 +190,8 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             var hasDetails = counter.Spec.ListsDetails;
             var fingerprint = hasDetails ? identity.Kind : identity.Base;
             if (!open.Service.TryAdd(counter, fingerprint, now.Period, out var isFlood)) continue;
-            // An evaluator of 0.5.0 must get the fingerprint that it remembers, if there was one.
-            var former = ErrorFingerprint.OfFormerEntry(entry.Text, entry.Metadata);
-            var sighting = Describe(open, counter, former != 0 || hasDetails ? former : identity.Base, entry.ReadAtMs);
+            var sent = KindKey.GetFingerprint(counter, identity, entry.Text, entry.Metadata);
+            var sighting = Describe(open, counter, sent, entry.ReadAtMs);
             var formerKind = ErrorFingerprint.GetFormerKind(entry.Text, entry.Metadata);
             var renamed = plan.GetRenamedService(entry.Metadata);
             var pod = ServiceIdentity.FindFormerWorkload(plan.Stream, entry.Metadata) ?? "";
@@ -220,10 +219,8 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
             if (!Covers(counter, open.Origin.Tenant)) continue;
             if (!open.Service.TryAdd(counter, null, now.Period, out _)) continue;
             var sighting = Describe(open, counter, null, now.WallMs);
-            Found.Add(sighting);
-            // An evaluator before 0.10.0 ignores this one, and needs the one without a scope.
-            if (open.Service.Scope.Length > 0)
-                Found.Add(sighting with { Key = sighting.Key with { Scope = open.Service.Scope } });
+            foreach (var key in sighting.Key.ListServiceKeys(open.Service.Scope))
+                Found.Add(sighting with { Key = key });
         }
     }
 

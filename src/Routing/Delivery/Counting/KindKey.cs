@@ -16,6 +16,17 @@ internal readonly record struct KindKey(int Version, ulong? Fingerprint, string 
     /// <summary>A Compose project or a namespace. "" if the lines have none, and from a node before 0.10.0.</summary>
     public string Scope { get; init; } = "";
 
+    /// <summary>An evaluator of 0.5.0 must get the fingerprint that it remembers, if there was one.</summary>
+    public static ulong GetFingerprint(
+        LineCounter counter, in ErrorIdentity identity, ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
+    {
+        var former = ErrorFingerprint.OfFormerEntry(entry, metadata);
+        return former != 0 || counter.Spec.ListsDetails ? former : identity.Base;
+    }
+
+    /// <summary>An evaluator before 0.10.0 ignores the key with a scope, and needs the one without.</summary>
+    public KindKey[] ListServiceKeys(string scope) => scope.Length == 0 ? [this] : [this, this with { Scope = scope }];
+
     public string Format()
     {
         var details = $"{Details?.Format()},{Uri.EscapeDataString(Scope)}".TrimEnd(',');

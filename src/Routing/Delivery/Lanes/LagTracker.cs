@@ -4,7 +4,7 @@ namespace Weir.Routing.Delivery.Lanes;
 /// </summary>
 internal enum LagTrend
 {
-    /// <summary>The data is recent, or there is no verdict yet. Nodes of 0.5.0 report nothing else.</summary>
+    /// <summary>The data is recent, or there is no verdict yet.</summary>
     None = 0,
 
     /// <summary>The backlog shrinks and has not been a problem, as during a first read.</summary>

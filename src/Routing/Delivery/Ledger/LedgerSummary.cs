@@ -43,7 +43,7 @@ internal sealed record LedgerSummary(DateTimeOffset SpoolCreatedAt, DateTimeOffs
     {
         if (ledger.Rows.Count == 0) return ByteString.Empty;
         var last = ledger.Rows.Max(row => GetHour(row.Hour));
-        // Writers of 0.5.0 reject a summary with an outcome that they do not know.
+        // Writers reject a summary with an outcome that IsValid does not list.
         var known = ledger.Rows.Where(row => row.Note.Outcome != LedgerOutcome.Unverified);
         for (var first = Math.Max(GetHour(ledger.Since), last - HoursMax); first <= last; first++)
         {

@@ -225,12 +225,10 @@ internal sealed class FileRecovery(
 
     private long GetEnd(Known known) => stored?.Ends.GetValueOrDefault(known.Sequence) ?? 0;
 
-    /// <summary>A record of 0.5.0 has only the size.</summary>
     private Sighting? FindSighting(Known known)
     {
         if (known.Read.Offset > 0 || GetEnd(known) <= 0 || path.IsArchive) return null;
-        var seen = stored?.Sightings?.GetValueOrDefault(known.Sequence) ?? new Sighting(GetEnd(known), default);
-        return seen with { Modified = known.Read.Place.Modified };
+        return stored!.GetSighting(known.Sequence) with { Modified = known.Read.Place.Modified };
     }
 
     private LossEvidence Describe(Known known, FileFate fate) => new(fate, WasStopped: true)

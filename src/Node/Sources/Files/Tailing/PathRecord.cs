@@ -55,6 +55,10 @@ internal sealed record PathRecord(IReadOnlyDictionary<long, long> Ends, string? 
         return new PathRecord(ends, oldFolder, [.. labels]) { Sightings = sightings };
     }
 
+    /// <summary>Version 1 of the record has only the size.</summary>
+    public Sighting GetSighting(long sequence) =>
+        Sightings?.GetValueOrDefault(sequence) ?? new Sighting(Ends[sequence], default);
+
     public string Format()
     {
         var version = Sightings?.Count > 0 ? VersionWithSightings : Version;

@@ -40,8 +40,7 @@ internal sealed record ResumePoints(long Sequence, IReadOnlyList<ResumePoint> Po
 
     public long End => Points.Count == 0 ? 0 : Points[^1].Offset;
 
-    /// <summary>A row beside the <see cref="PathRecord"/>, so that earlier releases can still read the position.
-    /// </summary>
+    /// <summary>A row beside the <see cref="PathRecord"/>, so that the position keeps its format.</summary>
     public static SourceKey GetKey(string component, string path, int slot) =>
         FileKeys.Of(PathRecord.GetComponent(component), path, slot, 1);
 

@@ -75,7 +75,7 @@ internal sealed class TraceSource
     public double GetInputRate(double now)
     {
         var inWindow = (_input - GetInputAt(now - InputWindow)) / InputWindow;
-        // RabbitMQ and hosts before 0.8.0 do not count their input. Recent data that was sent or waits stands for it.
+        // Without a count of the input, as with RabbitMQ, recent data that was sent or waits stands for it.
         if (_backlog.AddedBytes is null) return inWindow + GetBacklogRate(_backlog.Age, secondsMin: InputWindow);
         if (!IsDraining) return inWindow;
         return Math.Max(inWindow, (_input - _drainStart.Input) / Math.Max(now - _drainStart.At, AverageMin));
