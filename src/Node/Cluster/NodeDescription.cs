@@ -108,7 +108,7 @@ internal sealed class NodeDescription(
             faults.OrderByDescending(fault => fault.Level).Concat(consequences).Take(MembershipLimits.FaultsMax));
     }
 
-    /// <summary>The released fields, which are all that a node of 0.3.0 reads.</summary>
+    /// <summary>Adds the fault to the texts that the list of nodes shows.</summary>
     private static void AddText(NodeState state, string component, Fault fault)
     {
         var isUnhealthy = fault.Level == FaultLevel.Error || fault.Effect > HealthEffect.Degraded;

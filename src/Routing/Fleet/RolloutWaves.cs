@@ -51,7 +51,7 @@ internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts, bool isSupe
 
     public static bool HasLines(Member host) => GetLineRate(host) >= LinesPerSecondMin;
 
-    /// <summary>Log lines per second. Hosts of 0.3.0 do not report their samples and spans separately.</summary>
+    /// <summary>Log lines per second.</summary>
     public static double GetLineRate(Member host) =>
         host.State.Traffic is { } rates ? rates.ReadLines - rates.ReadSamples - rates.ReadSpans : 0;
 

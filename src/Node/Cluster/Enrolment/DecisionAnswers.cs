@@ -6,7 +6,7 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <param name="BacklogBytes">Compressed, at its last report.</param>
 /// <param name="HasUndeliveredData">It has a backlog, or it left dead letters, held lines or lag behind.</param>
 /// <param name="IsLowerBound">Applies to the time when it was last seen, and to the backlog.</param>
-/// <param name="IsProblem">The status reports it. A writer of 0.10.0 does not say.</param>
+/// <param name="IsProblem">The status reports it.</param>
 internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
     DateTimeOffset? LastSeen = null, long BacklogBytes = 0, bool HasUndeliveredData = false, bool IsLowerBound = false,

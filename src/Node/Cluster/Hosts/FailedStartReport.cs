@@ -34,7 +34,7 @@ internal static class FailedStartReport
             }
             catch (RpcException)
             {
-                // This writer is unreachable, or of release 0.8.0.
+                // This writer is unreachable, or does not know the call.
             }
         }
     }

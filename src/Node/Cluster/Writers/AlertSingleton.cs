@@ -6,7 +6,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The cluster singleton of alerting. The writer on which it lives evaluates the rules and notifies.</summary>
 internal static class AlertSingleton
 {
-    /// <summary>Writers of older releases lack this role, so the singleton is never placed on them.</summary>
+    /// <summary>In a mixed fleet, this role keeps the singleton on the writers that can run it.</summary>
     public const string Role = "alerts";
 
     /// <param name="ready">Completes when the writer knows its inventory of hosts.</param>

@@ -6,7 +6,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The cluster singleton. The writer on which it lives coordinates the rollouts.</summary>
 internal sealed class RolloutSingleton(RolloutCoordinator coordinator) : UntypedActor
 {
-    /// <summary>Writers of older releases lack this role, so the singleton is never placed on them.</summary>
+    /// <summary>In a mixed fleet, this role keeps the singleton on the writers that can run it.</summary>
     public const string Role = "rollouts";
 
     public static Props CreateManagerProps(ActorSystem system, RolloutCoordinator coordinator) =>

@@ -176,6 +176,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         var fault = ReadFault(lane);
         var onWriter = LaneErrors.IsWithheld(fault) ? _causes[id].FirstOrDefault() : null;
         var endpoint = DisplayUrl.ShowEndpoint(lane.Endpoint);
+        var isFlowing = !pauses.IsPaused(id)
+            && LaneStates.Parse(lane.State) is Delivery.Lanes.LaneState.Sending or Delivery.Lanes.LaneState.Throttled;
         return new LaneView(
             id, member.Id, lane.Destination, endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
@@ -191,7 +193,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             BlockedSources = lane.BlockedSources,
             DroppedEntries = lane.DroppedEntries,
             SetAsideStream = lane.SetAsideStream,
-            Storms = [.. lane.Storms.Select(StormView.Create)],
+            Storms = [.. lane.Storms.Select(storm => StormView.Create(storm, isFlowing))],
             LargestService = lane.LargestService,
             SpoolFullInSeconds = member.State.Spool is { FullInMs: > 0 and var left } ? Seconds(left) : null,
             Key = new LaneKey(

@@ -20,16 +20,16 @@ public sealed record MemberView(
     /// <summary>The first components that work, and that somebody should look at, with the reason.</summary>
     public IReadOnlyList<string> Degraded { get; init; } = [];
 
-    /// <summary>The longest that unread data of one of its sources has waited. Nodes of 0.3.0 report 0.</summary>
+    /// <summary>The longest that unread data of one of its sources has waited.</summary>
     public double ReadLagSeconds { get; init; }
 
-    /// <summary>In the last ten minutes, since its last normal stop. Nodes of 0.3.0 report 0.</summary>
+    /// <summary>In the last ten minutes, since its last normal stop.</summary>
     public int UncleanRestarts { get; init; }
 
-    /// <summary>It has stopped, and is not expected back. Nodes of 0.10.0 do not say.</summary>
+    /// <summary>It has stopped, and is not expected back.</summary>
     public bool IsRetired { get; init; }
 
-    /// <summary>It is absent, and <c>weir status</c> reports that as a problem. Nodes of 0.10.0 do not say.</summary>
+    /// <summary>It is absent, and <c>weir status</c> reports that as a problem.</summary>
     public bool IsAbsenceProblem { get; init; }
 }
 
@@ -118,11 +118,17 @@ public sealed record StormView(string Service, int Streams, long BacklogBytes, l
     /// <summary>Null after the view was read from JSON.</summary>
     internal Protocol.Cluster.StormState? State { get; init; }
 
-    internal static StormView Create(Protocol.Cluster.StormState storm) =>
+    /// <summary>As <see cref="IsRise"/>, with a verdict for every node. False after it was read from JSON.</summary>
+    internal bool IsStorm { get; init; }
+
+    /// <param name="isFlowing">The lane is neither paused nor failing. Nodes of 0.6.0 report every backlog in a side
+    /// lane, so only their outages can be told from a rise.</param>
+    internal static StormView Create(Protocol.Cluster.StormState storm, bool isFlowing) =>
         new(storm.Service, storm.Streams, storm.BacklogBytes, storm.BytesPerSecond, storm.Selector)
         {
             State = storm,
             IsRise = storm.HasIsRise ? storm.IsRise : null,
+            IsStorm = storm.HasIsRise ? storm.IsRise : isFlowing,
             SecondsLeft = storm.SecondsLeft > 0 ? storm.SecondsLeft : null,
         };
 }

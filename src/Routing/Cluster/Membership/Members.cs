@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
@@ -187,6 +188,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             known.LostWriter = known.IsWriter ? "" : message.Goodbye?.LostWriter ?? "";
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
+            if (last is not null) last = OlderComponents.AddStartError(last, known.State);
             known.LastGoodbye = last;
             known.IsUnheard = false;
             RecountFor(known);

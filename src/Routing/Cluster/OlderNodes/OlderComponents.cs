@@ -54,6 +54,15 @@ internal static class OlderComponents
         return known with { Since = fault.Since };
     }
 
+    /// <summary>A host of 0.8.0 does not check its file at a stop, but it has reported a failed reload.</summary>
+    /// <param name="state">The host's last report.</param>
+    public static Goodbye AddStartError(Goodbye last, NodeState state)
+    {
+        var reload = state.Faults.FirstOrDefault(fault => fault.Code == ConfigurationFaults.LoadFailed.Code);
+        if (last.HasStartError || reload is null) return last;
+        return new Goodbye(last) { StartError = FaultMessages.Read(reload)["error"] };
+    }
+
     private static Fault Split(string text, FaultLevel level)
     {
         foreach (var part in Reassurances) text = text.Replace(Separator + part, "", StringComparison.Ordinal);

@@ -21,7 +21,7 @@ internal static class StormAdvice
         foreach (var (lane, storm) in List(facts.Lanes))
         {
             var link = $"lanes/{lane.Id}";
-            if (troubled.Remove(link) || !IsRise(lane, storm)) continue;
+            if (troubled.Remove(link) || !storm.IsStorm) continue;
             var left = estimated.Add(link) ? EstimateSeconds(facts, lane.Id) : null;
             yield return Problem.Create(
                 Create(facts, lane, storm, left), facts.Names.Of(lane.Node), $"log storm in {lane.Destination}", link,
@@ -41,7 +41,7 @@ internal static class StormAdvice
 
         var (lane, storm) = List(facts.Lanes.Where(one => one.Id == parts[0].Id)).First();
         var fault = Create(facts, lane, storm, EstimateSeconds(facts, lane.Id));
-        if (IsRise(lane, storm)) problem = problem.WithRemedy(problem.RemedyParts!.Append(fault.RemedyParts));
+        if (storm.IsStorm) problem = problem.WithRemedy(problem.RemedyParts!.Append(fault.RemedyParts));
         return problem with { Cause = $"{problem.Cause}; {fault.Cause}", NamesStorm = true };
     }
 
@@ -58,10 +58,6 @@ internal static class StormAdvice
         LaneFaults.Storm.Create(lane.Id).With("service", storm.Service).With("node", names.Of(lane.Node))
             .With("bytes", storm.BacklogBytes).With("streams", storm.Streams)
             .WithPositive("left", storm.SecondsLeft ?? 0);
-
-    /// <summary>Nodes of 0.6.0 report every backlog in a side lane, so only their outages can be told apart.</summary>
-    private static bool IsRise(LaneView lane, StormView storm) =>
-        storm.IsRise ?? (!lane.IsPaused && lane.KnownState is LaneState.Sending or LaneState.Throttled);
 
     private static Fault Create(ClusterFacts facts, LaneView lane, StormView storm, long? secondsLeft)
     {

@@ -243,8 +243,7 @@ internal sealed class HostInventory : IHostInventory
             if (member.State.HasHasStore) record.HasStore = member.State.HasStore;
             record.GrantedTenants.Clear();
             record.GrantedTenants.Add(member.State.GrantedTenants);
-            record.StartFailure =
-                member.IsLive ? null : StartFailures.FindAtDeparture(record, member.State, last, _time.GetUtcNow());
+            record.StartFailure = member.IsLive ? null : StartFailures.FindAtDeparture(record, last, _time.GetUtcNow());
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
             if (IsNews(record, before, isLastWord: last is not null)) Decide(record, decision);
             else if (before.Status is HostStatus.Stopped or HostStatus.Retired) _members?.Dismiss(member.Id);

@@ -58,7 +58,7 @@ internal static partial class HostTexts
         }
     }
 
-    /// <summary>Hosts of 0.3.0 interpret these answers, so their wording is part of the protocol.</summary>
+    /// <summary>The wording of these answers is part of the protocol, because hosts may parse them.</summary>
     private static Fault Redact(Fault fault, LaneStatus lane)
     {
         if (fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.TenantUnusable)

@@ -127,8 +127,7 @@ internal sealed class NodeRoutes(TimeProvider time)
     /// <summary>One process of a node.</summary>
     private readonly record struct Run(long StartedAtMs, ulong Id)
     {
-        /// <summary>The messages of older releases have no run id, and neither has the report of a broken link.
-        /// </summary>
+        /// <summary>A message may have no run id: the report of a broken link has none.</summary>
         public bool HasSent(NodeMessage message) =>
             message.StartedAtMs == StartedAtMs && (message.RunId == Id || message.RunId == 0);
     }

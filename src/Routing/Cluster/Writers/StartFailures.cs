@@ -29,18 +29,10 @@ internal static class StartFailures
         return record.Lifetime == HostLifetime.Permanent || GetAge(failure, now) < ShownFor ? failure : null;
     }
 
-    /// <param name="state">The host's last report.</param>
     /// <param name="last">Its second goodbye; null if there was none.</param>
     /// <returns>The failure for the new record of a host that has departed.</returns>
-    public static StartFailure? FindAtDeparture(HostRecord record, NodeState state, Goodbye? last, DateTimeOffset now)
-    {
-        if (last is null) return Find(record, now);
-        if (last.HasStartError) return Create(record, last.StartError, now);
-
-        // A host of 0.8.0 does not check its file at a stop, but it has reported a failed reload.
-        var reload = state.Faults.FirstOrDefault(fault => fault.Code == ConfigurationFaults.LoadFailed.Code);
-        return reload is null ? null : Create(record, FaultMessages.Read(reload)["error"], now);
-    }
+    public static StartFailure? FindAtDeparture(HostRecord record, Goodbye? last, DateTimeOffset now) =>
+        last is null ? Find(record, now) : Create(record, last.StartError, now);
 
     /// <returns>The record after a failed start; null if it needs no update.</returns>
     public static HostRecord? Update(HostRecord before, string error, DateTimeOffset now)

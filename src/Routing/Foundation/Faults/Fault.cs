@@ -56,7 +56,7 @@ internal sealed record Fault(FaultKind Kind, string Subject)
         }
     }
 
-    /// <summary>For logs and health messages. Nodes of 0.3.0 split it at the first semicolon.</summary>
+    /// <summary>For logs and health messages. The semicolon is part of the protocol between nodes.</summary>
     public string Message => Remedy is { Length: > 0 } remedy ? $"{Cause}; {remedy}" : Cause;
 
     /// <returns>"" if the fault has no such fact.</returns>

@@ -14,7 +14,8 @@ internal static class LaneFaults
         + "[[{can_discard:if}; to discard the backlog instead: `weir lanes discard {subject} --force`]]"
         + "[[{withheld:if}; the endpoint is configured on the writers: @" + AskAWriter + "]]";
 
-    /// <summary>Writers of 0.3.0 look for these words in the last error of a host's lane.</summary>
+    /// <summary>These words are part of the protocol: they mark the last error of a host's lane as withheld.
+    /// </summary>
     public const string AskAWriter = "`weir status` on a writer says more";
 
     /// <summary>A fact of <see cref="TenantHeld"/>: the endpoint has <c>other_tenants = "skip"</c>.</summary>
