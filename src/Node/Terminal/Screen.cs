@@ -73,13 +73,13 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
     public int CountShown(int rows) => Width is null || rows <= RunMax ? rows : RunShown;
 
     /// <summary>Cuts a long run of similar messages, such as one for each absent host, out of a list.</summary>
-    /// <param name="run">Those of the messages; null from a node that does not say.</param>
-    public IEnumerable<string> Abridge(IReadOnlyList<string> messages, IReadOnlyList<string>? run)
+    /// <param name="run">Those of the messages.</param>
+    public IEnumerable<string> Abridge(IReadOnlyList<string> messages, IReadOnlyList<string> run)
     {
-        var omitted = run?.Skip(CountShown(run.Count)).ToList() ?? [];
+        var omitted = run.Skip(CountShown(run.Count)).ToList();
         if (omitted.Count == 0) return messages;
         var kept = messages.Except(omitted).ToList();
-        kept.Insert(kept.IndexOf(run![RunShown - 1]) + 1, $"and {omitted.Count} more nodes: {ListAllHint}");
+        kept.Insert(kept.IndexOf(run[RunShown - 1]) + 1, $"and {omitted.Count} more nodes: {ListAllHint}");
         return kept;
     }
 

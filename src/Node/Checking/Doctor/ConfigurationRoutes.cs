@@ -19,10 +19,13 @@ internal sealed record ConfigurationFile(string Name, string? InForce, string? O
 /// <param name="File">As it was named.</param>
 /// <param name="IsValid">A reload would take over what is on disk.</param>
 /// <param name="Findings">What is wrong with what is on disk, as <c>weir validate</c> finds it.</param>
-/// <param name="Notes">They need no action, so the status omits them. Null from a node before 0.11.0.</param>
 internal sealed record ConfigurationAnswer(
     string File, DateTimeOffset InForceSince, bool IsValid, IReadOnlyList<ConfigurationFile> Files,
-    IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<Problem>? Notes = null);
+    IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<Problem>? Notes = null)
+{
+    /// <summary>They need no action, so the status omits them.</summary>
+    public IReadOnlyList<Problem> Notes { get; } = Notes ?? [];
+}
 
 /// <summary><c>/api/v1/configuration</c>: of this node. Each request reads and checks what is on disk.</summary>
 /// <param name="path">Null: the built-in configuration.</param>

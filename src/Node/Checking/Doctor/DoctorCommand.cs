@@ -144,7 +144,7 @@ internal static class DoctorCommand
         var overview = await client.GetOverviewAsync(cancel);
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var configuration = await client.GetAsync<ConfigurationAnswer>(ConfigurationPath, cancel);
-        overview = overview with { Notes = [.. configuration.Notes ?? [], .. overview.Notes] };
+        overview = overview with { Notes = [.. configuration.Notes, .. overview.Notes] };
         var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
         own = own.Concat(receivers.Where(found => !overview.Problems.Any(shown => shown.Cause == found.Cause)));
         var problems = overview.Problems.Concat(own.Select(client.CompleteRemedy))

@@ -14,7 +14,7 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="AskAgainAt">When all of those are visible; null if there are none.</param>
 /// <param name="OlderNodes">Nodes whose lines are left out if they are dated before the period.</param>
 /// <param name="OverdueLines">Not compared, because the time ran out.</param>
-/// <param name="CountedLines">Compared by their count, and not by their timestamps. Null from 0.9.0.</param>
+/// <param name="CountedLines">Compared by their count, and not by their timestamps. Null if unknown.</param>
 /// <param name="OpenLines">Not compared, because they cannot be told from lines that were read later.</param>
 /// <param name="SharedLines">Not compared, because departed hosts seem to have sent to the same streams.</param>
 internal sealed record AuditAnswer(
@@ -22,8 +22,8 @@ internal sealed record AuditAnswer(
     IReadOnlyList<string> Problems, long DepartedLines = 0, long HiddenLines = 0, DateTimeOffset? AskAgainAt = null,
     int OlderNodes = 0, long OverdueLines = 0, long? CountedLines = null, long OpenLines = 0, long SharedLines = 0)
 {
-    /// <summary>The entries of <see cref="Problems"/> that each name one absent node. Null from 0.10.0.</summary>
-    public IReadOnlyList<string>? Absences { get; init; }
+    /// <summary>The entries of <see cref="Problems"/> that each name one absent node.</summary>
+    public IReadOnlyList<string> Absences { get => field ?? []; init; }
 
     /// <param name="results">Of each endpoint and tenant.</param>
     /// <param name="problems">Including those of the results.</param>

@@ -12,12 +12,15 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Missing">The hours and nodes whose lines are not in it, and why.</param>
 /// <param name="Departed">As in <see cref="WholeLedger"/>; null from an older node.</param>
 /// <param name="Signals">Null from an older node, as is <paramref name="Reads"/>.</param>
-/// <param name="Absences">As in <see cref="WholeLedger"/>; null from a node of 0.10.0.</param>
 internal sealed record LedgerAnswer(
     DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
     LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing,
     IReadOnlyDictionary<string, string>? Departed = null, IReadOnlyList<SignalBalance>? Signals = null,
-    IReadOnlyList<SignalRead>? Reads = null, IReadOnlyList<string>? Absences = null);
+    IReadOnlyList<SignalRead>? Reads = null)
+{
+    /// <summary>As in <see cref="WholeLedger"/>.</summary>
+    public IReadOnlyList<string> Absences { get => field ?? []; init; }
+}
 
 /// <summary>How much of one signal was read, for the key and node of a row.</summary>
 internal sealed record SignalRead(string? Key, string? Node, string Signal, long Count);
@@ -71,8 +74,7 @@ internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : I
                 .. ledger.ByDestination.GroupBy(
                     row => new SignalRead(row.Key, row.Node, SignalBalance.GetSignal(row), 0),
                     (read, same) => read with { Count = same.Sum(row => row.As(by).Read.Lines) }),
-            ],
-            ledger.Absences);
+            ]) { Absences = ledger.Absences };
 
         LedgerBalance? TotalOf(LedgerKind kind)
         {

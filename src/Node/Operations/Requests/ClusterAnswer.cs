@@ -11,8 +11,8 @@ internal sealed record ClusterAnswer(
     string Node, IReadOnlyList<MemberView> Members, IReadOnlyList<ShardView> Shards, IReadOnlyList<LaneView> Lanes,
     BrokerView? Broker, DeadLettersView DeadLetters)
 {
-    /// <summary>The nodes whose lanes are not included. Null from a node of 0.7.0.</summary>
-    public IReadOnlyList<string>? Missing { get; init; }
+    /// <summary>The nodes whose lanes are not included.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
 
     /// <summary>Null: it is whole.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -12,6 +12,7 @@ internal static class OlderAnswers
     {
         ClusterAnswer cluster => cluster with
         {
+            Missing = cluster.Missing ?? [],
             Members = [.. cluster.Members.Select(Complete)],
             Broker = cluster.Broker is { } broker ? broker with { Troubles = broker.Troubles ?? [] } : null,
             DeadLetters = cluster.DeadLetters
@@ -22,9 +23,14 @@ internal static class OlderAnswers
         {
             Problems = [.. overview.Problems.Select(problem => problem with { Code = problem.Code ?? "" })],
             Notes = overview.Notes ?? [],
+            Signals = overview.Signals ?? [CountAsLines(overview)],
         },
         _ => answer,
     };
+
+    /// <summary>A node of 0.3.0 adds all signals together.</summary>
+    private static SignalTraffic CountAsLines(ClusterOverview overview) =>
+        new("lines", overview.Rates.ReadLines, overview.Rates.DeliveredLines, overview.Waiting.Lines);
 
     private static MemberView Complete(MemberView member) => member with
     {

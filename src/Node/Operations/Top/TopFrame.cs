@@ -79,10 +79,9 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
             return;
         }
 
-        var (overview, rates) = (data.Overview, data.Overview.Rates);
+        var overview = data.Overview;
         WriteWrapped(screen, overview.Sentence, ProblemText.ToneOf(overview.Level));
-        // A node of 0.3.0 adds all signals together.
-        var signals = overview.Signals ?? [new("lines", rates.ReadLines, rates.DeliveredLines, overview.Waiting.Lines)];
+        var signals = overview.Signals!;
         foreach (var (signal, read, delivered, waiting) in signals)
         {
             var backlog = signals.Count == 1 ? Describe(overview.Waiting)

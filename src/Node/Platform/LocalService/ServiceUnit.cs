@@ -47,7 +47,7 @@ internal sealed class ServiceUnit(string shown)
         _ => ServicePhase.Changing,
     };
 
-    /// <summary>Where this host reaches the API. Null before the node listens, and for releases up to 0.8.0.</summary>
+    /// <summary>Where this host reaches the API. Null unless the node has published its address.</summary>
     public Uri? Address
     {
         get

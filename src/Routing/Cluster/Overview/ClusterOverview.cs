@@ -23,7 +23,7 @@ public sealed record ClusterOverview(
     /// </summary>
     public IReadOnlyList<Problem> Notes { get; init; } = [];
 
-    /// <summary>Rates and backlog by signal. Null from a node of 0.3.0.</summary>
+    /// <summary>Rates and backlog by signal.</summary>
     public IReadOnlyList<SignalTraffic>? Signals { get; init; }
 
     /// <summary>The writer has just started, and has not heard from all nodes that it last knew as alive. Problems
@@ -133,7 +133,6 @@ public sealed record ClusterOverview(
 /// <summary>What became of the lines of a time, on all nodes.</summary>
 public sealed record CountedLines(DateTimeOffset Since, DateTimeOffset Until, LedgerBalance Total)
 {
-    /// <summary>Null from a node of 0.3.0.</summary>
     public IReadOnlyList<SignalBalance>? Signals { get; init; }
 }
 
