@@ -8,7 +8,7 @@ internal enum HostNameForm
     /// <summary>As Alloy and Promtail do.</summary>
     Full,
 
-    /// <summary>As releases up to 0.10.0 did: cut at the first dot, and regardless of <c>HOSTNAME</c>.</summary>
+    /// <summary>Cut at the first dot, and regardless of <c>HOSTNAME</c>.</summary>
     Short,
 }
 

@@ -106,7 +106,7 @@ internal sealed record NodeSettings(
 
     public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
 
-    /// <summary>Storage of an earlier release keeps the name that its series and streams have.</summary>
+    /// <summary>Without the flag, the storage keeps the name that its series and streams have.</summary>
     public HostNameForm FindHostNameForm() => GivenHostNameForm
         ?? (StoragePath.Length > 0 && SpoolDefaults.KeepsShortHostName(SpoolPath)
             ? HostNameForm.Short : HostNameForm.Full);

@@ -39,12 +39,11 @@ internal struct EntryJoiner
     /// <inheritdoc cref="TraceGrammar.IsInTrace"/>
     public readonly bool IsInTrace => _grammar.IsInTrace;
 
-    /// <summary>The last line continued its entry behind a prefix, or as a part of an exception's message. Release
-    /// 0.5.0 began another entry there.</summary>
+    /// <summary>The last line continued its entry behind a prefix, or as a part of an exception's message.
+    /// </summary>
     public bool IsExtended { readonly get; private set; }
 
-    /// <summary>The last line continued its entry in one of the <see cref="LoggerLayouts"/>. Release 0.6.0 began
-    /// another entry there.</summary>
+    /// <summary>The last line continued its entry in one of the <see cref="LoggerLayouts"/>.</summary>
     public bool IsInLayout { readonly get; private set; }
 
     /// <summary>Whether the line continues no entry, whatever precedes it.</summary>

@@ -66,7 +66,7 @@ internal struct TraceGrammar
     /// <summary>The exception's message may have more lines.</summary>
     public bool IsInMessage { readonly get; private set; }
 
-    /// <summary>Release 0.5.0 began another entry at the last line.</summary>
+    /// <inheritdoc cref="EntryJoiner.IsExtended"/>
     public bool IsExtended { readonly get; private set; }
 
     /// <summary>The last line has none of the forms of a stack trace.</summary>

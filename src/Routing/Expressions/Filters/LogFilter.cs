@@ -42,7 +42,7 @@ internal sealed record LogFilter
 
     public bool SelectsErrorKinds => ErrorKind is not null || ExcludedKinds.Count > 0;
 
-    /// <summary>It has <c>service=SCOPE/NAME</c>, which nodes before 0.10.0 take for one name.</summary>
+    /// <summary>It has <c>service=SCOPE/NAME</c>.</summary>
     public bool HasScopedService => Fields.Any(term => term.ShownService?.HasScope == true);
 
     /// <summary>Selects streams by <see cref="StreamOrigin.GetHost"/>; null selects all.</summary>

@@ -36,7 +36,8 @@ internal static class ErrorFingerprint
         return identity;
     }
 
-    /// <summary>The kind under which 0.6.0 knew an entry, which it may have ended at an earlier line.</summary>
+    /// <summary>The kind under which 0.6.0 knew an entry. It began another entry at a line of a logger's layout,
+    /// joined no words to a path, and hashed no cause.</summary>
     public static ulong GetFormerKind(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var joiner = default(EntryJoiner);
@@ -62,7 +63,7 @@ internal static class ErrorFingerprint
         return Read(entry, metadata, ref unused, null);
     }
 
-    /// <summary>The fingerprint under which 0.5.0 knew an entry, which it may have ended at an earlier line.</summary>
+    /// <summary>The fingerprint under which 0.5.0 knew an entry. It began another one at an extended line.</summary>
     /// <returns>0 if the lines before that one were no error by themselves.</returns>
     public static ulong OfFormerEntry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {

@@ -8,7 +8,7 @@ internal struct ErrorIdentity
     // A field, because words are added to it in place.
     public Wording Wording;
 
-    /// <summary>The only fingerprint of 0.5.0, whose ids stay valid. For most entries it is the family.</summary>
+    /// <summary>Stored ids depend on it, so it never changes. For most entries it is the family.</summary>
     public ulong Base { readonly get; set; }
 
     /// <summary>While the entry is read, it is 0 unless it differs from the base.</summary>

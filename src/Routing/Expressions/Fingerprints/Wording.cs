@@ -53,13 +53,13 @@ internal struct Wording
     /// <see cref="PathKind"/>.</summary>
     public bool IsPathData { readonly get; set; }
 
-    /// <summary>While words are added. The kinds of 0.6.0 join none.</summary>
+    /// <summary>While words are added.</summary>
     public PathJoining Joining { get; init; }
 
     /// <summary>While words are added: some may belong to a path.</summary>
     public bool HasPathWords { readonly get; set; }
 
-    /// <summary>The wording as releases before 0.8.0 hashed it.</summary>
+    /// <summary>The wording as it is hashed before <see cref="CauseRevision"/>.</summary>
     public readonly Wording WithoutCause => this with { Cause = 0, _causeWords = 0 };
 
     /// <summary>The fingerprint of its kind, or of all the kinds that it stands for.</summary>
