@@ -1,3 +1,5 @@
+using Weir.Node.Platform;
+
 namespace Weir.Node.Kubernetes.Api;
 
 /// <summary>Ends the connection to a container's log when it is silent for longer than usual.</summary>
@@ -80,18 +82,8 @@ internal sealed class LogSilence(TimeProvider time)
 
     private void RestartTimer() => _waiting?.CancelAfter(_sendingSince is null ? Limit : Timeout.InfiniteTimeSpan);
 
-    private sealed class Guarded(LogSilence silence, Stream log, CancellationTokenSource silent) : Stream
+    private sealed class Guarded(LogSilence silence, Stream log, CancellationTokenSource silent) : SequentialStream
     {
-        public override bool CanRead => true;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => Seek(value, default); }
-
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancel = default)
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
@@ -110,18 +102,6 @@ internal sealed class LogSilence(TimeProvider time)
             {
                 silence.Time(null);
             }
-        }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Flush()
-        {
         }
 
         protected override void Dispose(bool disposing)

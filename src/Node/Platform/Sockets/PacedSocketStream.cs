@@ -10,7 +10,7 @@ namespace Weir.Node.Platform.Sockets;
 /// <remarks>TLS and HTTP run on top of it, so their buffers are always emptied before a pause. A pause ends early when
 /// the peer closes the connection, or when <see cref="TcpFullBytes"/> have arrived over TCP.</remarks>
 /// <seealso href="docs/decisions/0058-quiet-sockets.md"/>
-internal sealed class PacedSocketStream : Stream
+internal sealed class PacedSocketStream : SequentialStream
 {
     /// <summary>Half of Linux's initial receive window, and half of the initial window of an HTTP/2 stream.</summary>
     public const int TcpFullBytes = 32 * 1024;
@@ -55,19 +55,7 @@ internal sealed class PacedSocketStream : Stream
     /// <summary>Data has arrived that a paused read has not returned yet.</summary>
     public bool HasData => _socket.Available > 0;
 
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>Connects over TCP, without an asynchronous call of .NET.</summary>
     /// <param name="socket">Not connected. The result owns it.</param>
@@ -142,20 +130,7 @@ internal sealed class PacedSocketStream : Stream
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-        // Nothing is held back.
-    }
-
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

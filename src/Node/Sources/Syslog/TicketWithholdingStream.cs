@@ -1,12 +1,13 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using Weir.Node.Platform;
 
 namespace Weir.Node.Sources.Syslog;
 
 /// <summary>The stream below a listener's TLS. It withholds the session tickets that end a TLS 1.3 handshake.</summary>
 /// <remarks>Most syslog senders never read. Closing a socket with unread data resets the connection, and the sender's
 /// kernel discards the lines that it has not sent yet. .NET sends tickets even if resumption is turned off.</remarks>
-internal sealed class TicketWithholdingStream : Stream
+internal sealed class TicketWithholdingStream : SequentialStream
 {
     private readonly Stream _connection;
     private byte[] _unsent = []; // at most one flight of the handshake
@@ -14,19 +15,7 @@ internal sealed class TicketWithholdingStream : Stream
 
     private TicketWithholdingStream(Stream connection) => _connection = connection;
 
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>Runs the server's side of a handshake.</summary>
     /// <param name="connection">The result owns it.</param>
@@ -64,20 +53,8 @@ internal sealed class TicketWithholdingStream : Stream
         return _isEstablished ? SendAsync(cancellationToken) : ValueTask.CompletedTask;
     }
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-        // A flight is sent when the handshake reads its answer.
-    }
-
+    // A flight is sent when the handshake reads its answer.
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -8,25 +8,14 @@ namespace Weir.Node.Platform.Http.Clients;
 /// <summary>Explains a TLS connection that ends before its first byte. With TLS 1.3, the client's handshake is over
 /// before the server checks its certificate, so a rejection surfaces in whichever read or write comes next.</summary>
 /// <param name="own">Null if the client has no certificate.</param>
-internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? own, ConnectionAttempt attempt) : Stream
+internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? own, ConnectionAttempt attempt)
+    : SequentialStream
 {
     private readonly bool _isHttp2 = inner.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
     private volatile bool _isAccepted;
     private volatile bool _isDisposed;
 
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         _isAccepted ? inner.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
@@ -41,10 +30,6 @@ internal sealed class HandshakeResultStream(SslStream inner, X509Certificate2? o
     public override void Flush() => inner.Flush();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Compression;
 using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform;
 using Weir.Protocol.Compression;
 using Weir.Routing.Foundation.Faults;
 
@@ -134,17 +135,12 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
 
     /// <summary>A file from its start, by offset: the descriptor is the generation's.</summary>
     /// <param name="isPadded">One zero byte follows the file's last.</param>
-    private sealed class HandleStream(SafeFileHandle file, bool isPadded) : Stream
+    private sealed class HandleStream(SafeFileHandle file, bool isPadded) : SequentialStream
     {
         private long _offset;
 
         /// <summary>Reads behind the file's end.</summary>
         public int PaddingReads { get; private set; }
-
-        public override bool CanRead => true;
-        public override bool CanSeek => false;
-        public override bool CanWrite => false;
-        public override long Length => throw new NotSupportedException();
 
         public override long Position
         {
@@ -162,15 +158,5 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
             buffer[0] = 0;
             return 1;
         }
-
-        public override void Flush()
-        {
-        }
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
     }
 }
