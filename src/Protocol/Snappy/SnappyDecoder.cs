@@ -40,12 +40,6 @@ public static unsafe class SnappyDecoder
         return true;
     }
 
-    /// <summary>Decompresses a block that <see cref="TryDecompress"/> has accepted before, in one pass instead of two.
-    /// It does not tell whether the block is safe to join.</summary>
-    /// <param name="destination">As long as the block states.</param>
-    internal static bool TryDecompressAgain(ReadOnlySpan<byte> block, Span<byte> destination) =>
-        destination.IsEmpty || TryDecode(block, destination);
-
     /// <summary>Whether the elements end with the body and yield exactly what is stated.</summary>
     /// <remarks>Snappier reads blocks as streams: it takes a last element that is cut short. Joined with another body,
     /// that element would take in the other's bytes.</remarks>
