@@ -20,7 +20,8 @@ internal sealed class ProcessingFeature : Feature
             host, new StageProcess(File.ReadAllBytes, Environment.GetEnvironmentVariable)
             {
                 GetFileVersion = GetFileVersion,
-                IsUpgraded = !string.IsNullOrEmpty(node.StoragePath) && SpoolDefaults.IsUpgraded(node.StoragePath),
+                OmitsGeoIpLabels =
+                    !string.IsNullOrEmpty(node.StoragePath) && SpoolDefaults.IsUpgraded(node.StoragePath),
             }),
         ["loki.relabel"] = host => new LokiRelabelComponent(host),
         ["loki.secretfilter"] = host => new SecretFilterComponent(

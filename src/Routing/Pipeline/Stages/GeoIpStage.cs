@@ -69,8 +69,8 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
 
         // Promtail has no db_type "country".
         var isAutomatic = SetLabels == "auto" && Kind is "city" or "asn";
-        if (isAutomatic && compiler.IsUpgraded) compiler.Notes.Add(ComponentFaults.GeoIpLabelsOff.Create());
-        var setsLabels = SetLabels == "always" || (isAutomatic && !compiler.IsUpgraded);
+        if (isAutomatic && compiler.OmitsGeoIpLabels) compiler.Notes.Add(ComponentFaults.GeoIpLabelsOff.Create());
+        var setsLabels = SetLabels == "always" || (isAutomatic && !compiler.OmitsGeoIpLabels);
         return new GeoIpStage(
             compiler.Slots.Add(Source), database, [.. GeoIpField.Of(Kind, setsLabels, compiler)], [.. lookups],
             compiler.Failed("geoip", "not_an_address"));

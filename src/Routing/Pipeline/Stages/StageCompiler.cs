@@ -26,8 +26,8 @@ public sealed record StageProcess(FileReader Files, Func<string, string?> Variab
     /// <summary>By default, files never change.</summary>
     internal Func<string, FileVersion> GetFileVersion { get; init; } = _ => default;
 
-    /// <summary>The node's storage is from 0.8.0 or earlier.</summary>
-    internal bool IsUpgraded { get; init; }
+    /// <summary>With <c>set_labels = "auto"</c>, the geoip stage sets no labels.</summary>
+    internal bool OmitsGeoIpLabels { get; init; }
 }
 
 /// <summary>What stages are made with: slots for the names they mention, the label sets, metrics,
@@ -57,7 +57,7 @@ public sealed class StageCompiler(
     /// <summary>The compiled rate limits that apply backpressure.</summary>
     internal List<LimitStage> WaitingLimits { get; } = [];
 
-    internal bool IsUpgraded => process.IsUpgraded;
+    internal bool OmitsGeoIpLabels => process.OmitsGeoIpLabels;
 
     /// <summary>Notes about the compiled stages, for the status.</summary>
     internal List<Fault> Notes { get; } = [];

@@ -85,7 +85,7 @@ public sealed class GeoIpComponentTests
     private ProcessComponent Create(bool isUpgraded) => new(_host, new StageProcess(_ => _file, _ => null)
     {
         GetFileVersion = _ => new FileVersion(_file.GetHashCode(), _file.Length, 0),
-        IsUpgraded = isUpgraded,
+        OmitsGeoIpLabels = isUpgraded,
     });
 
     private ValueTask ApplyAsync(ProcessComponent component, string setLabels)
