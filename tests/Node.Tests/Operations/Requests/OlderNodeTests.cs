@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Tests.Platform.Http.Server;
+using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Tests.Operations.Requests;
 
@@ -22,6 +24,17 @@ public sealed class OlderNodeTests : OperatorTrial
 
         Assert.Equal((0, ""), (code, Errors.ToString()));
         Assert.Contains(expected, Output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_overview_without_signals_counts_everything_as_lines()
+    {
+        var sent = new ClusterOverview(
+            "1f", default, default, "", [], new TrafficRates(1, 2, 3, 4), new WaitingAmount(5, 6, 7));
+
+        var read = (ClusterOverview)OlderAnswers.Complete(sent);
+
+        Assert.Equal(new SignalTraffic("lines", 1, 3, 5), Assert.Single(read.Signals!));
     }
 
     private sealed class FirstVersion : IAdminRoutes

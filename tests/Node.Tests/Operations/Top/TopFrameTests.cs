@@ -141,7 +141,10 @@ public sealed class TopFrameTests
                     .. Enumerable.Range(0, 20).Select(i => new Problem(
                         ProblemLevel.Warning, "a", $"lane {i}", "", "it answers a long text of many words", "mend it",
                         null)),
-                ], new TrafficRates(1, 2, 3, 4), new WaitingAmount(null, 5, 6)),
+                ], new TrafficRates(1, 2, 3, 4), new WaitingAmount(null, 5, 6))
+            {
+                Signals = [new("lines", 1, 3, null)],
+            },
             new ClusterAnswer("a", [], [], lanes, null, new DeadLettersView(0, 0)), [], null);
     }
 

@@ -1,3 +1,6 @@
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Support;
 using static Weir.Routing.Tests.Cluster.Overview.ClusterOverviewTests;
 
 namespace Weir.Routing.Tests.Cluster.Overview;
@@ -17,6 +20,27 @@ public sealed class RemedyTests
         node.Unhealthy.Add($"loki.source.api.a: {message}");
 
         Assert.StartsWith(remedy, Assert.Single(Of(node).Problems).Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "retrying", true)]
+    [InlineData(false, "sending", false)]
+    [InlineData(null, "sending", true)]
+    [InlineData(null, "throttled", true)]
+    [InlineData(null, "retrying", false)]
+    public void Without_a_verdict_of_its_node_a_side_lane_has_a_storm_unless_it_fails(
+        bool? isRise, string state, bool isStorm)
+    {
+        var storm = new Protocol.Cluster.StormState { Service = "shop", Streams = 1, BacklogBytes = 500 };
+        if (isRise is not null) storm.IsRise = isRise.Value;
+        var node = NodeNamed("a");
+        node.Lanes.Add(Lane(state, "", 500, TimeSpan.Zero));
+        node.Lanes[0].Storms.Add(storm);
+
+        var view = new ClusterView(
+            [new Member("a", default, MemberCondition.Alive, default, node)], new LanePauses(new ManualTime()));
+
+        Assert.Equal(isStorm, Assert.Single(view.Lanes[0].Storms!).IsStorm);
     }
 
     [Theory]
