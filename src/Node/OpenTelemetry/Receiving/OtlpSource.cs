@@ -148,8 +148,6 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     {
         private readonly TelemetryFanOut _inlet = new(output);
 
-        public bool HoldsLines => _inlet.HoldsLines;
-
         public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel) =>
             _inlet.SendAsync((TelemetryBatch)batch, cancel);
 

@@ -227,8 +227,6 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
     {
         private readonly TelemetryFanOut _next = new(() => owner._options.Output);
 
-        public bool HoldsLines => _next.HoldsLines;
-
         public async ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel)
         {
             var spans = (TelemetryBatch)batch;

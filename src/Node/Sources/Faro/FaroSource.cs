@@ -104,8 +104,6 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         private readonly LinesTarget _lines = new(() => output().Logs);
         private readonly FanOut<TelemetryBatch> _traces = new(() => output().Traces);
 
-        public bool HoldsLines => _lines.HoldsLines || _traces.HoldsLines;
-
         public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel) =>
             batch is TelemetryBatch traces
                 ? _traces.SendAsync(traces, cancel) : _lines.SendAsync(batch, sequence, cancel);

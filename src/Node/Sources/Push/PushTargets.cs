@@ -6,9 +6,6 @@ namespace Weir.Node.Sources.Push;
 /// <summary>Where pushed batches go.</summary>
 internal interface IPushTarget : IDisposable
 {
-    /// <summary>A stage holds lines back.</summary>
-    bool HoldsLines { get; }
-
     /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
     int GetLinesMax() => int.MaxValue;
 
@@ -24,8 +21,6 @@ internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo, 
     : IPushTarget
 {
     private readonly FanOut _inlet = new(forwardTo) { Source = source };
-
-    public bool HoldsLines => _inlet.HoldsLines;
 
     public int GetLinesMax() => _inlet.GetLinesMax();
 
@@ -45,8 +40,6 @@ internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo, 
 internal sealed class SamplesTarget(Func<IReadOnlyList<ISamplesReceiver>> forwardTo) : IPushTarget
 {
     private readonly SamplesFanOut _inlet = new(forwardTo);
-
-    public bool HoldsLines => false;
 
     public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel) =>
         _inlet.SendAsync((SampleBatch)batch, cancel);

@@ -12,6 +12,7 @@ internal sealed record LoopVariable(string Name, Value Value);
 /// A definition at work: the configuration itself, a custom component, a namespace, an item of a <c>foreach</c>.
 /// Custom components and namespaces in it are made when they are first asked for.
 /// </summary>
+/// <param name="path">What the ids of its components begin with; empty for the configuration itself.</param>
 internal sealed class Module(LoadContext load, ModuleDefinition definition, string path)
 {
     // A module that imports itself would never end.
@@ -23,9 +24,6 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
     public LoadContext Load => load;
 
     public ModuleDefinition Definition => definition;
-
-    /// <summary>What the ids of its components begin with; empty for the configuration itself.</summary>
-    public string Path => path;
 
     /// <summary>Around it in the text: what it declares and imports is known here too; null for what comes from
     /// another file.</summary>

@@ -79,8 +79,6 @@ internal sealed class SignalHost(IComponentHost host, OtlpSignal signal, Action 
 {
     private volatile IReadOnlyList<Fault> _faults = [];
 
-    public OtlpSignal Signal => signal;
-
     /// <summary>Names the destination, and so what its fragments are.</summary>
     public string Id { get; } = OtlpSignals.DestinationOf(host.Id, signal);
 

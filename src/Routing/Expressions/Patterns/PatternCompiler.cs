@@ -25,7 +25,7 @@ internal sealed class PatternCompiler
         var compiler = new PatternCompiler(isReversed);
         var match = compiler.Add(PatternOperation.Match, 0, 0);
         var start = compiler.Emit(node, match);
-        return new PatternProgram([.. compiler._instructions], start, compiler._sets, isReversed);
+        return new PatternProgram([.. compiler._instructions], start, compiler._sets);
     }
 
     /// <summary>Whether a node can match the empty text.</summary>

@@ -82,8 +82,6 @@ internal sealed class PatternScratch(PatternPlan plan)
 
     public Utf8Repair Repair { get; } = new();
 
-    public PatternPlan Plan => plan;
-
     /// <param name="text">Valid UTF-8.</param>
     /// <param name="from">A match begins here at the earliest; what lies before is seen by assertions only.</param>
     /// <param name="bounds">Empty, 2 long, or as long as the pattern has bounds.</param>

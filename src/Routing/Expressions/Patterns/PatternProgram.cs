@@ -15,11 +15,10 @@ internal readonly record struct Instruction(PatternOperation Operation, int Next
 /// </summary>
 internal sealed class PatternProgram
 {
-    public PatternProgram(Instruction[] instructions, int start, IReadOnlyList<RuneRanges> sets, bool isReversed)
+    public PatternProgram(Instruction[] instructions, int start, IReadOnlyList<RuneRanges> sets)
     {
         Instructions = instructions;
         Start = start;
-        IsReversed = isReversed;
         foreach (var instruction in instructions)
             if (instruction.Operation == PatternOperation.Assert) HasAssertions = true;
         Alphabet = new RuneAlphabet(sets, HasAssertions);
@@ -28,9 +27,6 @@ internal sealed class PatternProgram
     public Instruction[] Instructions { get; }
 
     public int Start { get; }
-
-    /// <summary>Reads the text from its end; assertions are turned round already.</summary>
-    public bool IsReversed { get; }
 
     public bool HasAssertions { get; }
 

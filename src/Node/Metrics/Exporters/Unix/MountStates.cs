@@ -86,9 +86,6 @@ internal sealed class MountStates(MountStates.Reader read, TimeSpan timeout, Tim
 
         public int First { get; } = first;
 
-        /// <summary>The path that is asked about now.</summary>
-        public int Next => Volatile.Read(ref _next);
-
         /// <summary>Since when, as a timestamp.</summary>
         public long Since => Volatile.Read(ref _since);
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.InteropServices;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
@@ -17,9 +16,6 @@ internal sealed record DecodedPush(
 {
     /// <summary>Why a stream was left out; "" where none was.</summary>
     public string Refusal { get; init; } = "";
-
-    /// <summary>The uncompressed bytes of the entries of each stream.</summary>
-    public Dictionary<LabelSet, int>? StreamBytes { get; init; }
 }
 
 /// <summary>Checks what was pushed: protobuf under Snappy, or JSON, as Loki takes them.</summary>
@@ -115,9 +111,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
 
     private DecodedPush Inspect(ReadOnlySpan<byte> request, ReadOnlyMemory<byte> body)
     {
-        var streams = new Dictionary<LabelSet, int>();
-        var refusedBytes = 0;
-        ref var bytes = ref refusedBytes; // of the current stream
+        var streams = new HashSet<LabelSet>();
         var (entries, oldest, newest, refusal) = (0, long.MaxValue, long.MinValue, "");
         var reader = new PushRequestReader(request);
         while (true)
@@ -125,13 +119,10 @@ internal sealed class PushDecoder(LabelSets labelSets)
             switch (reader.Read())
             {
                 case PushToken.Stream:
-                    if (LabelsOf(reader.Labels, ref refusal) is { } labels)
-                        bytes = ref CollectionsMarshal.GetValueRefOrAddDefault(streams, labels, out _);
-                    else bytes = ref refusedBytes;
+                    if (LabelsOf(reader.Labels, ref refusal) is { } labels) streams.Add(labels);
                     break;
                 case PushToken.Entry:
                     entries++;
-                    bytes += reader.EntryContent.Length;
                     oldest = Math.Min(oldest, reader.Timestamp);
                     newest = Math.Max(newest, reader.Timestamp);
                     break;
@@ -140,10 +131,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
                 default:
                     if (refusal.Length > 0) return Inspect(WithoutRefused(request, entries)) with { Refusal = refusal };
                     if (entries == 0) (oldest, newest) = (0, 0);
-                    return new DecodedPush(body, request.Length, streams.Keys, entries, oldest, newest)
-                    {
-                        StreamBytes = streams,
-                    };
+                    return new DecodedPush(body, request.Length, streams, entries, oldest, newest);
             }
         }
     }

@@ -20,8 +20,6 @@ internal interface IEndpointLink
 /// <see cref="OperationCanceledException"/>, which ends the search.</summary>
 internal interface IPushPort
 {
-    IEndpointLink Link { get; }
-
     /// <summary>Sends a request until the endpoint has decided, or the policy ends its attempts.</summary>
     ValueTask<Settlement> SettleAsync(PushBody body, RetryPolicy policy, CancellationToken cancel);
 

@@ -18,8 +18,6 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
 
     private int _alone;
 
-    public LateLines Late => late;
-
     private PoisonLineSearch Poison => field ??= new PoisonLineSearch(this, Entries, Port, loki.LastAccepted);
 
     public override ValueTask RunAsync(Settlement settled, CancellationToken cancel)
