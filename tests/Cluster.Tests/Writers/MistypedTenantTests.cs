@@ -39,28 +39,38 @@ public sealed class MistypedTenantTests(ITestOutputHelper output)
     });
 
     [Fact]
-    [Needs(Need.Release030)]
-    public Task A_fleet_names_the_hosts_that_keep_holding() => TrialFleet.TryAsync(output, async fleet =>
+    public Task A_fleet_names_a_host_whose_token_does_not_allow_the_move() => TrialFleet.TryAsync(output, async fleet =>
     {
-        var writer = await fleet.AddWriterAsync();
-        writer.Configuration = ListTenants(writer.Configuration);
-        await fleet.StartAsync(writers: 1, hosts: 0);
-        await fleet.GrowAsync(writers: 1, hosts: 3);
-        var (current, old, limited) = (fleet.Hosts[0], fleet.Hosts[1], fleet.Hosts[2]);
-        old.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
+        var writer = await StartWriterAsync(fleet);
+        var (unlimited, limited) = (fleet.Hosts[0], fleet.Hosts[1]);
         var onlyT1 = (await writer.ClusterAsync("token", "--tenant", "t1")).Expect(0);
-        await Task.WhenAll(fleet.Hosts.Select(async host =>
-        {
-            host.Configuration = Mistype(host.Configuration);
-            fleet.Lines.Write(host.Name, 10, "t0");
-            await host.JoinAsync(host == limited ? onlyT1 : fleet.HostToken);
-            var id = $"{(await writer.ShowsAsync("members", "name", host.Name))["id"]}";
-            await writer.ShowsAsync("lanes", "node", id, "endpoint", "e0", "state", "misconfigured");
-        }));
+        await Task.WhenAll(
+            JoinMistypedAsync(fleet, unlimited, fleet.HostToken), JoinMistypedAsync(fleet, limited, onlyT1));
         var remedy = await ReadRemedyAsync(writer);
 
         (await writer.AskAsync([.. remedy, "t0", "--yes"])).Expect(
-            1, "moved 10 entries", "node h1 runs an older release", "node h2: its join token does not allow");
+            1, "moved 10 entries", "node h1: its join token does not allow");
+        await fleet.Lines.ArrivedAsync(unlimited.Name);
+        Assert.All(fleet.Sinks, sink => Assert.Equal(10, sink.Count));
+        (await writer.AskAsync([.. remedy, "t1", "--yes"])).Expect(0, "moved 10 entries");
+
+        fleet.Lines.Expect(limited.Name, "t0", 0);
+        fleet.Lines.Expect(limited.Name, "t1", 10);
+        await ExpectAllDeliveredAsync(fleet);
+    });
+
+    [Fact]
+    [Needs(Need.Release030)]
+    public Task A_host_of_0_3_0_keeps_holding_until_its_upgrade() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        var writer = await StartWriterAsync(fleet);
+        var (current, old) = (fleet.Hosts[0], fleet.Hosts[1]);
+        old.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
+        await Task.WhenAll(fleet.Hosts.Select(host => JoinMistypedAsync(fleet, host, fleet.HostToken)));
+        var remedy = await ReadRemedyAsync(writer);
+
+        (await writer.AskAsync([.. remedy, "t0", "--yes"])).Expect(
+            1, "moved 10 entries", "node h1 runs an older release");
         await fleet.Lines.ArrivedAsync(current.Name);
         Assert.All(fleet.Sinks, sink => Assert.Equal(10, sink.Count));
 
@@ -69,15 +79,37 @@ public sealed class MistypedTenantTests(ITestOutputHelper output)
         await old.StartAsync();
         await Eventually.SeeAsync("the upgraded host's lines", () => writer.AskAsync([.. remedy, "t0", "--yes"]),
             _ => fleet.Sinks[0].Count > 10);
-        (await writer.AskAsync([.. remedy, "t1", "--yes"])).Expect(0, "moved 10 entries");
-
-        fleet.Lines.Expect(limited.Name, "t0", 0);
-        fleet.Lines.Expect(limited.Name, "t1", 10);
-        await fleet.Lines.ArrivedOnceAsync();
-        await writer.HealthyAsync();
-        await writer.Process.BalanceAsync();
-        Assert.All(fleet.Sinks, sink => Assert.Equal(30, sink.Count));
+        await ExpectAllDeliveredAsync(fleet);
     });
+
+    /// <summary>Also adds two hosts, which have yet to join.</summary>
+    private static async Task<FleetNode> StartWriterAsync(TrialFleet fleet)
+    {
+        var writer = await fleet.AddWriterAsync();
+        writer.Configuration = ListTenants(writer.Configuration);
+        await fleet.StartAsync(writers: 1, hosts: 0);
+        await fleet.GrowAsync(writers: 1, hosts: 2);
+        return writer;
+    }
+
+    /// <summary>Waits until the writer knows that the host holds ten lines.</summary>
+    private static async Task JoinMistypedAsync(TrialFleet fleet, FleetNode host, string token)
+    {
+        var writer = fleet.Writers[0];
+        host.Configuration = Mistype(host.Configuration);
+        fleet.Lines.Write(host.Name, 10, "t0");
+        await host.JoinAsync(token);
+        var id = $"{(await writer.ShowsAsync("members", "name", host.Name))["id"]}";
+        await writer.ShowsAsync("lanes", "node", id, "endpoint", "e0", "state", "misconfigured");
+    }
+
+    private static async Task ExpectAllDeliveredAsync(TrialFleet fleet)
+    {
+        await fleet.Lines.ArrivedOnceAsync();
+        await fleet.Writers[0].HealthyAsync();
+        await fleet.Writers[0].Process.BalanceAsync();
+        Assert.All(fleet.Sinks, sink => Assert.Equal(20, sink.Count));
+    }
 
     private static string Mistype(string sources) => sources.Replace("tenant = \"t0\"", "tenant = \"typo\"");
 

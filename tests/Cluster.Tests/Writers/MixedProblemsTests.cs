@@ -6,22 +6,35 @@ using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Writers;
 
-/// <summary>A fleet shows its problems while hosts and writers run different releases.</summary>
-[Needs(Need.Namespaces, Need.Release030)]
+/// <summary>A host and a writer both show the problems of their fleet, also if they run different releases.</summary>
+[Needs(Need.Namespaces)]
+[Trait("Kind", "Wording")]
 public sealed class MixedProblemsTests(ITestOutputHelper output)
 {
+    [Fact]
+    public Task Both_sides_show_lane_and_component_problems() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.GrowAsync(writers: 1, hosts: 1);
+        await ProvokeAndFixAsync(fleet, fleet.Writers[0], fleet.Hosts[0]);
+    });
+
     /// <summary>A node of 0.3.0 prints no codes, and reads the texts of newer ones.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Kind", "Wording")]
-    public Task Both_sides_show_lane_and_component_problems(bool isWriterOlder) =>
-        TrialFleet.TryAsync(output, async fleet =>
+    [Needs(Need.Release030)]
+    public Task So_they_do_if_one_runs_0_3_0(bool isWriterOlder) => TrialFleet.TryAsync(output, async fleet =>
     {
         await fleet.GrowAsync(writers: 1, hosts: 1);
         var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
         var (older, newer) = isWriterOlder ? (writer, host) : (host, writer);
         older.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
+        await ProvokeAndFixAsync(fleet, newer);
+    });
+
+    private static async Task ProvokeAndFixAsync(TrialFleet fleet, params FleetNode[] nodesWithCodes)
+    {
+        var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
         await fleet.StartAsync(writers: 1, hosts: 1);
         var working = (writer.Configuration, host.Configuration);
 
@@ -40,7 +53,8 @@ public sealed class MixedProblemsTests(ITestOutputHelper output)
             "t2.*no tenant entry", "syslog.taken.*in use.*port");
         await ExpectAsync(host, "t0.*401(?!.*wrong password).*password or token", "t1.*entry.*on a writer", "t2.*entry",
             "syslog.taken.*in use.*port");
-        (await newer.AskAsync("status", "--check")).Expect(1, "[endpoint.unauthorized]", "[lane.tenant_held]");
+        foreach (var node in nodesWithCodes)
+            (await node.AskAsync("status", "--check")).Expect(1, "[endpoint.unauthorized]", "[lane.tenant_held]");
         (await host.AskAsync("status", "--check")).Expect(1, "`weir status` on a writer");
 
         fleet.Sinks[0].Refusals = new Dictionary<string, (int, string)>();
@@ -48,7 +62,7 @@ public sealed class MixedProblemsTests(ITestOutputHelper output)
         await Task.WhenAll(writer.ReloadAsync(), host.ReloadAsync());
         await fleet.Lines.ArrivedOnceAsync();
         await Task.WhenAll(writer.HealthyAsync(), host.HealthyAsync());
-    });
+    }
 
     /// <summary>Waits until the node has one problem for each pattern, and no other.</summary>
     private static Task<string> ExpectAsync(FleetNode node, params string[] patterns) => Eventually.SeeAsync(

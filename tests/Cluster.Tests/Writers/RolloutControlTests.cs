@@ -36,6 +36,19 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public Task A_host_that_cannot_plan_declines_a_revision() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.StartManagedAsync(writers: 1, hosts: 2);
+        var host = fleet.Hosts[0];
+        await host.StopAsync();
+        var scratch = await PreventPlansAsync(fleet, host);
+        await host.StartAsync();
+        await fleet.Lines.FlowAsync(host);
+
+        await ExpectDeclineUntilPlansWorkAsync(fleet, scratch);
+    });
+
+    [Fact]
     [Needs(Need.Release030)]
     public Task An_upgrade_finishes_a_rollout_and_old_hosts_take_more() => TrialFleet.TryAsync(output, UpgradeAsync);
 
@@ -52,13 +65,25 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
         await writer.SeeHostsAsync("trial", 1);
         await Task.WhenAll(writer.StopAsync(), upgraded.StopAsync());
         (writer.Program, upgraded.Program) = (FleetNode.OrdinaryBuild, WeirProcess.Binary);
-        upgraded.Variables.Add($"TMPDIR={fleet.Folder}/no-tmp");
-        var scratch = Path.Combine(upgraded.Storage, "spool", "scratch");
-        await File.WriteAllTextAsync(scratch, "");
+        var scratch = await PreventPlansAsync(fleet, upgraded);
         await Task.WhenAll(writer.StartAsync(), upgraded.StartAsync());
         (await applying).Expect(0, "2 current", "complete");
 
         // The upgraded host cannot plan. Only a rollout that this release began needs consent for that.
+        await ExpectDeclineUntilPlansWorkAsync(fleet, scratch);
+    }
+
+    /// <returns>A file that is in the way of the host's folder for plans.</returns>
+    private static async Task<string> PreventPlansAsync(TrialFleet fleet, FleetNode host)
+    {
+        host.Variables.Add($"TMPDIR={fleet.Folder}/no-tmp");
+        var scratch = Path.Combine(host.Storage, "spool", "scratch");
+        await File.WriteAllTextAsync(scratch, "");
+        return scratch;
+    }
+
+    private static async Task ExpectDeclineUntilPlansWorkAsync(TrialFleet fleet, string scratch)
+    {
         var next = await fleet.ApplyAsync(fleet.Describe("two"), "1s");
         fleet.Say(next.Errors + next.Expect(
             1, "the plan failed on h0", scratch, "1 declined, 1 current", "revision.plan_failed", "complete"));

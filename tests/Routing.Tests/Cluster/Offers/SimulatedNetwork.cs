@@ -31,6 +31,9 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
     /// <summary>Loses a message of a writer, and the call with it.</summary>
     public Func<WriterMessage, bool> Loses { get; set; } = _ => false;
 
+    /// <summary>Replaces a message of a writer.</summary>
+    public Func<WriterMessage, WriterMessage> Rewrite { get; set; } = message => message;
+
     /// <summary>How many have been begun, and how many of them a caller has not ended.</summary>
     public (int Begun, int Open) CallCount => (_begun, _open.Count);
 
@@ -86,7 +89,7 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
             message.GivesReceipts &= HasReceipts;
             if (Loses(message)) Reset();
             Transcript?.Add((caller.Id, message.Clone()));
-            down.Add(message);
+            down.Add(Rewrite(message));
         }
     }
 
