@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Playwright;
 
 namespace Weir.Cluster.Tests.Support;
@@ -16,20 +17,35 @@ public sealed class Chromium : IAsyncDisposable
         + "GlobalMediaControls,HttpsUpgrades,LensOverlay,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,"
         + "PaintHolding,ThirdPartyStoragePartitioning,Translate";
 
-    private readonly IPlaywright _playwright;
+    private static readonly ConcurrentBag<(IPlaywright Driver, IBrowser Browser)> Idle = [];
+
+    private readonly IPlaywright _driver;
     private readonly IBrowser _browser;
 
-    private Chromium(IPlaywright playwright, IBrowser browser) => (_playwright, _browser) = (playwright, browser);
+    private Chromium(IPlaywright driver, IBrowser browser) => (_driver, _browser) = (driver, browser);
 
+    /// <summary>Reuses the browser of an earlier test if there is one, because a start takes seconds of CPU time.
+    /// Playwright is not thread-safe, so tests that run side by side have a browser each.</summary>
     public static async Task<Chromium> StartAsync()
     {
+        if (Idle.TryTake(out var idle)) return new Chromium(idle.Driver, idle.Browser);
         Assertions.SetDefaultExpectTimeout(PatienceMilliseconds);
-        var playwright = await Playwright.CreateAsync();
-        return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
+        var driver = await Playwright.CreateAsync();
+        return new Chromium(driver, await driver.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
         {
             ExecutablePath = "/usr/bin/chromium", Timeout = PatienceMilliseconds,
             Args = ["--no-sandbox", DisableFeatures, "--no-proxy-server", "--host-resolver-rules=MAP *.test 127.0.0.1"],
         }));
+    }
+
+    /// <summary>After the last test.</summary>
+    public static async Task StopAllAsync()
+    {
+        while (Idle.TryTake(out var idle))
+        {
+            await idle.Browser.DisposeAsync();
+            idle.Driver.Dispose();
+        }
     }
 
     /// <summary>A page that shares nothing with others.</summary>
@@ -45,9 +61,11 @@ public sealed class Chromium : IAsyncDisposable
         return page;
     }
 
+    /// <summary>Closes the pages, with their cookies and storage, and keeps the browser for the next test.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _browser.DisposeAsync();
-        _playwright.Dispose();
+        foreach (var context in _browser.Contexts.ToList()) await context.CloseAsync();
+        if (_browser.IsConnected) Idle.Add((_driver, _browser));
+        else _driver.Dispose();
     }
 }

@@ -57,6 +57,7 @@ public sealed class LaneFramework(IMessageSink messages) : SkippingFramework(mes
             foreach (var summary in await new Lanes(lanes, Lanes.MeasureLoadAsync).RunAsync(jobs))
                 total.Aggregate(summary);
             await SharedBroker.StopAsync();
+            await Chromium.StopAllAsync();
             return total;
         }
 

@@ -18,6 +18,7 @@ public sealed class AgreementTests
     [InlineData("no")]
     [InlineData("unless-stopped")]
     [InlineData("always")]
+    [Trait("Kind", "Slow")]
     public void They_agree_after_every_step_of_a_generated_life(string policy)
     {
         var exitCodes = new HashSet<int>();

@@ -111,11 +111,12 @@ public sealed class ServiceCheckTests
     {
         var time = new ManualTime();
         var asked = 0;
+        var wait = TimeSpan.FromHours(4); // more than the polls can advance in steps of 2 s before they time out
 
-        var watching = CheckRun.WatchAsync(AskAsync, isNamed: true, TimeSpan.FromDays(1), time, default);
+        var watching = CheckRun.WatchAsync(AskAsync, isNamed: true, wait, time, default);
         await Signals.PollAsync("the verdict", () =>
         {
-            time.Advance(Volatile.Read(ref asked) < answers.Length ? TimeSpan.FromSeconds(2) : TimeSpan.FromDays(1));
+            time.Advance(Volatile.Read(ref asked) < answers.Length ? TimeSpan.FromSeconds(2) : wait);
             return watching.IsCompleted;
         });
 

@@ -10,6 +10,7 @@ namespace Weir.Node.Tests.HostChecks.Workloads;
 
 /// <summary>Replays the watches of a real cluster with Kubernetes 1.34 and two nodes. deploy/helm/tests/workloads.py
 /// has recorded them, and shows what happens to each workload.</summary>
+[Trait("Kind", "Slow")]
 public sealed class RecordedClusterTests
 {
     private static readonly List<JsonElement> Changes = ReadChanges();

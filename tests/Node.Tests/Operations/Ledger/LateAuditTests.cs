@@ -82,6 +82,7 @@ public sealed class LateAuditTests : FaultTrial
     [InlineData(true)]
     [InlineData(false)]
     [Provokes("loss.at_endpoint")]
+    [Trait("Kind", "Slow")]
     public async Task A_proven_loss_is_a_problem_for_an_hour_or_until_an_audit_finds_the_lines(bool isRestored)
     {
         await ReadAsync(hoursOld: 0);
@@ -110,6 +111,7 @@ public sealed class LateAuditTests : FaultTrial
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Kind", "Slow")]
     public async Task Dead_letters_are_no_loss_at_the_endpoint_and_discarded_ones_are_a_note(bool isDiscarded)
     {
         _status = 400;
@@ -125,6 +127,7 @@ public sealed class LateAuditTests : FaultTrial
 
     [Fact]
     [Provokes("delivery.not_found")]
+    [Trait("Kind", "Slow")]
     public async Task A_backlog_that_an_audit_did_not_find_is_only_a_note()
     {
         _status = 429;

@@ -51,6 +51,7 @@ public sealed class GoRegexFuzzTests
     /// <summary><see cref="ThreadMatcher"/> skips nothing, so it is the reference for the filter and the loops.
     /// </summary>
     [Fact]
+    [Trait("Kind", "Slow")]
     public void Skipping_long_runs_changes_no_match() => Fuzz.Run(2000, random =>
     {
         string[] pieces =
