@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # The one command, CI's too: installs what the tests need, builds with analyzers, lints, and runs every test, fast ones first.
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
-#   ./test.sh PART   one part of tests/parts.txt: fast, slow, simulations, lint, servers, writers or deploy
-#   ./test.sh long   everything with more seeds and faults
+#   ./test.sh PART   one part of tests/parts.txt: fast, slow, simulations, analyzers, lint, servers, writers or deploy.
+#                    It builds only its own projects
+#   ./test.sh long   everything with more seeds and faults, and with the live tests of 0.3.0
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method.
 #                    It builds only the projects and earlier releases that they need
 #   ./test.sh coverage [NAME…]   reports the coverage of each folder instead: see tests/coverage.sh
-# Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
+# Ends with the duration of each step, and one line, "N passed, N failed, N skipped". TestResults/durations.txt has the
+# seconds of each test.
 #   WEIR_LONG=1             uses the seeds and faults of a long run
 #   WEIR_LANES=N            runs at most N test classes with real processes at a time (three for each core, up to 12)
 #   WEIR_HANG_SECONDS=N     fails the running tests when none has started or ended for N seconds (600; 7200 in a long run)
@@ -31,10 +33,11 @@ if [[ $# -gt 1 || ! $which =~ ^[A-Za-z0-9_.]+$ ]]; then
 fi
 [ "$which" != long ] || export WEIR_LONG=1
 
-# The steps of this run, each with its project and filter. There is none if the argument is a NAME.
-declare -A project_of=() filter_of=()
+# The steps of this run, each with its part, project and filter. There is none if the argument is a NAME.
+declare -A part_of=() project_of=() filter_of=()
 while read -r part step project filter; do
-  if [[ $which = all || $which = long || $which = "$part" ]]; then project_of[$step]=$project filter_of[$step]=$filter; fi
+  [[ $which = all || $which = long || $which = "$part" ]] || continue
+  part_of[$step]=$part project_of[$step]=$project filter_of[$step]=$filter
 done < <(grep '^[a-z]' tests/parts.txt)
 name=""
 [ "${#project_of[@]}" -gt 0 ] || name=$which
@@ -45,9 +48,9 @@ lanes=${WEIR_LANES:-$((cores < 4 ? 3 * cores : 12))}
 results=$PWD/TestResults
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/weir
 scratch=$(mktemp -d)
-rm -rf "$results"
+[ -n "${WEIR_BUILT_AT:-}" ] || rm -rf "$results"
 mkdir -p "$results" || exit
-touch "$results/outcomes" "$scratch/begun"
+touch "$results/outcomes" "$results/steps.txt" "$scratch/begun"
 # What runs in the background ignores Ctrl-C. Each has a process group, which ends with this script.
 declare -A background=()
 trap 'kill -- "${background[@]/#/-}" 2> /dev/null; rm -rf "$scratch"' EXIT
@@ -55,13 +58,32 @@ trap 'kill -- "${background[@]/#/-}" 2> /dev/null; rm -rf "$scratch"' EXIT
 # shellcheck source=/dev/null
 . tests/builds.sh
 
-say() { printf '%2d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
+minutes() { printf '%3d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+say() { echo "$(minutes "$SECONDS") $*"; }
+
+# measure PART STEP COMMAND…: runs the command in a subshell, and adds its times to TestResults/steps.txt.
+# The CPU time is that of the processes that it has waited for, which leaves out daemons such as the compiler's server.
+measure() (
+  began=$SECONDS
+  "${@:3}"
+  status=$?
+  read -r -a stat < "/proc/$BASHPID/stat"
+  cpu=$(((stat[15] + stat[16]) / $(getconf CLK_TCK)))
+  print_step "$(minutes "$began")" "$(minutes $((SECONDS - began)))" "$(minutes "$cpu")" "$1" "$2" >> "$results/steps.txt"
+  exit "$status"
+)
+
+print_step() { printf '%6s %8s %6s  %-16s %s\n' "$@"; }
 
 # note OUTCOME NAME [REASON]: for a step that is no test of xunit. tests/outcomes.awk writes the same lines.
 note() { printf '%s\t0\t%s\t%s\n' "$1" "$2" "${3:-}" >> "$results/outcomes"; }
 
 finish() {
   cut -f 2,3 "$results/outcomes" | sort -rn > "$results/durations.txt"
+  print_step start duration CPU part step
+  sort -n -t : -k 1,1 -k 2,2 "$results/steps.txt"
+  say "in total"
   awk -f tests/summary.awk "$results/outcomes"
   exit
 }
@@ -76,10 +98,34 @@ wants() {
 # needs WORD: whether tests/select.awk has printed it for the NAME.
 needs() { grep -qxF "$1" <<< "$needed"; }
 
-build_selected() {
+# Prints the projects that this run needs, one a line.
+list_projects() {
+  if needs Protocol || wants protocol; then echo tests/Protocol.Tests; fi
+  if needs Routing || wants routing slow-routing; then echo tests/Routing.Tests; fi
+  if needs Node || wants node slow-node; then echo tests/Node.Tests; fi
+  if needs Cluster || wants broker servers exporters writers; then echo tests/Cluster.Tests; fi
+  if needs throughput || wants servers; then echo bench/Throughput; fi
+  if wants helm packages; then echo src/Node; fi
+}
+
+build_projects() {
   local project
-  for project in "${projects[@]}"; do build_checked "tests/$project.Tests" || return; done
-  if needs throughput; then build_checked bench/Throughput; fi
+  if [ -n "${WEIR_BUILDS:-}" ] && [ -n "$(list_projects)" ]; then unpack_builds || return; fi
+  # The analyzers build every project, so a full run compiles each only once.
+  if wants analyzers; then
+    build_with_analyzers && note passed analyzers
+  elif [ -z "${WEIR_BUILDS:-}" ]; then
+    for project in $(list_projects); do build "$project" || return; done
+  fi
+}
+
+needs_last_release() { needs last-release || wants servers writers packages; }
+
+needs_release_0_3() { [ "${WEIR_LONG:-}" = 1 ] && { needs release-0.3 || wants writers; }; }
+
+build_releases() {
+  if needs_last_release; then build_last_release || return; fi
+  if needs_release_0_3; then build_release_0_3; fi
 }
 
 # begin JOB COMMAND…: runs it in the background, with its output in TestResults/JOB.log.
@@ -99,6 +145,9 @@ await() {
   [ "$status" -eq 0 ] || note failed "$1" "ended with $status"
   return "$status"
 }
+
+# begin_build JOB COMMAND…
+begin_build() { begin "$1" measure - "$1" "${@:2}"; }
 
 # run NAME PROJECT FILTER [RUN_SETTING…]
 run() {
@@ -137,19 +186,19 @@ run_script() {
 step() {
   wants "$1" || return 0
   echo "$1" >> "$scratch/begun"
-  "${@:2}"
+  measure "${part_of[$1]}" "$1" "${@:2}"
 }
 
 # run_steps STEP[+STEP…] [RUN_SETTING…]: runs the tests of those that this run has, in one test host.
 run_steps() {
-  local step label="" filter="" project
+  local step label="" parts="" filter="" project
   for step in ${1//+/ }; do
     wants "$step" || continue
     echo "$step" >> "$scratch/begun"
-    label+=${label:+-}$step project=${project_of[$step]}
+    label+=${label:+-}$step parts+=${parts:++}${part_of[$step]} project=${project_of[$step]}
     [ -z "${filter_of[$step]}" ] || filter+="${filter:+|}(${filter_of[$step]})"
   done
-  [ -z "$label" ] || run "$label" "$project" "$filter" "${@:2}"
+  [ -z "$label" ] || measure "$parts" "$label" run "$label" "$project" "$filter" "${@:2}"
 }
 
 lint() { tests/lint/run.sh >> "$results/outcomes" || grep -q ^failed "$results/outcomes" || note failed lint; }
@@ -173,6 +222,7 @@ check_deploy() {
 }
 
 programs=$which
+needed=""
 if [ -n "$name" ]; then
   needed=$(find tests/*.Tests \( -name bin -o -name obj \) -prune -o -name '*.cs' -exec awk -v name="$name" -f tests/select.awk {} +)
   projects=()
@@ -189,16 +239,16 @@ if [ -n "${WEIR_BUILT_AT:-}" ]; then
   unset WEIR_BUILT_AT
 else
   say "install and build"
-  if [ -n "$name" ] || wants node slow-node servers writers packages; then
-    if [ -n "${WEIR_BUILDS:-}" ]; then begin build unpack_builds
-    elif [ -n "$name" ]; then begin build build_selected
-    else begin build build_solution
-    fi
+  if wants analyzers; then begin build measure analyzers build build_projects
+  elif [ -n "$(list_projects)" ]; then begin_build build build_projects
   fi
+  # The projects depend on each other, so their build leaves part of a core to this one.
+  if [ -z "${WEIR_BUILDS:-}" ] && { needs_last_release || needs_release_0_3; }; then begin_build releases build_releases; fi
   tests/install.sh "$programs"
   installed=$?
   [[ $installed = [03] ]] || { note failed tests/install.sh; finish; }
   await build || finish
+  await releases
   if [ "$installed" = 3 ]; then
     rm -r "$scratch"
     WEIR_BUILT_AT=$SECONDS exec tests/layer.sh ./test.sh "$which"
@@ -206,30 +256,28 @@ else
 fi
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin} WEIR_DOCKER_26=${WEIR_DOCKER_26:-$cache/docker-26}
 locate_binaries
+if needs_last_release; then use_last_release; fi
+if needs_release_0_3; then use_release_0_3; fi
 
 if [ -n "$name" ]; then
   [ -n "${WEIR_BINARY:-}" ] || use_binaries
-  if needs last-release; then build_last_release; fi
-  if needs release-0.3; then build_release_0_3; fi
-  for project in "${projects[@]}"; do run "${project,}" "$project" "FullyQualifiedName~$name"; done
+  for project in "${projects[@]}"; do measure - "${project,}" run "${project,}" "$project" "FullyQualifiedName~$name"; done
   [ -s "$results/outcomes" ] || note failed "$name" "no test name contains this text"
   finish
 fi
 
 # These two builds have a low priority, and take the CPU time that the next steps leave.
 if wants servers writers packages; then
-  if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then begin native-build build_native
+  if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then begin_build native-build build_native
   else note skipped "the native build" "needs the packages gcc and zlib1g-dev; the tests took the ordinary build"
   fi
 fi
-if wants writers; then begin precompiled-build build_precompiled; fi
+if wants writers; then begin_build precompiled-build build_precompiled; fi
 
 if wants simulations; then
   say "build with asserts"
-  build_with_asserts || { note failed "build with asserts"; finish; }
+  measure simulations build-with-asserts build_with_asserts || { note failed "build with asserts"; finish; }
 fi
-if wants servers writers packages; then build_last_release; fi
-if wants writers; then build_release_0_3; fi
 
 run_steps protocol
 run_steps routing+slow-routing
@@ -251,6 +299,6 @@ await lint-and-simulations
 WEIR_LANES=1 run_steps exporters
 
 for step in "${!project_of[@]}"; do
-  grep -qx "$step" "$scratch/begun" || note failed "$step" "tests/parts.txt has this step, but test.sh did not run it"
+  [ "$step" = analyzers ] || grep -qx "$step" "$scratch/begun" || note failed "$step" "tests/parts.txt has this step, but test.sh did not run it"
 done
 finish

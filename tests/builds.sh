@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The builds that the tests need. test.sh and .ci/build read this file, and define note, say, $cache and $scratch.
+# The builds that the tests need. test.sh and .ci/build read this file, and define say, $cache and $scratch.
 # shellcheck disable=SC2154
 
 # The binary names the last commit that changed its inputs, so a commit to docs or tests rebuilds nothing.
@@ -8,12 +8,11 @@ export WEIR_COMMIT=${WEIR_COMMIT:-$(git log -1 --format=%H -- "${inputs[@]}" 2> 
 
 export UseSharedCompilation=true # the compiler's server is warm after the first of several builds
 
-build_solution() { build_checked Cluster.sln; }
+# build PROJECT [OPTION…]
+build() { dotnet build "$1" -c Release -v q ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"} "${@:2}"; }
 
-# build_checked PROJECT: builds with analyzers.
-build_checked() {
-  dotnet build "$1" -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"}
-}
+# Every project, including the benchmarks. The analyzers and null checks take more time than the rest of the build.
+build_with_analyzers() { build Cluster.sln -p:RunAnalyzers=true; }
 
 # Takes the place of the builds that .ci/build has made. Some tests read the restored packages.
 unpack_builds() {
@@ -27,26 +26,36 @@ unpack_builds() {
 # Simulations get to states that nothing else reaches.
 build_with_asserts() { dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q; }
 
-# build_release VARIABLE COMMIT: builds a release from the history of this clone, once, and exports the binary's path.
+last_release=$(cat tests/Cluster.Tests/Releases/last/commit)
+release_0_3=b94b4d8 # the last release whose nodes send no fault codes
+
+# build_release COMMIT COMMAND…: builds a release from the history of this clone, once. A shallow clone has none.
+# The command copies the build to the cache, and gets both folders.
 build_release() {
-  local release=$cache/release-$2
-  [ -z "${!1:-}" ] || return 0
-  if [ ! -x "$release/weir" ] && git cat-file -e "$2" 2> /dev/null; then
-    say "build the release $2"
-    rm -rf "$release" "$release.part"
-    mkdir "$scratch/release" && git archive "$2" | tar -C "$scratch/release" -x \
-      && dotnet publish "$scratch/release/src/Node" -c Release -v q -p:RunAnalyzers=false -p:DebugType=none -o "$release.part" \
-      && mv "$release.part" "$release"
-    [ -x "$release/weir" ] || note failed "the build of the release $2"
-    rm -rf "$scratch/release"
-  fi
-  [ ! -x "$release/weir" ] || export "$1=$release/weir"
+  local release=$cache/releases/$1 work=$scratch/release-$1
+  if [ -x "$release/weir" ] || ! git cat-file -e "$1" 2> /dev/null; then return 0; fi
+  say "build the release $1"
+  rm -rf "$release" "$release.part"
+  mkdir -p "$work" "$cache/releases" && git archive "$1" | tar -C "$work" -x \
+    && dotnet publish "$work/src/Node" -c Release -v q -p:RunAnalyzers=false -p:DebugType=none -o "$work/build" \
+    && "${@:2}" "$work/build" "$release.part" \
+    && mv "$release.part" "$release" \
+    && rm -rf "$work"
 }
 
-build_last_release() { build_release WEIR_OLD "$(cat tests/Cluster.Tests/Releases/last/commit)"; }
+# The tests start it dozens of times, so it is precompiled like the writers.
+build_last_release() { [ -n "${WEIR_OLD:-}" ] || build_release "$last_release" tests/precompile.sh; }
 
-# The last release whose nodes send no fault codes.
-build_release_0_3() { build_release WEIR_OLD_0_3 b94b4d8; }
+build_release_0_3() { [ -n "${WEIR_OLD_0_3:-}" ] || build_release "$release_0_3" cp -r; }
+
+# use_release VARIABLE COMMIT: exports the path of its binary, unless the user has named another one.
+use_release() {
+  if [ -z "${!1:-}" ] && [ -x "$cache/releases/$2/weir" ]; then export "$1=$cache/releases/$2/weir"; fi
+}
+
+use_last_release() { use_release WEIR_OLD "$last_release"; }
+
+use_release_0_3() { use_release WEIR_OLD_0_3 "$release_0_3"; }
 
 # Sets $native and $precompiled. These builds take minutes, so they are kept until one of their inputs changes.
 locate_binaries() {

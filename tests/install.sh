@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the programs that the tests start, where they are absent. test.sh calls it.
-#   tests/install.sh MODE     the argument of test.sh: fast, slow and simulations need fewer programs
+#   tests/install.sh MODE     the argument of test.sh: fast, slow, simulations and analyzers need fewer programs
 # Debian's packages go into a layer that only tests/layer.sh shows: the exit code is 3 then. Where there can be no layer,
 # as in a container without privileges, they go into the system. No service of them is started or stays enabled.
 # A user who may not install is told what is missing, and the tests that need it are skipped.
@@ -36,7 +36,7 @@ need_conda() {
 }
 
 need /usr/share/zoneinfo tzdata
-if [[ ! ${1:-all} =~ ^(fast|slow|simulations)$ ]]; then
+if [[ ! ${1:-all} =~ ^(fast|slow|simulations|analyzers)$ ]]; then
   need dockerd docker.io
   need podman podman
   need busybox busybox-static
@@ -78,7 +78,7 @@ if [[ ! ${1:-all} =~ ^(fast|slow|simulations)$ ]]; then
   need_conda kube-apiserver kubernetes kubernetes-server etcd
   need_conda helm helm kubernetes-helm=4.2.0
   need_conda actionlint actionlint actionlint=1.7.12
-elif [[ $1 != simulations && -n ${CI:-} ]]; then
+elif [[ $1 =~ ^(fast|slow)$ && -n ${CI:-} ]]; then
   # A contributor's run may skip the tests that write journal files or rotate logs. In CI, a skip is a failure.
   need logrotate logrotate
   need /lib/systemd/systemd-journal-remote systemd-journal-remote

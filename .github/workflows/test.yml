@@ -39,6 +39,7 @@ jobs:
       - run: .ci/build "$KIND" artifacts/builds
         env:
           KIND: ${{ matrix.kind }}
+          WEIR_LONG: ${{ inputs.mode == 'long' && 1 || 0 }}
       - uses: actions/upload-artifact@v4
         with:
           name: build-${{ matrix.kind }}
@@ -51,7 +52,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fast, slow, simulations, lint, servers, writers, deploy] # those of tests/parts.txt
+        part: [fast, slow, simulations, analyzers, lint, servers, writers, deploy] # those of tests/parts.txt
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.mode == 'long' && 360 || 60 }}
     container:
@@ -89,7 +90,7 @@ jobs:
         env:
           LOKI_VERSION: 3.7.2
       - uses: actions/download-artifact@v4
-        if: matrix.part != 'lint' && matrix.part != 'simulations'
+        if: matrix.part != 'simulations' && matrix.part != 'analyzers' && matrix.part != 'lint'
         with:
           pattern: build-*
           merge-multiple: true
