@@ -7,8 +7,8 @@ namespace Weir.Node.Store;
 /// <summary>The streams that one query selects, and its access to their parts. Not thread-safe.</summary>
 internal sealed class PartSelection : IDisposable
 {
-    /// <summary>Streams whose selection is remembered, in about 2 MB.</summary>
-    private const int DecisionsMax = 70_000;
+    /// <summary>Streams whose selection is remembered, in about 0.5 MB.</summary>
+    private const int DecisionsMax = 17_000;
 
     private readonly LogStore _store;
     private readonly StoreLoss _loss;

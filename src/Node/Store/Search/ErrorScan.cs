@@ -22,13 +22,14 @@ internal sealed class ErrorScan(
     /// spans two pushes.</summary>
     private const int SourcesMax = 10_000;
 
-    /// <summary>Streams whose labels are remembered. Further ones are parsed each time, because replacing entries would
-    /// leave garbage in the oldest generation of the heap.</summary>
+    /// <summary>Streams whose labels are remembered, once they recur. Further ones are parsed each time, because
+    /// replacing entries would leave garbage in the oldest generation of the heap.</summary>
     private const int StreamsMax = 10_000;
 
     private readonly FilterMatcher _matcher = new(query.Filter) { IgnoresLevel = true };
     private readonly int _levels = GetLevels(query.Filter);
     private readonly Dictionary<(string Tenant, string Labels), KnownStream?> _streams = [];
+    private readonly HashSet<ulong> _seenLabels = [];
     private readonly Dictionary<ulong, Source> _sources = [];
 
     // Pairs of a kind and an id for which all masks have been tried, which can be 300.
@@ -171,8 +172,10 @@ internal sealed class ErrorScan(
     {
         var text = Encoding.UTF8.GetString(labels);
         if (_streams.TryGetValue((tenant, text), out var known)) return known;
-        var hasRoom = _streams.Count < StreamsMax;
-        var sets = hasRoom ? labelSets : transient ??= new LabelSets();
+        if (_seenLabels.Count >= StreamsMax) _seenLabels.Clear();
+        var isRecurring = !_seenLabels.Add(TableHash.Of(labels, 0));
+        var remembers = isRecurring && _streams.Count < StreamsMax;
+        var sets = remembers ? labelSets : transient ??= new LabelSets();
         if (PushDecoder.ParseLabels(text, sets) is { } stream)
         {
             var sourceKey = EntrySource.GetKey(stream);
@@ -182,7 +185,7 @@ internal sealed class ErrorScan(
                 LineLevels.OfStream(stream), query.Filter.Selects(stream));
         }
 
-        if (hasRoom) _streams[(tenant, text)] = known;
+        if (remembers) _streams[(tenant, text)] = known;
         return known;
     }
 
