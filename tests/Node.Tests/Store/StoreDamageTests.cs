@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;
 using Weir.Node.Store.Search;
 using Weir.Routing.Expressions.Entries;
@@ -43,6 +44,24 @@ public sealed class StoreDamageTests : StoreTrial
 
             Assert.True(failure is null, $"seed {seed}: {failure}");
         }
+    }
+
+    [Fact]
+    public void Pushes_that_another_program_has_put_into_an_unused_store_are_no_damage()
+    {
+        Assert.True(Store.IsEmpty);
+        Close();
+        var push = new PushDecoder(Model.Labels).DecodeProtobuf(StorePushTests.Protobuf("""{app="a"}""", "imported"));
+        Execute("INSERT INTO streams VALUES(1, 't', '{app=\"a\"}')");
+        Execute("INSERT INTO occurrences VALUES(1, 7)");
+        Execute($"INSERT INTO pushes VALUES(7, 't', {push.Oldest}, {push.Newest}, {push.Body.Length}, "
+            + $"{push.Unpacked}, 1, x'{Convert.ToHexString(push.Body.Span)}')");
+
+        Store.Add("t", push);
+        Close();
+
+        Assert.Empty(Notes);
+        Assert.Equal(2 * push.Body.Length, Store.Catalog.Bytes);
     }
 
     private static byte[] DamagePages(byte[] file, int bytes, Random random, bool isRandom)

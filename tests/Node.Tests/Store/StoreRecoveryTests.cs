@@ -194,24 +194,6 @@ public sealed class StoreRecoveryTests : StoreTrial
     }
 
     [Fact]
-    public void Pushes_that_another_program_has_put_into_an_unused_store_are_no_damage()
-    {
-        Assert.True(Store.IsEmpty);
-        Close();
-        var push = CreatePush("imported");
-        Execute("INSERT INTO streams VALUES(1, 't', '{app=\"a\"}')");
-        Execute("INSERT INTO occurrences VALUES(1, 7)");
-        Execute($"INSERT INTO pushes VALUES(7, 't', {push.Oldest}, {push.Newest}, {push.Body.Length}, "
-            + $"{push.Unpacked}, 1, x'{Convert.ToHexString(push.Body.Span)}')");
-
-        Store.Add("t", push);
-        Close();
-
-        Assert.Empty(Notes);
-        Assert.Equal(2 * push.Body.Length, Store.Catalog.Bytes);
-    }
-
-    [Fact]
     public void A_changed_byte_in_a_push_loses_that_push_and_moves_nothing()
     {
         Push(3);
