@@ -22,9 +22,8 @@ internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<Unit
         if (await HasFailedRequirementAsync(unit, [])) return snapshot with { IsBlocked = true };
         // A display manager takes the place of a getty in this way.
         if (await WasAnyTriedAsync(unit.Rivals)) return snapshot;
-        var reason = await DescribeMissingRequirementAsync();
-        reason ??= await DescribeCycleAsync(snapshot.Name);
-        reason ??= "although it is enabled and ran before";
+        var cycle = await FindCycleAsync(snapshot.Name);
+        var reason = cycle is null ? "although it is enabled and ran before" : $"because of an ordering cycle: {cycle}";
         return snapshot with { Omission = CauseText.Shorten($"systemd did not start it at boot, {reason}") };
     }
 
@@ -55,27 +54,14 @@ internal sealed class StartObstacles(UnitProperties unit, Func<string, Task<Unit
         return false;
     }
 
-    private async Task<string?> DescribeMissingRequirementAsync()
-    {
-        foreach (var name in unit.Requirements.Take(RequirementsMax))
-        {
-            var required = await readAsync(name);
-            if (required?.IsRemoved == true) return $"because it requires {name}, which is missing or masked";
-            if (required?.LoadError.Length > 0) return $"because it requires {name}, whose file has an error";
-        }
-
-        return null;
-    }
-
     /// <summary>systemd breaks an ordering cycle by dropping the start of one of its units.</summary>
-    private async Task<string?> DescribeCycleAsync(string name)
+    private async Task<string?> FindCycleAsync(string name)
     {
         var pending = new Queue<(UnitProperties Unit, string Path)>([(unit, name)]);
         var visited = new HashSet<string>();
         while (pending.TryDequeue(out var earlier))
         {
-            if (earlier.Unit.Successors.Contains(name))
-                return $"because of an ordering cycle: {name} after {earlier.Path}";
+            if (earlier.Unit.Successors.Contains(name)) return $"{name} after {earlier.Path}";
             foreach (var next in earlier.Unit.Successors)
             {
                 if (visited.Count >= SuccessorsMax || !visited.Add(next)) continue;

@@ -98,7 +98,7 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             Platform = PlatformKind.Systemd, Name = name, Owner = name, State = State, Condition = Decide(),
             IsJudgedByName = true, Aliases = { ListAliases() }, IsInherited = FindOutage()?.IsAnnounced == false,
         };
-        if (LastAt > 0 && unit.Result != UnitRules.Dependency)
+        if (LastAt > 0 && unit.Result != UnitRules.Dependency && setup?.IsMount != true)
         {
             part.ExitCode = ExitCode;
             part.ExitReason = unit.Result == "oom-kill" ? "out_of_memory" : "crashed";

@@ -28,8 +28,6 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
 
     public string LoadError => LoadedUnit.IsLoadError(GetText("LoadState")) ? GetText("LoadState") : "";
 
-    public bool IsRemoved => GetText("LoadState") is "not-found" or "masked";
-
     public string JobPath => HasJob ? values["Job"].GetItem(1).GetObjectPathAsString() : "";
 
     public IEnumerable<string> Triggers => ListUnits("TriggeredBy").Where(TriggerFacts.IsTrigger);
@@ -115,7 +113,7 @@ internal sealed class UnitProperties(Dictionary<string, VariantValue> values)
         {
             // systemd generates a unit file for each line of fstab.
             IsTransient = isTransient || (isMount && GetText("FragmentPath").Length == 0),
-            IsRemoved = IsRemoved,
+            IsRemoved = GetText("LoadState") is "not-found" or "masked",
             LoadError = LoadError,
             IsEnabled = fileState is "enabled" or "enabled-runtime" or "generated",
             IsManual = fileState == "disabled" && !canBeActivated,

@@ -10,8 +10,6 @@ public sealed class StartObstacleTests
 
     [Theory]
     [InlineData("orders.Before=boot boot.Before=late late.Before=orders", "orders after late after boot after orders")]
-    [InlineData("orders.Requires=db db.LoadState=not-found", "requires db")]
-    [InlineData("orders.Requires=db db.LoadState=bad-setting", "requires db")]
     [InlineData("orders.Before=boot boot.Before=late late.Before=boot", "although it is enabled")]
     public async Task The_cause_names_the_units_in_the_way(string properties, string cause) =>
         Assert.Contains(cause, (await ExplainAsync(Booted + properties)).Omission);
