@@ -158,7 +158,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         if (!_open.IsEmpty && !Fits(limits, facts.UncompressedLength, facts.LineBytes, facts.Entries))
             await SealAsync(cancel);
         if (_open.IsEmpty) Open(limits);
-        _open.Append(part);
+        _open.Append(part, _key, _context.Encoders);
     }
 
     /// <summary>Appends the entries of a batch.</summary>

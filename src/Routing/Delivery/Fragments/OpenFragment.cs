@@ -44,11 +44,15 @@ internal sealed class OpenFragment
     }
 
     /// <summary>Appends an encoded piece.</summary>
-    public void Append(EncodedPart part)
+    public void Append(EncodedPart part, FragmentKey key, SnappyEncoders encoders)
     {
-        _shared.Append(part);
+        if (IsTelemetry(key)) _shared.Append(part);
+        else _shared.AppendInPieces(part, encoders);
         Add(part, part.Facts.Entries, part.Facts.LineBytes);
     }
+
+    private static bool IsTelemetry(FragmentKey key) =>
+        FragmentKinds.Of(key.Destination) is not (FragmentKind.LokiPush or FragmentKind.RemoteWrite);
 
     private OpenSection ChooseSection(LabelSet labels, int bytes)
     {
@@ -83,7 +87,7 @@ internal sealed class OpenFragment
         FragmentKey key, string source, IReadOnlyList<string> endpoints, SnappyEncoders encoders)
     {
         Debug.Assert(!IsEmpty, "nothing to seal");
-        var isTelemetry = FragmentKinds.Of(key.Destination) is not (FragmentKind.LokiPush or FragmentKind.RemoteWrite);
+        var isTelemetry = IsTelemetry(key);
         var sections = SealSections(encoders, isLongMatched: isTelemetry);
         var block = _pieces.Take();
         var facts = new FragmentFacts(BytesUsed, Entries, LineBytes,

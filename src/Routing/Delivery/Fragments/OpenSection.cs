@@ -63,9 +63,26 @@ internal sealed class OpenSection
         }
 
         Add(groups.WriteEntries(group, batch, _buffer.AsSpan(Buffered)));
-        if (Buffered >= PieceBytesMin) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched: false);
+        if (Buffered >= PieceBytesMin) CompressBuffered(encoders);
     }
 
+    /// <summary>Compresses in pieces, as for lines. A whole fragment would need buffers of 1 and 2 MiB, and the pool
+    /// keeps one of each size for every thread.</summary>
+    public void AppendInPieces(EncodedPart part, SnappyEncoders encoders)
+    {
+        if (part.BytesUsed < AdoptedBytesMin)
+        {
+            Append(part);
+            if (Buffered >= PieceBytesMin) CompressBuffered(encoders);
+            return;
+        }
+
+        CompressBuffered(encoders);
+        _pieces.Add(part.Bytes, encoders, isLongMatched: false);
+        Add(part.Facts);
+    }
+
+    /// <summary>Keeps the part uncompressed, for <see cref="DetachPlain"/>.</summary>
     public void Append(EncodedPart part)
     {
         if (IsEmpty && part.BytesUsed >= AdoptedBytesMin)
@@ -88,7 +105,7 @@ internal sealed class OpenSection
         CompressedPieces pieces, List<StreamElement> elements, SnappyEncoders encoders, bool isLongMatched)
     {
         WriteMissingHeader(encoders);
-        if (Buffered > 0) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched);
+        CompressBuffered(encoders, isLongMatched);
         elements.AddRange(_elements);
         var facts = new FragmentFacts(_used, _entries, _lineBytes, _timestampMin, _timestampMax);
         return new FragmentSection(facts, _elements.Count, _pieces.MoveTo(pieces));
@@ -120,6 +137,11 @@ internal sealed class OpenSection
         _lineBytes += added.LineBytes;
         _timestampMin = Math.Min(_timestampMin, added.TimestampMin);
         _timestampMax = Math.Max(_timestampMax, added.TimestampMax);
+    }
+
+    private void CompressBuffered(SnappyEncoders encoders, bool isLongMatched = false)
+    {
+        if (Buffered > 0) _pieces.Add(_buffer.AsSpan(0, Buffered), encoders, isLongMatched);
     }
 
     private void WriteMissingHeader(SnappyEncoders encoders)
