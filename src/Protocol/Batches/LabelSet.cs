@@ -7,8 +7,9 @@ namespace Weir.Protocol.Batches;
 public readonly record struct Label(string Name, string Value);
 
 /// <summary>An immutable set of labels, sorted by name, each name once. It identifies a stream of a tenant.</summary>
-/// <remarks>Only <see cref="LabelSets"/> creates it, so equal sets are nearly always the same object. After the table
-/// was cleared they may be two objects, and <see cref="Equals(LabelSet)"/> compares their content.</remarks>
+/// <remarks>Only <see cref="LabelSets"/> creates it, so equal sets are nearly always the same object. Those of
+/// scraped series, or after the table was cleared, may be two objects: <see cref="Equals(LabelSet)"/> compares their
+/// content.</remarks>
 public sealed class LabelSet : IEquatable<LabelSet>
 {
     /// <summary>Labels with this prefix are not sent. Relabelling, tenants and discovery use them.</summary>

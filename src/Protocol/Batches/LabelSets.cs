@@ -29,20 +29,7 @@ public sealed class LabelSets
 
     /// <param name="labels">In any order; of a name that occurs twice the last value wins. Values may be empty strings:
     /// those labels are left out, as Prometheus does.</param>
-    public LabelSet Of(ReadOnlySpan<Label> labels)
-    {
-        var sorted = labels.ToArray();
-        SortByName(sorted);
-        var count = 0;
-        for (var i = 0; i < sorted.Length; i++)
-        {
-            var isReplaced = i + 1 < sorted.Length && sorted[i + 1].Name == sorted[i].Name;
-            if (!isReplaced && sorted[i].Value.Length > 0) sorted[count++] = sorted[i];
-        }
-
-        Array.Resize(ref sorted, count);
-        return Intern(sorted);
-    }
+    public LabelSet Of(ReadOnlySpan<Label> labels) => Intern(Normalize(labels));
 
     public LabelSet Of(IEnumerable<KeyValuePair<string, string>> labels) =>
         Of(labels.Select(pair => new Label(pair.Key, pair.Value)).ToArray());
@@ -61,6 +48,29 @@ public sealed class LabelSets
     }
 
     public LabelSet Without(LabelSet set, string name) => With(set, name, "");
+
+    /// <summary>Like <see cref="Of(ReadOnlySpan{Label})"/>, for a caller that keeps the set in a table of its own. An
+    /// entry in this table would add half to the size of the set, and displace the sets of log streams.</summary>
+    internal LabelSet CreateUnlisted(ReadOnlySpan<Label> labels)
+    {
+        var sorted = Normalize(labels);
+        return Create(sorted, HashOf(sorted));
+    }
+
+    private static Label[] Normalize(ReadOnlySpan<Label> labels)
+    {
+        var sorted = labels.ToArray();
+        SortByName(sorted);
+        var count = 0;
+        for (var i = 0; i < sorted.Length; i++)
+        {
+            var isReplaced = i + 1 < sorted.Length && sorted[i + 1].Name == sorted[i].Name;
+            if (!isReplaced && sorted[i].Value.Length > 0) sorted[count++] = sorted[i];
+        }
+
+        Array.Resize(ref sorted, count);
+        return sorted;
+    }
 
     /// <summary>Stable, so that "the last one wins" holds for equal names.</summary>
     private static void SortByName(Label[] labels)
@@ -90,10 +100,15 @@ public sealed class LabelSets
         _sets.TryGetValue(hash, out var weak) && weak.TryGetTarget(out var known) && known.Labels.SequenceEqual(sorted)
             ? known : null;
 
-    private LabelSet Add(Label[] sorted, ulong hash)
+    private LabelSet Create(Label[] sorted, ulong hash)
     {
         foreach (ref var label in sorted.AsSpan()) label = new Label(Share(label.Name), Share(label.Value));
-        var added = new LabelSet(sorted, hash);
+        return new LabelSet(sorted, hash);
+    }
+
+    private LabelSet Add(Label[] sorted, ulong hash)
+    {
+        var added = Create(sorted, hash);
         if (_sets.TryGetValue(hash, out var weak))
         {
             weak.SetTarget(added);
@@ -119,8 +134,9 @@ public sealed class LabelSets
     private string Share(string text)
     {
         if (text.Length > SharedLengthMax) return text;
-        ref var shared = ref _texts[text.GetHashCode(StringComparison.Ordinal) & (SharedTexts - 1)];
-        return shared == text ? shared : shared = text;
+        ref var slot = ref _texts[text.GetHashCode(StringComparison.Ordinal) & (SharedTexts - 1)];
+        var shared = Volatile.Read(ref slot); // another thread may replace it
+        return shared == text ? shared : slot = text;
     }
 
     /// <summary>FNV-1a over UTF-16 units with a separator that no label holds, then a final mix; stable for

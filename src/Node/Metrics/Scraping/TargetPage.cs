@@ -14,7 +14,7 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
     /// <summary>Largest page where <c>body_size_limit</c> says nothing: about a million samples.</summary>
     public const long BytesMax = 128L * 1024 * 1024;
 
-    private byte[] _bytes = Take(Math.Max(expected, BytesMin));
+    private byte[] _bytes = []; // until the target answers, which can take seconds
     private int _used;
     private int _bytesMax = int.MaxValue; // more are never read
 
@@ -53,7 +53,7 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
 
     private void Grow(int sizeHint)
     {
-        var wanted = Math.Min(_bytes.Length * 2L, _bytesMax);
+        var wanted = _bytes.Length == 0 ? Math.Max(expected, BytesMin) : Math.Min(_bytes.Length * 2L, _bytesMax);
         var grown = Take((int)Math.Max(wanted, _used + Math.Max(sizeHint, 1)));
         Written.CopyTo(grown);
         Give(_bytes);

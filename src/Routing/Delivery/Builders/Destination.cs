@@ -88,7 +88,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     };
 
     /// <summary>Metrics that only exist for samples.</summary>
-    public SampleMetrics SampleMetrics => LazyInitializer.EnsureInitialized(
+    public SampleMetrics SampleMetrics => _sampleMetrics ?? LazyInitializer.EnsureInitialized(
         ref _sampleMetrics, () => new SampleMetrics(context.Events.Metrics, id));
 
     public SealBarrier Barrier => context.Barrier;

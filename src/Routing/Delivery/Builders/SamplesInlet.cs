@@ -41,6 +41,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
         }
         finally
         {
+            foreach (var view in _views) view.EndBatch();
             if (isSent) batch.Dispose();
             else FanOut.Abandon(batch);
         }

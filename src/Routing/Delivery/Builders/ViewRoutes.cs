@@ -1,3 +1,4 @@
+using System.Buffers;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Delivery.Fragments;
@@ -24,17 +25,19 @@ internal sealed class ViewRoutes(
         ? new SeriesFilter(destination, limiter, view.Endpoint) : null;
 
     private int _tenantsVersion;
-    private LabelSet[] _series = new LabelSet[1024];
-    private int[] _targets = new int[1024];
+
+    // By sample of the current batch. Rented, because each scraped target has routes of its own.
+    private LabelSet[] _series = [];
+    private int[] _targets = [];
 
     /// <summary>One for each tenant and partition of the source. A target is an index in this list.</summary>
     public List<LaneBuilder> Builders { get; } = [];
 
-    /// <summary>Gives each sample of the batch its final labels and its target.</summary>
+    /// <summary>Gives each sample of the batch its final labels and its target, until <see cref="EndBatch"/>.</summary>
     public void Assign(SampleBatch batch)
     {
-        if (_targets.Length < batch.Count)
-            (_series, _targets) = (new LabelSet[batch.Count + batch.Count / 2], new int[batch.Count + batch.Count / 2]);
+        _series = ArrayPool<LabelSet>.Shared.Rent(batch.Count);
+        _targets = ArrayPool<int>.Shared.Rent(batch.Count);
         if (destination.Tenants.Version is var version && version != _tenantsVersion)
         {
             RemoveRetired();
@@ -76,6 +79,14 @@ internal sealed class ViewRoutes(
         destination.Drop(batch, "", DropReason.DroppedSeries, unwanted, 0, hadCome: false, view.Endpoint);
         destination.Drop(batch, "", DropReason.NativeHistogram, histograms, 0, hadCome: false, view.Endpoint);
         destination.Drop(batch, "", DropReason.TooOld, old, 0, hadCome: false, view.Endpoint);
+    }
+
+    public void EndBatch()
+    {
+        ArrayPool<LabelSet>.Shared.Return(_series, clearArray: true);
+        ArrayPool<int>.Shared.Return(_targets);
+        _series = [];
+        _targets = [];
     }
 
     /// <summary>The result of the last <see cref="Assign"/>, for observers of series.</summary>

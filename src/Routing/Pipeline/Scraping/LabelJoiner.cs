@@ -48,7 +48,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
             return null;
         }
 
-        return sets.Of(CollectionsMarshal.AsSpan(_labels));
+        return sets.CreateUnlisted(CollectionsMarshal.AsSpan(_labels));
     }
 
     private string Read(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, MetricType type)

@@ -291,7 +291,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private SampleBatch BatchWithRoom()
     {
         if (_batches.Count == 0 || _batches[^1].Count == BatchSamplesMax)
-            _batches.Add(new SampleBatch(BatchSamplesMax));
+            _batches.Add(new SampleBatch(Math.Clamp(_table.Count + _reports.Count, 1, BatchSamplesMax)));
         return _batches[^1];
     }
 }

@@ -270,6 +270,63 @@ public sealed class TargetSamplesTests
         Assert.Equal(3, Read(samples, "a 1\nb 1\nc 1\n").Count(sample => !sample.Contains("stale")));
     }
 
+    [Fact]
+    public void Scraped_series_are_not_in_the_table_of_label_sets_but_equal_those_that_are()
+    {
+        var samples = Samples();
+        samples.Begin(++_now);
+        Parse(samples, "a{b=\"c\",empty=\"\"} 1\n");
+        samples.End();
+        var scraped = samples.Take().Single()[0].Labels;
+        var routes = new LabelSetTable<int>();
+        routes.Add(scraped, 7);
+
+        var listed = _sets.Of([new("job", "j"), new("instance", "i"), new("b", "c"), new Label("__name__", "a")]);
+
+        Assert.NotSame(listed, scraped);
+        Assert.True(routes.TryGet(listed, out var route));
+        Assert.Equal(7, route);
+    }
+
+    [Fact]
+    public void A_new_series_allocates_less_than_400_bytes()
+    {
+        const int Series = 1000;
+        var lines = Enumerable.Range(0, Series).Select(i => $"a{{b=\"{i}\"}} 1\n");
+        var page = Encoding.UTF8.GetBytes(string.Concat(lines));
+        var targets = 0;
+
+        var bytes = Allocations.CountBytes(() =>
+        {
+            var samples = new TargetSamples(_sets, _sets.With(_sets.Empty, "instance", $"{++targets}"), new());
+            samples.Begin(1);
+            _reader.TryRead(page, ExpositionFormat.Text, new PageOptions(1), samples, out _);
+            Assert.Equal(Series, samples.End().SeriesAdded);
+            foreach (var batch in samples.Take()) batch.Dispose();
+        });
+
+        Assert.InRange(bytes / Series, 1, 400);
+    }
+
+    [Theory]
+    [InlineData(10, "10", 1024)]
+    [InlineData(1000, "1000", 40 * 1024)]
+    [InlineData(3000, "2048 952", 80 * 1024)]
+    public void A_batch_is_only_as_large_as_the_page_needs(int series, string counts, int bytesMax)
+    {
+        var samples = Samples();
+        var page = string.Concat(Enumerable.Range(0, series).Select(i => $"a{{b=\"{i}\"}} 1\n"));
+        Assert.Equal(series, Read(samples, page).Count);
+
+        samples.Begin(++_now);
+        Parse(samples, page);
+        samples.End();
+        var batches = samples.Take();
+
+        Assert.Equal(counts, string.Join(' ', batches.Select(batch => batch.Count)));
+        Assert.All(batches, batch => Assert.InRange(batch.BytesHeld, 1, bytesMax));
+    }
+
     private TargetSamples Samples(ScrapeRules? rules = null) => new(
         _sets, _sets.Of([new Label("job", "j"), new Label("instance", "i")]), rules ?? new ScrapeRules());
 
