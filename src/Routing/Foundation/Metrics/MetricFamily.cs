@@ -25,7 +25,12 @@ public sealed class MetricFamily
     public IReadOnlyList<string> LabelNames => _labelNames;
     internal double[] Bounds { get; }
 
-    public IEnumerable<Metric> Series => _series.Values;
+    /// <summary>A family with the same labels that decides which series this one shows. Those that were never used
+    /// show as 0 and take no memory.</summary>
+    internal MetricFamily? ShownWith { get; set; }
+
+    public IEnumerable<Metric> Series => ShownWith is null ? _series.Values
+        : ShownWith._series.Keys.Select(values => _series.GetValueOrDefault(values) ?? new Metric(values, Bounds));
 
     /// <param name="labelValues">One for each label name, in their order.</param>
     public Metric With(params string[] labelValues)

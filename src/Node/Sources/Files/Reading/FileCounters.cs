@@ -2,8 +2,62 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>The series of one path.</summary>
-internal sealed record FileCounters(
-    Metric ReadBytes, Metric FileBytes, Metric Lines, Metric Rotations, Metric Truncations, Metric CopiesFound,
-    Metric FilesLost, Metric LinesSplit, Metric ZeroBytes, Metric InvalidBytes, Metric DecompressionErrors,
-    Metric CutShort);
+/// <summary>The metrics that have a series for each path.</summary>
+internal sealed record FileFamilies(
+    MetricFamily ReadBytes, MetricFamily FileBytes, MetricFamily Lines, MetricFamily Rotations,
+    MetricFamily Truncations, MetricFamily CopiesFound, MetricFamily FilesLost, MetricFamily LinesSplit,
+    MetricFamily ZeroBytes, MetricFamily InvalidBytes, MetricFamily DecompressionErrors, MetricFamily CutShort)
+{
+    public MetricFamily[] All { get; } =
+    [
+        ReadBytes, FileBytes, Lines, Rotations, Truncations, CopiesFound, FilesLost, LinesSplit, ZeroBytes,
+        InvalidBytes, DecompressionErrors, CutShort,
+    ];
+}
+
+/// <summary>The series of one path. Those of rare events are created at the first event.</summary>
+internal sealed class FileCounters(FileFamilies families, string[] labelValues)
+{
+    public Metric ReadBytes { get; } = families.ReadBytes.GetOrAdd(labelValues);
+
+    public Metric FileBytes { get; } = families.FileBytes.GetOrAdd(labelValues);
+
+    public Metric Lines { get; } = families.Lines.GetOrAdd(labelValues);
+
+    public Metric Rotations => families.Rotations.GetOrAdd(labelValues);
+
+    public Metric Truncations => families.Truncations.GetOrAdd(labelValues);
+
+    public Metric CopiesFound => families.CopiesFound.GetOrAdd(labelValues);
+
+    public Metric FilesLost => families.FilesLost.GetOrAdd(labelValues);
+
+    public Metric LinesSplit => families.LinesSplit.GetOrAdd(labelValues);
+
+    public Metric DecompressionErrors => families.DecompressionErrors.GetOrAdd(labelValues);
+
+    public Metric CutShort => families.CutShort.GetOrAdd(labelValues);
+
+    /// <summary>Removed by this tail. The series may also count other tails of the path.</summary>
+    public long ZeroBytes { get; private set; }
+
+    /// <summary>Replaced by this tail.</summary>
+    public long InvalidBytes { get; private set; }
+
+    // A file can have such bytes in every line, so these two are looked up only once.
+    private Metric ZeroBytesSeries => field ??= families.ZeroBytes.GetOrAdd(labelValues);
+
+    private Metric InvalidBytesSeries => field ??= families.InvalidBytes.GetOrAdd(labelValues);
+
+    public void AddZeroBytes(long bytes)
+    {
+        ZeroBytes += bytes;
+        ZeroBytesSeries.Add(bytes);
+    }
+
+    public void AddInvalidBytes(long bytes)
+    {
+        InvalidBytes += bytes;
+        InvalidBytesSeries.Add(bytes);
+    }
+}

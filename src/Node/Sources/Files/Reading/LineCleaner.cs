@@ -57,7 +57,7 @@ internal sealed class LineCleaner(FileCounters counters)
         entry.LineLength = length;
         entry.LineStart = batch.Append(buffer.AsSpan(0, length));
         ArrayPool<byte>.Shared.Return(buffer);
-        counters.ZeroBytes.Add(zeros);
-        counters.InvalidBytes.Add(invalid);
+        counters.AddZeroBytes(zeros);
+        counters.AddInvalidBytes(invalid);
     }
 }

@@ -59,13 +59,13 @@ internal sealed class LineDecoder(FileCounters counters)
                 _skipping.DecoderFallback = new DecoderReplacementFallback("");
             }
 
-            counters.InvalidBytes.Add((text.Length - _skipping.GetCharCount(line)) * format.UnitBytes);
+            counters.AddInvalidBytes((text.Length - _skipping.GetCharCount(line)) * format.UnitBytes);
         }
 
         var length = 0;
         foreach (var character in text)
             if (character != '\0') text[length++] = character;
-        counters.ZeroBytes.Add((text.Length - length) * format.UnitBytes);
+        counters.AddZeroBytes((text.Length - length) * format.UnitBytes);
         return text[..length];
     }
 }

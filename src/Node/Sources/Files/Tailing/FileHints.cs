@@ -8,8 +8,8 @@ internal sealed class FileHints(TailedPath path, Generations files)
 {
     private readonly FileTimings _timings = path.Setting.Timings;
     private readonly MountedFile _mount = new(path);
-    private double _invalidBytes = path.Counters.InvalidBytes.Value;
-    private double _zeroBytes = path.Counters.ZeroBytes.Value;
+    private long _invalidBytes;
+    private long _zeroBytes;
     private (Fault Hint, long At)? _encoding;
     private (Generation File, long Offset, long Since)? _waiting;
 
@@ -43,7 +43,7 @@ internal sealed class FileHints(TailedPath path, Generations files)
 
     private Fault? FindEncodingHint(Generation? file)
     {
-        var (invalid, zeros) = (path.Counters.InvalidBytes.Value, path.Counters.ZeroBytes.Value);
+        var (invalid, zeros) = (path.Counters.InvalidBytes, path.Counters.ZeroBytes);
         // Every other byte of Latin text in UTF-16 is zero. A hole in a file is not followed by more zeros.
         if (zeros > _zeroBytes && file is { Cursor.Format.UnitBytes: 1 } && file.Cursor.Tail.Count("\0"u8) > 1
             && file.Cursor.Tail.IndexOf("\0\0\0"u8) < 0) _encoding = (FileFaults.Utf16.Create(), Now);

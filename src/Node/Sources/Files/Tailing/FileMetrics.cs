@@ -7,13 +7,12 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class FileMetrics
 {
     private readonly string _component;
-    private readonly MetricFamily[] _byPath;
+    private readonly FileFamilies _byPath;
 
     public FileMetrics(MetricRegistry registry, string component)
     {
         _component = component;
-        _byPath =
-        [
+        _byPath = new FileFamilies(
             registry.Gauge("loki_source_file_read_bytes_total", "Number of bytes read.", Labels),
             registry.Gauge("loki_source_file_file_bytes_total", "Number of bytes total.", Labels),
             registry.Counter("loki_source_file_read_lines_total", "Number of lines read.", Labels),
@@ -31,8 +30,8 @@ internal sealed class FileMetrics
             registry.Counter("weir_source_file_decompression_errors_total",
                 "Times a compressed file was found damaged or incomplete.", Labels),
             registry.Counter("weir_source_file_cut_short_total",
-                "Times a file was partially truncated and reading resumed at or before the cut.", Labels),
-        ];
+                "Times a file was partially truncated and reading resumed at or before the cut.", Labels));
+        foreach (var family in _byPath.All) family.ShownWith = _byPath.ReadBytes;
         FilesActive = registry.Gauge("loki_source_file_files_active_total", "Number of active files.", "component_id")
             .With(component);
         LegacyPositions = registry.Counter("weir_source_file_legacy_positions_total",
@@ -45,17 +44,11 @@ internal sealed class FileMetrics
 
     private static string[] Labels => ["component_id", "path"];
 
-    public FileCounters For(string path)
-    {
-        string[] values = [_component, path];
-        var metrics = Array.ConvertAll(_byPath, family => family.GetOrAdd(values));
-        return new FileCounters(
-            metrics[0], metrics[1], metrics[2], metrics[3], metrics[4], metrics[5], metrics[6], metrics[7], metrics[8],
-            metrics[9], metrics[10], metrics[11]);
-    }
+    public FileCounters For(string path) => new(_byPath, [_component, path]);
 
     public void Forget(string path)
     {
-        foreach (var family in _byPath) family.Remove(_component, path);
+        string[] labelValues = [_component, path];
+        foreach (var family in _byPath.All) family.Remove(labelValues);
     }
 }

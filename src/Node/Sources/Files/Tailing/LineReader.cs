@@ -222,7 +222,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     private Step SkipZeros(FileCursor file, long bytes)
     {
         bytes -= bytes % file.Format!.UnitBytes;
-        counters.ZeroBytes.Add(bytes);
+        counters.AddZeroBytes(bytes);
         file.Seek(file.Offset + bytes);
         return Step.Again;
     }

@@ -196,7 +196,12 @@ internal sealed class PathFollower(
     /// <summary>Opens a rotated file again that was written to after it had been closed.</summary>
     public void ReopenIfAsked()
     {
-        if (path.TakeReopen() is not { IsSettled: false } closed) return;
+        if (path.TakeReopen() is { IsSettled: false } closed) Reopen(closed);
+    }
+
+    // A method of its own, because its closure is allocated on entry.
+    private void Reopen(ClosedFile closed)
+    {
         var read = closed.Read;
         folder.BeginSearch();
         var file = Find();
