@@ -244,7 +244,8 @@ internal sealed class NodeProcess(
                 node.SuperviseAsync("server",
                     cancel => remote?.FollowAsync(configuration.ReloadAsync, cancel) ?? Task.CompletedTask, stop),
                 node.SuperviseAsync("config.watch", cancel => WatchConfigurationAsync(configuration, cancel), stop),
-                node.SuperviseAsync("memory", new MemoryRelease(_time).RunAsync, stop));
+                node.SuperviseAsync("memory",
+                    cancel => new MemoryRelease(_time).RunAsync(events.FirstDelivery, cancel), stop));
             _variables!.Start(node);
             await running;
             _manager.Stopping();

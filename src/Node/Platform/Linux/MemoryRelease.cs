@@ -29,11 +29,15 @@ internal class MemoryRelease(TimeProvider time)
 
     protected virtual TimeSpan ProcessorTime => Environment.CpuUsage.TotalTime;
 
-    public async Task RunAsync(CancellationToken cancel)
+    /// <param name="firstDelivery">By then, the sources, stages and lanes have run the code that only starts them.
+    /// </param>
+    public async Task RunAsync(Task firstDelivery, CancellationToken cancel)
     {
-        ProgramPages.Release(); // before a backlog fills the buffers
+        ReleasePages();
         var used = ProcessorTime;
-        await Task.Delay(StartTime, time, cancel);
+        var start = Task.Delay(StartTime, time, cancel);
+        if (await Task.WhenAny(start, firstDelivery) != start) ReleasePages(); // before a backlog fills the buffers
+        await start;
         Release();
         while (true)
         {
@@ -82,8 +86,10 @@ internal class MemoryRelease(TimeProvider time)
     {
         EmptyPool();
         CompactHeap();
-        ProgramPages.Release();
+        ReleasePages();
     }
+
+    protected virtual void ReleasePages() => ProgramPages.Release();
 
     /// <summary>Completes when work has begun again: no timer runs until then.</summary>
     protected virtual Task WaitForCollectionAsync() => new Garbage().Collected.Task;

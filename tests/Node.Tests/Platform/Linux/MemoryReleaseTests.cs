@@ -23,6 +23,20 @@ public sealed class MemoryReleaseTests
         Assert.Equal(seconds, string.Join(' ', node.Released));
     }
 
+    [Theory]
+    [InlineData(2, "0 2")]
+    [InlineData(30, "0")]
+    public void Code_of_the_start_goes_back_at_the_first_delivery_unless_that_is_late(int deliveredAt, string seconds)
+    {
+        var time = new ManualTime();
+        var node = new ScriptedNode(time, [0]);
+
+        Run(node, time, deliveredAt);
+
+        Assert.Equal(seconds, string.Join(' ', node.PagesReleased));
+        Assert.Equal([10], node.Released);
+    }
+
     [Fact]
     public void No_timer_runs_at_rest()
     {
@@ -45,8 +59,10 @@ public sealed class MemoryReleaseTests
         Assert.InRange(buffers.Count(buffer => buffer.IsAlive), 0, buffers.Length / 2);
     }
 
-    private static void Run(ScriptedNode node, ManualTime time) => new Schedule(1).Run(time, TimeSpan.FromHours(1),
-        () => Task.WhenAny(node.RunAsync(default), Task.Delay(TimeSpan.FromSeconds(200), time)));
+    private static void Run(ScriptedNode node, ManualTime time, int deliveredAt = 1) =>
+        new Schedule(1).Run(time, TimeSpan.FromHours(1), () => Task.WhenAny(
+            node.RunAsync(Task.Delay(TimeSpan.FromSeconds(deliveredAt), time), default),
+            Task.Delay(TimeSpan.FromSeconds(200), time)));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference[] FillPool()
@@ -63,6 +79,8 @@ public sealed class MemoryReleaseTests
 
         public List<int> Released { get; } = [];
 
+        public List<int> PagesReleased { get; } = [];
+
         protected override TimeSpan ProcessorTime =>
             TimeSpan.FromMilliseconds(work.Take(1 + Math.Max(0, _seconds() - 10) / 15).Sum());
 
@@ -71,6 +89,8 @@ public sealed class MemoryReleaseTests
         }
 
         protected override void Release() => Released.Add(_seconds());
+
+        protected override void ReleasePages() => PagesReleased.Add(_seconds());
 
         protected override Task WaitForCollectionAsync() => new TaskCompletionSource().Task;
     }
