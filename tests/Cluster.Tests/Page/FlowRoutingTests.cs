@@ -69,7 +69,7 @@ public sealed class FlowRoutingTests : SinkTrial
                 { id: 'in', name: 'loki.source.file', references: ['out'],
                   status: Array(count).fill({ path: '/a' }), health: { state: count === 0 ? 'unhealthy' : 'healthy' } },
                 { id: 'out', name: 'loki.write', references: [], exports: { receiver: '' } },
-              ] }));
+              ], edges: [{ from: 'in', to: 'out', signal: 'lines' }] }));
               const lanes = [['eu', 0], ['@writers', unassignedBytes]].map(([endpoint, backlog_bytes]) =>
                 ({ id: endpoint, destination: 'out', endpoint, state: 'idle', backlog_bytes }));
               const { columns } = riverOf({ members, lanes, shards: [] }, members, new Map());

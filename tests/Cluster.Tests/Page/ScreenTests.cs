@@ -67,13 +67,36 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await OpenAsync("cluster");
         await Expect(_page.Locator("[data-name='Read lag'], [data-name^=Unclean]")).ToHaveTextAsync(["2 min", "3"]);
         await _page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
+    }
 
-        Task ChangeAsync(string path, Action<JsonNode> change) => _page.RouteAsync(path, async route =>
+    [Fact]
+    public async Task The_answers_of_an_older_writer_are_shown()
+    {
+        await ChangeAsync("**/api/v1/overview", overview => Remove(overview, "signals", "lines"));
+        await ChangeAsync("**/api/v1/nodes/*", node => Remove(node, "edges"));
+        await ChangeAsync("**/api/v1/ledger?*", ledger =>
         {
-            var json = JsonNode.Parse(await (await route.FetchAsync()).TextAsync())!;
-            change(json);
-            await route.FulfillAsync(new() { Body = json.ToJsonString() });
+            Remove(ledger, "signals", "reads");
+            Remove(ledger["total"]!, "lossReasons");
+            ledger["total"]!["dropped"] = JsonNode.Parse("""[{"reason":"drop_oldest","lines":7}]""");
         });
+        await ChangeAsync("**/api/v1/services/status", list =>
+        {
+            foreach (var service in list["services"]!.AsArray()) Remove(service!, "id", "filter");
+        });
+        await _page.RouteAsync("**/api/v1/alerts", route => route.FulfillAsync(new() { Status = 404 }));
+
+        await OpenAsync("flow");
+
+        await Expect(_page.Locator("[data-name=Read] dd")).ToContainTextAsync("entries/s");
+        await Expect(_page.Locator("path.flow[data-to='loki.process.shop']")).ToHaveCountAsync(1);
+        await Expect(_page.Locator(".legend .dropped")).ToHaveTextAsync("Dropped or lost7");
+        await Expect(_page.Locator(".services [href='#/services/shop']")).ToBeVisibleAsync();
+        await Expect(_page.GetByRole(AriaRole.Alert)).ToContainTextAsync("older version");
+        await _page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
+
+        static void Remove(JsonNode answer, params string[] fields) =>
+            Assert.All(fields, field => Assert.True(answer.AsObject().Remove(field), field));
     }
 
     [Fact]
@@ -281,6 +304,13 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
 
         await Expect(page.Locator(".locked")).ToContainTextAsync("docker compose exec weir sh -c");
     }
+
+    private Task ChangeAsync(string path, Action<JsonNode> change) => _page.RouteAsync(path, async route =>
+    {
+        var json = JsonNode.Parse(await (await route.FetchAsync()).TextAsync())!;
+        change(json);
+        await route.FulfillAsync(new() { Body = json.ToJsonString() });
+    });
 
     private async Task OpenAsync(string screen)
     {

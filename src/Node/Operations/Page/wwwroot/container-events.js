@@ -17,7 +17,7 @@ const exits = new Map([['intended', 'was stopped'], ['crashed', 'crashed'], ['ou
 export function eventOf({ line, labels }) {
   if (labels?.weir_event !== 'container') return null;
   const { event: kind, container = '', exit_code: code = 'unknown', health, verdict } = parseLogfmt(line) ?? {};
-  // A container that has finished has no verdict, and neither has any line of 0.5.0.
+  // A container that has finished has no verdict.
   const isCrash = verdict ? ['crashed', 'out_of_memory'].includes(verdict) : code !== '0';
   const [text, mood] = new Map([
     ['die', [`${exits.get(verdict) ?? 'exited'} with code ${code}`, isCrash ? 'wrong' : 'plain']],

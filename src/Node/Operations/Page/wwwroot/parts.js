@@ -29,7 +29,7 @@ export const capital = text => text.replace(/^[a-z](?=[a-z]* )/, letter => lette
 export const Prose = ({ text }) => capital(text).split('`').map((part, index) => (
   index % 2 === 1 ? html`<code>${part}</code>` : part));
 
-/** @param {{ steps?: string[], text: string }} props a host relays only the text from a writer before 0.10.0 */
+/** @param {{ steps?: string[], text: string }} props without steps, the text is the only one */
 export const Remedy = ({ steps, text }) => (steps ?? [text]).map(step => html`
   <span class="step"><${Prose} text=${showControls(step)} /></span>`);
 

@@ -49,7 +49,7 @@ export function Paths() {
   const { data, refresh } = useAnswer(route, 2);
   /** @type {Report | null} */
   const report = data;
-  if (!report) return null; // a writer of 0.6.0 lacks the route
+  if (!report) return null;
   const start = async () => {
     await post(route);
     refresh();

@@ -114,27 +114,13 @@ function Writers({ writers: { leader, members } }) {
 }
 
 /**
- * A host forwards requests to a writer, and a writer of an older release answers with all nodes.
- * @param {{ members: { id: string, name: string, version: string, roles: string[] }[] }} cluster
- * @param {{ node?: string, offset?: number, filter?: string }} parameters
- */
-function cutPage(cluster, { node, offset = 0, filter = '' }) {
-  const { members } = cluster;
-  const found = members.filter(member => (node ? member.id === node
-    : `${member.name} ${member.version} ${member.roles}`.toLowerCase().includes(filter.toLowerCase())));
-  const names = Object.fromEntries(members.map(member => [member.id, member.name]));
-  const page = { offset, matched: found.length, nodes: members.length, names };
-  return { ...cluster, members: found.slice(offset, offset + pageSize), page };
-}
-
-/**
  * One page of the cluster. The previous page stays until the next arrives, so the search field keeps its focus.
  * @param {Record<string, string | number>} parameters of /api/v1/cluster
  */
 function usePage(parameters) {
   const answer = useAnswer(`/api/v1/cluster?${new URLSearchParams({ limit: pageSize, ...parameters })}`, 3);
   const last = useRef(null);
-  if (answer.data) last.current = answer.data.page ? answer.data : cutPage(answer.data, parameters);
+  if (answer.data) last.current = answer.data;
   return { ...answer, data: last.current };
 }
 

@@ -52,7 +52,7 @@ async function steer(letters, verb) {
  * A page of a letter's entries. Many letters are more requests than the node takes at once.
  * @param {Letter} letter
  * @param {number} from entries to pass over
- * @returns {Promise<{ entries: Entry[], omitted: number, from?: number }>}
+ * @returns {Promise<{ entries: Entry[], omitted: number, from: number }>}
  */
 async function pageOf(letter, from) {
   while (true) {
@@ -66,7 +66,7 @@ async function pageOf(letter, from) {
 }
 
 /**
- * All entries of a letter that its node gives: one of an older version knows the first page alone.
+ * All entries of a letter, up to the first page that its node does not give.
  * @param {Letter} letter
  * @returns {Promise<Entry[]>}
  */
@@ -74,7 +74,7 @@ async function entriesOf(letter) {
   let entries = [];
   while (true) {
     const page = await pageOf(letter, entries.length);
-    if ((page.from ?? 0) !== entries.length) return entries;
+    if (page.from !== entries.length) return entries;
     entries = entries.concat(page.entries);
     if (page.omitted === 0) return entries;
   }

@@ -7,14 +7,14 @@ import { componentOf } from './flow-signals.js';
 /**
  * @typedef {{ component: string, reason: string, count: number }} Drop
  * @typedef {{ signal: string, total: Record<string, any>, drops: Drop[] }} SignalBalance
- * @typedef {{ since: string, until: string, total: Record<string, any>, signals?: SignalBalance[] }} Counted
+ * @typedef {{ since: string, until: string, total: Record<string, any>, signals: SignalBalance[] }} Counted
  * @typedef {(import('./flow-signals.js').Graph & { id: string })[] | null} Details
  */
 
 const hour = 3_600_000; // milliseconds
 
 /** @type {(total: Record<string, any>, drop: { reason: string }) => boolean} */
-const isLoss = (total, drop) => total.lossReasons?.includes(drop.reason);
+const isLoss = (total, drop) => total.lossReasons.includes(drop.reason);
 
 const defaults = ['', ';', '0s', '0B', false, null];
 
@@ -36,24 +36,16 @@ const outcomes = [
   ['delivered', 'Delivered', total => total.delivered.lines],
   ['owed', 'Waiting', total => total.waiting.lines],
   ['owed', 'With the broker', total => total.handedOver.lines],
-  ['dropped', 'Dropped by your rules',
-    total => (total.lossReasons ? sum(total.dropped.filter(one => !isLoss(total, one))) : 0)],
-  // A host can relay the answer of a writer before 0.10.0, which does not tell them apart.
-  ['dropped', 'Dropped or lost', total => (total.lossReasons ? 0 : sum(total.dropped))],
+  ['dropped', 'Dropped by your rules', total => sum(total.dropped.filter(one => !isLoss(total, one)))],
+  ['dropped', 'Dropped or lost', total => sum(total.droppedOrLost ?? [])],
   ['discarded', 'Discarded by an operator', total => total.discarded.lines],
   ['dead', 'Rejected', total => total.deadLetters.lines],
   ['dead', 'Lost', total => sum(total.missed) + sum(total.dropped.filter(one => isLoss(total, one)))],
   ['difference', 'Unaccounted for', total => Math.abs(total.difference)],
 ];
 
-/**
- * @param {Counted | null | undefined} counted a writer of 0.3.0 reports only the total
- * @returns {SignalBalance[]} the signals that were read
- */
-export const balancesOf = counted => (!counted ? [] : counted.signals ?? [{
-  signal: 'lines', total: counted.total,
-  drops: counted.total.dropped.map(({ reason, lines }) => ({ component: '', reason, count: lines })),
-}]).filter(({ total }) => total.read.lines > 0);
+/** @type {(counted: Counted | null | undefined) => SignalBalance[]} the signals that were read */
+export const balancesOf = counted => (counted?.signals ?? []).filter(({ total }) => total.read.lines > 0);
 
 /** @type {(name: string, values: Record<string, unknown>) => string} */
 const describeBlock = (name, values) => `${name} { ${Object.entries(values)

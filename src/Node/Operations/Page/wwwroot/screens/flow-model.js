@@ -3,7 +3,7 @@ import { get, useAnswer } from '../api.js';
 import { count, duration, many } from '../format.js';
 import { endpointOf, href, isOfBroker, isStarved, moodOf, tenantOf } from '../parts.js';
 import {
-  componentOf, describeRates, destinationOf, followSignal, isEnd, isSource, originsOf, outputsOf, signals,
+  componentOf, describeRates, destinationOf, followSignal, inferEdges, isEnd, isSource, originsOf, outputsOf, signals,
 } from './flow-signals.js';
 
 const hostsMax = 6; // asked for their components, the busiest of a fleet
@@ -23,7 +23,7 @@ export function useDetails(cluster) {
 /** Where the entries of a component arrive, once for each way; `null` stands for another pipeline on the way. */
 export function endsOf(id, components) {
   const names = new Map(components.map(component => [component.id, component]));
-  return outputsOf({ components }).get(id)
+  return outputsOf({ components, edges: inferEdges(components) }).get(id)
     .flatMap(({ to }) => (isEnd(names.get(to)) ? [to] : [null, ...endsOf(to, components)]));
 }
 
@@ -44,7 +44,7 @@ export function linksOf(node, rates) {
   const flows = originsOf(node.components, outputs, key => rates.get(`${node.id} ${key}`)).flatMap(origin =>
     followSignal(origin, outputs)
       .map(link => ({ ...link, label: link.from === origin.id && describeRates([origin]) })));
-  const edges = node.edges ?? [...outputs.values()].flat();
+  const { edges } = node;
   const others = node.components.flatMap(({ id, references }) => references
     .filter(other => outputs.has(other) && !edges.some(({ from, to }) => from === id && to === other))
     .map(other => ({ from: other, to: id })));

@@ -6,7 +6,7 @@ import { useRef } from '../preact.js';
  * @typedef {{ id: string, name: string, references: string[], exports?: Record<string, unknown> | null,
  *   arguments?: Record<string, any> | null }} Component
  * @typedef {{ from: string, to: string, signal: string }} Edge
- * @typedef {{ components: Component[], edges?: Edge[] }} Graph
+ * @typedef {{ components: Component[], edges: Edge[] }} Graph
  * @typedef {{ value: number, isMeasured: boolean }} Rate per second; an unmeasured one is only fit for drawing
  * @typedef {Rate & { id: string, signal: string }} Origin
  */
@@ -48,9 +48,7 @@ export const describeRates = origins => signals.flatMap(signal => {
 export function useRates(ledger) {
   const { current } = useRef({ ledger: null, history: [], rates: new Map() });
   if (!ledger || ledger === current.ledger) return current.rates;
-  // A host can forward the request to a writer of 0.3.0.
-  const reads = ledger.reads ?? ledger.rows.map(row => ({ ...row, signal: row.kind, count: row.read.lines }));
-  const counts = new Map(reads.map(read => [`${read.node} ${read.key} ${read.signal}`, read.count]));
+  const counts = new Map(ledger.reads.map(read => [`${read.node} ${read.key} ${read.signal}`, read.count]));
   const at = Date.parse(ledger.until);
   // The counts fall when an hour leaves the range.
   const history = [...ledger.since === current.ledger?.since ? current.history : [], { at, counts }];
@@ -64,21 +62,26 @@ export function useRates(ledger) {
   return Object.assign(current, { ledger, history, rates }).rates;
 }
 
+/** @type {(components: Component[]) => Edge[]} from their references, where no node reports the edges */
+export function inferEdges(components) {
+  const byId = new Map(components.map(component => [component.id, component]));
+  return components.flatMap(({ id, references }) => references
+    .filter(to => byId.get(to)?.exports?.receiver !== undefined)
+    .map(to => ({ from: id, to, signal: byId.get(to).name.includes('prometheus') ? 'samples' : 'lines' })));
+}
+
 /**
- * The edges that lead to a destination. A node of 0.3.0 reports none, so its references stand in.
+ * The edges that lead to a destination.
  * @param {Graph} graph
  * @returns {Map<string, Edge[]>} by the id of the sender
  */
 export function outputsOf({ components, edges }) {
   const byId = new Map(components.map(component => [component.id, component]));
-  const all = edges ?? components.flatMap(({ id, references }) => references
-    .filter(to => byId.get(to)?.exports?.receiver !== undefined)
-    .map(to => ({ from: id, to, signal: byId.get(to).name.includes('prometheus') ? 'samples' : 'lines' })));
   const outputs = new Map();
   /** @type {(id: string) => Edge[]} */
   const visit = id => {
     if (!outputs.has(id))
-      outputs.set(id, all.filter(({ from, to }) => from === id && (isEnd(byId.get(to)) || visit(to).length > 0)));
+      outputs.set(id, edges.filter(({ from, to }) => from === id && (isEnd(byId.get(to)) || visit(to).length > 0)));
     return outputs.get(id);
   };
   components.forEach(({ id }) => visit(id));

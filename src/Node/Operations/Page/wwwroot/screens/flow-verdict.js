@@ -90,20 +90,17 @@ const isUnusual = (kind, list) => Boolean(kind.change) || (kind.previous_count =
  */
 const isSampled = kind => kind.count > kind.trend.reduce((sum, entries) => sum + entries, 0);
 
-/** @param {import('../api.js').Refusal} failure */
-const explain = failure => (failure.status === 404 ? 'the writer runs an older version.' : failure.message);
-
 /** @type {(alerts: Answer, errors: Answer, listing: Answer) => string[]} */
 function listDoubts(alerts, errors, listing) {
   const missing = errors.data?.basis.searched.missing ?? [];
   const uncounted = alerts.data?.missing_nodes ?? [];
   const lacksEvaluator = alerts.data?.role === 'writer' && alerts.data.is_configured && !alerts.data.evaluator;
   return [
-    alerts.failure && `Alerts and host findings are unknown: ${explain(alerts.failure)}`,
+    alerts.failure && `Alerts and host findings are unknown: ${alerts.failure.message}`,
     lacksEvaluator && 'No writer evaluates the alerts at the moment.',
     uncounted.length > 0 && `Alert rules have no counts from ${many(uncounted.length, 'node')}.`,
-    listing.failure && `Services are unknown: ${explain(listing.failure)}`,
-    errors.failure && `Errors are unknown: ${explain(errors.failure)}`,
+    listing.failure && `Services are unknown: ${listing.failure.message}`,
+    errors.failure && `Errors are unknown: ${errors.failure.message}`,
     missing.length > 0 && `Errors are incomplete: ${missing[0]}${missing.length > 1 ? ', and more' : ''}.`,
   ].filter(Boolean);
 }

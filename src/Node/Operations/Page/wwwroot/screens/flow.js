@@ -83,10 +83,7 @@ const Figure = ({ name, notes, rows }) => html`
     ${rows.map(([value, unit]) => html`<dd key=${unit}>${value}<small>${unit}</small></dd>`)}</div>`;
 
 function Figures({ rates, waiting, signals }) {
-  // A writer of 0.3.0 adds all signals together.
-  const all = signals
-    ?? [{ signal: 'entries', read: rates.readLines, delivered: rates.deliveredLines, waiting: waiting.lines }];
-  const ratesOf = field => all.map(one => [formatRate(one[field]), `${one.signal}/s`]);
+  const ratesOf = field => signals.map(one => [formatRate(one[field]), `${one.signal}/s`]);
   return html`
     <dl class="figures">
       <${Figure} name="Read" notes=${[rate(rates.readBytes)]} rows=${ratesOf('read')} />
@@ -95,7 +92,7 @@ function Figures({ rates, waiting, signals }) {
         waiting.lines > 0 && bytes(waiting.bytes),
         waiting.oldestSeconds > 0 && `oldest ${duration(waiting.oldestSeconds)}`,
       ]} rows=${waiting.lines === null ? [[bytes(waiting.bytes), '']]
-        : all.map(one => [count(one.waiting), one.signal])} />
+        : signals.map(one => [count(one.waiting), one.signal])} />
     </dl>`;
 }
 

@@ -38,7 +38,7 @@ function Group({ title, choices, isOpen }) {
  */
 export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
   const fields = useMemo(() => topValues(loaded, !isLogQl(filter)), [loaded]);
-  const services = counts.services ?? []; // a host can relay the answer of a writer before 0.10.0, which has none
+  const { services } = counts;
   const prefixOf = usePrefixes(services);
   /**
    * @param {string} name
@@ -58,7 +58,7 @@ export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
     const text = prefixOf(row) + row.service;
     byService.set(text, (byService.get(text) ?? 0) + row.lines);
   }
-  const ofServices = isLogQl(filter) || !counts.services ? valuesOf('service_name')
+  const ofServices = isLogQl(filter) ? valuesOf('service_name')
     : [...byService].map(([text, lines]) => choiceOf('service', text, lines));
   const ofLevels = levels.filter(level => counts.levels[level]).map(level =>
     ({ ...choiceOf('level', level, counts.levels[level].reduce((all, one) => all + one)), level }));

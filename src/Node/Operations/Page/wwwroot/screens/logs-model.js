@@ -15,7 +15,7 @@ import { useEffect, useRef, useState } from '../preact.js';
  * @typedef {{ lines: Line[], has_more: boolean, searched: Reach, last_match?: string }} Lines
  * @typedef {{ from_ms: number, step_ms: number, buckets: number, lines: number, levels: Record<string, number[]>,
  *   labels: { name: string, value: string, lines: number, errors: number }[], trace_lines?: number[],
- *   services?: { service: string, scope: string, lines: number }[],
+ *   services: { service: string, scope: string, lines: number }[],
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
  * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
  * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean,

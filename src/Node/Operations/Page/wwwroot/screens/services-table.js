@@ -1,6 +1,5 @@
 // The table of services, as `weir services` prints it.
 import { showControls } from '../ansi.js';
-import { termOf } from '../filter.js';
 import { ago, bytes, count, duration, many, moment } from '../format.js';
 import { Prose, State, Table, capital, href } from '../parts.js';
 import { html, useState } from '../preact.js';
@@ -23,8 +22,8 @@ import { html, useState } from '../preact.js';
  *   container_count: number, running_count: number, container_names: string[], lines_per_minute: number | null,
  *   bytes_per_day: number | null, errors: number | null, has_more_errors: boolean, backlog_lines: number | null,
  *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
- *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id?: string, project?: string,
- *   filter?: string[], deploys?: Deploy[], is_finished_run?: boolean, events?: ServiceEvent[],
+ *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id: string, project?: string,
+ *   filter: string[], deploys?: Deploy[], is_finished_run?: boolean, events?: ServiceEvent[],
  *   failed_run?: ServiceEvent, platform?: string, ready_replicas?: number, wanted_replicas?: number,
  *   is_trouble_inherited?: boolean }} Service
  * @typedef {{ services: Service[], more: number, missing: string[], notes: string[], platforms?: Platform[] }}
@@ -55,7 +54,7 @@ export const describeFailedRun = run => `last run failed with exit code ${run.ex
 /**
  * Gives no all-clear for a platform that was not checked.
  * @param {ServiceList | null} list
- * @returns {string} empty if the list does not say, as from a node before 0.9.0
+ * @returns {string} empty if the list does not say
  */
 export function describePlatforms(list) {
   if (!list?.platforms) return '';
@@ -80,12 +79,12 @@ export function describePlatforms(list) {
   ].filter(Boolean).join(' ');
 }
 
-/** @type {(service: Service) => string} a writer of 0.7.0 has only names */
+/** @type {(service: Service) => string} */
 export const idOfService = service =>
-  (isOfKubernetes(service) ? `${service.project}/${service.name}` : service.id ?? service.name);
+  (isOfKubernetes(service) ? `${service.project}/${service.name}` : service.id);
 
 /** @type {(service: Service) => string} */
-export const filterOf = service => service.filter?.join(' ') ?? termOf('service', service.name);
+export const filterOf = service => service.filter.join(' ');
 
 /** @type {(service: Service, text: string) => string | undefined} the first of its names that has the text */
 export const findName = (service, text) =>
@@ -207,12 +206,11 @@ export const Coverage = ({ list, list: { missing, notes } }) => html`
  */
 export function ServicesSection({ data, failure }) {
   if (!failure && !data?.services.length && !data?.missing.length) return null;
-  const reason = failure?.status === 404 ? 'the writer runs an older version.' : failure?.message;
   return html`
     <section class="services" aria-labelledby="services">
       <h2 id="services">Services${data?.services.length > servicesShown && html`
         <a href=${href('services')}>All ${count(data.services.length + data.more)}</a>`}</h2>
       ${data ? html`<${ProjectTable} services=${data.services} limit=${servicesShown} /><${Coverage} list=${data} />`
-        : html`<p class="why">The services are unknown: ${reason}</p>`}
+        : html`<p class="why">The services are unknown: ${failure.message}</p>`}
     </section>`;
 }
