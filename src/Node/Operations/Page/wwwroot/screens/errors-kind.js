@@ -120,6 +120,7 @@ export function ErrorKind({ id, query }) {
           wanted=${wanted} />`)}
       ${data?.errors.length === 0 && html`
         <${Empty} title="No stored entry has this kind">
-          Its entries may have left the store, or come from a node that keeps none. ${data.basis.notes.join(' ')}<//>`}
+          Its entries may have left the embedded store, or come from a node that stores no lines.
+          ${' '}${data.basis.notes.join(' ')}<//>`}
     </div>`;
 }

@@ -93,7 +93,7 @@ function Outcomes({ signal, total, drops, period, id, details }) {
       <dl class="legend">
         <div><dt>Read</dt><dd>${count(total.read.lines)}</dd></div>
         ${total.copies.lines > 0 && html`
-          <div><dt>Copies for other destinations</dt><dd>+ ${count(total.copies.lines)}</dd></div>`}
+          <div><dt>For further destinations</dt><dd>+ ${count(total.copies.lines)}</dd></div>`}
         ${shown.map(({ kind, text, amount }) => html`
           <div key=${text} class=${kind}><dt>${kind !== 'dropped' ? text : html`
             <button type="button" class="link" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>

@@ -125,7 +125,7 @@ function nameEndpoints({ lanes, members }) {
   const own = new Set(members.map(member => member.address));
   const hostOf = lane => endpointOf(lane).split('/')[0];
   const forms = [
-    lane => (own.has(hostOf(lane)) ? 'Built-in store' : hostOf(lane)),
+    lane => (own.has(hostOf(lane)) ? 'Embedded store' : hostOf(lane)),
     lane => `${lane.destination.split('.').at(-1)}: ${hostOf(lane)}`,
     lane => `${lane.destination}: ${lane.endpoint}`,
   ];

@@ -29,6 +29,6 @@ export function Store({ namesNode }) {
   if (!store) return null;
   const held = store.oldest ? `holds ${describeSpan((Date.now() - Date.parse(store.oldest)) / 1000)}` : 'is empty';
   return html`
-    <p class="store">The store${namesNode && ` of ${data.node}`} takes <b>${bytes(store.disk_bytes)}</b> and ${held}
-      ${` (${describeRoom(store)}). `}The disk has <b>${bytes(store.disk_free_bytes)}</b> free.</p>`;
+    <p class="store">The embedded store${namesNode && ` of ${data.node}`} takes <b>${bytes(store.disk_bytes)}</b>
+      ${` and ${held} (${describeRoom(store)}). `}The disk has <b>${bytes(store.disk_free_bytes)}</b> free.</p>`;
 }

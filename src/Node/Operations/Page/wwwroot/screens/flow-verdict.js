@@ -125,8 +125,8 @@ function describeChecked(alerts, errors) {
     isHost && 'Alerts and host findings are in the web UI of a writer.',
     gaps > 0 && `The host checks cannot see ${many(gaps, 'part')}: see Alerts.`,
     (unstored ?? Number(!hasLines)) > 0 && `Errors${hasLines ? ` on ${many(unstored, 'node')}` : ''} are unknown${
-      unstored <= sampledNodesMax ? ' between live samples' : ''}: to keep the lines, start with --store.copy 3d`
-      + ' (Helm: store.copy=3d).',
+      unstored <= sampledNodesMax ? ' between live samples' : ''}: to keep a copy in the embedded store,`
+      + ' start with --store.copy 3d (Helm: store.copy=3d).',
   ].filter(Boolean).join(' ');
 }
 

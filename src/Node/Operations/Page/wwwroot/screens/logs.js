@@ -55,7 +55,7 @@ const NoLines = ({ searched: { nodes, stores, history, nodes_without_sources: id
     ${stores + idle < nodes && html`
       ${nodes === 1 ? 'This node keeps' : `${nodes - stores - idle} of ${nodes} nodes keep`} a line only until it is
       ${' '}delivered. With <code>--store.copy 3d</code> (Helm: <code>store.copy=3d</code>)
-      ${' '}a node keeps it for three days.`}<//>`;
+      ${' '}a node keeps a copy in its embedded store for three days.`}<//>`;
 
 /** @param {{ query: URLSearchParams }} props */
 export function Logs({ query }) {

@@ -53,8 +53,8 @@ export function ServiceLog({ name, service, selector, query }) {
         placeholder="Filter: timeout  -health  level>=warn" />
       <${SearchNotes} found=${found} advice=${advice} />
       ${found.searched?.stores === 0 && html`
-        <p class="why">Delivered lines are not kept. For history, start Weir with <code>--store.copy 3d</code>
-          ${' '}(Helm: <code>store.copy=3d</code>).</p>`}
+        <p class="why">Delivered lines are not kept. To keep a copy in the embedded store, start Weir with
+          ${' '}<code>--store.copy 3d</code> (Helm: <code>store.copy=3d</code>).</p>`}
       <${Viewer} query=${query} go=${go} wanted=${wanted} found=${found} rows=${rows} service=${name}
         isFollowing=${isFollowing} isOldestFirst=${isOldestFirst} advice=${advice}
         empty=${html`<${NoLines} isNarrowed=${isNarrowed} isFollowing=${isFollowing} service=${service} />`}>
