@@ -14,9 +14,11 @@ function completeBalances(counted) {
     signal: 'lines', total: counted.total,
     drops: counted.total.dropped.map(({ reason, lines }) => ({ component: '', reason, count: lines })),
   }];
-  // Before 0.10.0, a node does not say which drops are losses.
-  for (const { total } of counted.signals.filter(balance => !balance.total.lossReasons))
-    Object.assign(total, { droppedOrLost: total.dropped, dropped: [], lossReasons: [] });
+  for (const { total } of counted.signals) {
+    total.lossReasons ??= total.loss_reasons; // the ledger's name for it
+    // Before 0.10.0, a node does not say which drops are losses.
+    if (!total.lossReasons) Object.assign(total, { droppedOrLost: total.dropped, dropped: [], lossReasons: [] });
+  }
 }
 
 /** @param {Answer} overview */
