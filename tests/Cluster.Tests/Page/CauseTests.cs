@@ -10,7 +10,7 @@ namespace Weir.Cluster.Tests.Page;
 [Needs(Need.Chromium)]
 public sealed class CauseTests : SinkTrial
 {
-    private const string Cause = "Error: cannot log in as REMOVED";
+    private const string Cause = "Error: the mail server of the shop does not allow a login as REMOVED";
 
     private readonly int _port = LoopbackPort.Pick();
 
@@ -55,16 +55,25 @@ public sealed class CauseTests : SinkTrial
         await Expect(page.Locator(".histogram i.unknown")).ToHaveCountAsync(0);
 
         await WriteAsync("mailer", ["INFO DROP TABLE orders", .. Enumerable.Range(0, 200).Select(i => $"INFO at {i}")]);
+        await WriteAsync("weir", "level=info msg=listening");
         await WriteAsync("shop", "ERROR order 1 failed", "INFO recovering", "ERROR order 2 failed");
         await page.GotoAsync($"http://{Address}/#/logs?filter=order+failed&follow");
         await Expect(page.Locator(".found .origin")).ToHaveTextAsync(["shop.logweb-1", "shop.logweb-1"]);
         await page.GotoAsync($"http://{Address}/");
+        var cause = page.GetByLabel("Host findings").Locator("code");
+        await Expect(cause).ToHaveTextAsync(Cause);
+        Assert.True(await cause.EvaluateAsync<bool>("code => code.scrollWidth <= code.clientWidth"));
         var row = page.Locator(".symptoms li", new() { HasText = "shop.log on web-1" });
         await Expect(row.GetByText(" ago")).ToBeVisibleAsync();
         await row.Locator(".what a").ClickAsync();
         await page.GetByText("Show how it began").ClickAsync();
-        await Expect(page.Locator(".onset").GetByText("DROP TABLE")).ToBeInViewportAsync();
-        await Expect(page.Locator(".onset li").Last).ToContainTextAsync("order 1");
+        var lists = page.Locator(".onset ol");
+        await Expect(lists.First.Locator(".active")).ToContainTextAsync("order 1");
+        await Expect(lists.First.Locator(".active + li")).ToContainTextAsync("recovering");
+        await Expect(lists.First).Not.ToContainTextAsync("mailer");
+        await Expect(lists.Last.GetByText("DROP TABLE")).ToBeVisibleAsync();
+        await Expect(lists.First).ToBeInViewportAsync();
+        await Expect(page.Locator(".onset")).Not.ToContainTextAsync("listening");
         await page.GetByText("Show the context").ClickAsync();
         await Expect(page.Locator(".around .active")).ToContainTextAsync("order 1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Follow" }).ClickAsync();
@@ -144,6 +153,7 @@ public sealed class CauseTests : SinkTrial
     {
         await WriteAsync("mailer");
         await WriteAsync("shop");
+        await WriteAsync("weir");
         var weir = WeirProcess.Run(
             ["run", Configure(configuration), "--storage.path", Data, "--server.http.listen-addr", Address, .. flags]);
         await weir.AddressAsync();
@@ -154,7 +164,7 @@ public sealed class CauseTests : SinkTrial
     private async Task<JsonNode> CrashAsync(CrashingEngine engine, WebhookSink hook)
     {
         await WriteAsync("mailer", "INFO starting", "ERROR an earlier one", "INFO connecting");
-        await WriteAsync("mailer", "Error: cannot log in as quokka", "    at load (/app/config.js:14:11)");
+        await WriteAsync("mailer", Cause.Replace("REMOVED", "quokka"), "    at load (/app/config.js:14:11)");
         await WriteAsync("shop", "ERROR of another service");
         engine.Crash("mailer", times: 3);
         var call = await Eventually.SeeAsync(
@@ -189,6 +199,7 @@ public sealed class CauseTests : SinkTrial
         loki.source.file "all" {
           targets = [
             {__path__ = "{{Folder}}/mailer.log", container = "mailer"},
+            {__path__ = "{{Folder}}/weir.log", component = "weir"},
             {__path__ = "{{Folder}}/shop.log", job = "varlogs", host = "web-1", team = "{{tenantOfShop}}"},
           ]
           forward_to = [loki.process.all.receiver]

@@ -65,6 +65,7 @@ public sealed class OverviewTests : SinkTrial
         await _page.GotoAsync($"{_address}#/flow");
 
         await Expect(_page.Locator(".judgement.ok")).ToBeVisibleAsync();
+        await Expect(_page.Locator("h1")).Not.ToContainTextAsync("running"); // no platform says so
         await Expect(_page.Locator("main")).ToContainTextAsync(new Regex(@"new errors.*cannot see 2\sparts"));
         await Expect(_page.Locator(".symptoms")).ToHaveCountAsync(0);
         await Expect(_page.Locator(".also a")).ToHaveTextAsync(["thumbs"]);
@@ -129,6 +130,15 @@ public sealed class OverviewTests : SinkTrial
         row["is_trouble_inherited"] = false;
         alerts["silences"] = JsonNode.Parse($$"""[{"matchers": {"service": "{{name}}"} }]""");
         await ExpectAsync("main:has(.judgement.ok)", $"Silenced: {name}");
+
+        // The silenced service is not counted, and neither are those that only log.
+        row["state"] = "running";
+        list["services"]![1]!["state"] = "running";
+        list["services"]![2]!["ready_replicas"] = 1;
+        await ExpectAsync(".judgement.ok h1", "2 services are running");
+        await Expect(_page.Locator(".judgement h1 + p")).ToContainTextAsync("delivered");
+        list["more"] = 1;
+        await ExpectAsync(".judgement.ok h1", "At least 2");
         await _page.UnrouteAsync(Route);
 
         async Task ExpectAsync(string selector, string text)

@@ -70,6 +70,26 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     }
 
     [Fact]
+    public async Task The_counts_of_a_whole_day_tell_a_loss_from_a_rule()
+    {
+        await ChangeAsync("**/api/v1/overview", overview => overview["lines"] = null);
+        await ChangeAsync("**/api/v1/ledger?*", ledger =>
+        {
+            foreach (var total in ledger["signals"]!.AsArray().Select(signal => signal!["total"]!))
+            {
+                total["dropped"] = JsonNode.Parse("""[{"reason":"drop_oldest","lines":7},{"reason":"a","lines":2}]""");
+                total["loss_reasons"]!.AsArray().Add("drop_oldest");
+            }
+        });
+
+        await OpenAsync("flow");
+
+        await Expect(_page.Locator(".legend .dropped")).ToHaveTextAsync("Dropped by your rules2");
+        await Expect(_page.Locator(".legend")).ToContainTextAsync("Lost7");
+        await _page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
+    }
+
+    [Fact]
     public async Task The_answers_of_an_older_writer_are_shown()
     {
         await ChangeAsync("**/api/v1/overview", overview => Remove(overview, "signals", "lines"));
@@ -77,7 +97,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await ChangeAsync("**/api/v1/ledger?*", ledger =>
         {
             Remove(ledger, "signals", "reads");
-            Remove(ledger["total"]!, "lossReasons");
+            Remove(ledger["total"]!, "loss_reasons");
             ledger["total"]!["dropped"] = JsonNode.Parse("""[{"reason":"drop_oldest","lines":7}]""");
         });
         await ChangeAsync("**/api/v1/services/status", list =>
@@ -252,19 +272,17 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     }
 
     [Fact]
-    public async Task A_phone_shows_every_screen_without_scrolling_sideways()
+    public async Task Every_screen_fits_a_phone_and_a_desktop()
     {
-        await _page.SetViewportSizeAsync(390, 844);
         await OpenAsync("flow");
         await Menu.UnfoldAsync(_page);
-        var count = await _page.Locator("nav a").CountAsync();
-        for (var index = 0; index < count; index++)
+        var listed = await _page.Locator("nav a").EvaluateAllAsync<string[]>("all => all.map(a => a.hash.slice(2))");
+        string[] unlisted = ["cluster", "rollouts", "logs?filter=none", "services/shop", "components/loki.write.main"];
+        foreach (var screen in listed.Concat(unlisted))
         {
-            await _page.Locator("button.menu").ClickAsync();
-            await _page.Locator("nav a").Nth(index).ClickAsync();
-            await Expect(_page.Locator("h1")).ToBeVisibleAsync();
-            var beyond = await _page.EvaluateAsync<int>("() => document.documentElement.scrollWidth - innerWidth");
-            Assert.True(beyond <= 0, $"{_page.Url} is {beyond} px too wide");
+            await OpenAsync(screen);
+            await Expect(_page.Locator("[aria-busy]")).ToHaveCountAsync(0);
+            await Geometry.AssertAtBothWidthsAsync(_page);
         }
     }
 
@@ -294,7 +312,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     }
 
     [Fact]
-    public async Task Without_a_configured_token_the_login_page_names_the_command_that_prints_one()
+    public async Task The_sign_in_page_is_centred_and_names_Weir_and_the_command_that_prints_a_generated_token()
     {
         var page = await trial.Browser.OpenAsync();
         await page.RouteAsync("**/api/v1/**", route => route.FulfillAsync(
@@ -303,6 +321,8 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await page.GotoAsync((await trial.Node.AddressAsync()).ToString());
 
         await Expect(page.Locator(".locked")).ToContainTextAsync("docker compose exec weir sh -c");
+        await Geometry.AssertAtBothWidthsAsync(page);
+        await Expect(page.Locator(".locked .brand")).ToHaveTextAsync("Weir");
     }
 
     private Task ChangeAsync(string path, Action<JsonNode> change) => _page.RouteAsync(path, async route =>

@@ -112,6 +112,8 @@ function GeneratedToken() {
     <p>For a permanent token, start the node with <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`;
 }
 
+const Logo = () => html`<img src=${icon} alt="" width="26" height="26" />Weir`;
+
 const SignOut = () => getToken() && html`<button type="button" class="sign-out" onClick=${signOut}>Sign out</button>`;
 
 const OpenAccess = () => isOpenBehindProxy && html`
@@ -129,6 +131,7 @@ function Locked({ reason, unlock }) {
   };
   return html`
     <main class="locked">
+      <p class="brand"><${Logo} /></p>
       <form onSubmit=${submit}>
         <h1>This node requires a token</h1>
         ${reason.isGenerated ? html`<${GeneratedToken} />`
@@ -177,7 +180,7 @@ function Frame({ token }) {
       document.querySelector('h1')?.focus();
     }}>Skip to the content</a>
     <aside class=${isOpen ? 'open' : ''}>
-      <a class="brand" href=${href('flow')}><img src=${icon} alt="" width="26" height="26" />Weir</a>
+      <a class="brand" href=${href('flow')}><${Logo} /></a>
       <${FindService} />
       <button type="button" class="menu" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${title}</button>
       <nav aria-label="Screens">
@@ -200,7 +203,8 @@ function Session({ lock }) {
   const isRejected = failure?.status === 403;
   useEffect(() => { if (isRejected && !isTokenAssigned) lock(failure); }, [failure]);
   if (isRejected && isTokenAssigned) {
-    return html`<main class="locked"><h1>No access</h1><p>The proxy has no valid token for your account.</p>
+    return html`<main class="locked"><p class="brand"><${Logo} /></p>
+      <h1>No access</h1><p>The proxy has no valid token for your account.</p>
       <${Failure} failure=${failure} /></main>`;
   }
   return hasClusterToken() && !data && !failure ? null : html`<${Frame} token=${data} />`;

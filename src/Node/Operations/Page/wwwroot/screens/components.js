@@ -1,6 +1,6 @@
 // What runs on a node: how it hangs together, how it is, with which arguments.
 import { post, useAnswer } from '../api.js';
-import { ago, bytes, count, duration, many, moment } from '../format.js';
+import { ago, bytes, duration, many, moment } from '../format.js';
 import { Act, Bar, Empty, Failure, Search, State, Table, Title, Tree, Waiting, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
@@ -149,6 +149,7 @@ export function Components({ path, query }) {
     <${Graph} node=${node} chosen=${chosen} query=${suffix} />
     ${component ? html`<${Detail} component=${component} node=${node} />`
       : chosen ? html`<${Empty} title="Not running on ${node.name}">The configuration may have changed.<//>`
-        : html`<section><${Table} label="Components" columns=${columns} rows=${rows} keyOf=${({ id }) => id} />
-            ${rows.length === 0 && html`<p class="waiting">${count(0)} match.</p>`}</section>`}`;
+        : rows.length === 0 ? html`<${Empty} title="No components found">Each block of the configuration is one.<//>`
+          : html`<section>
+            <${Table} label="Components" columns=${columns} rows=${rows} keyOf=${({ id }) => id} /></section>`}`;
 }

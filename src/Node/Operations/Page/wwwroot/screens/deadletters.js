@@ -164,7 +164,7 @@ export function DeadLetters() {
       <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Resolve them to see more.</p>`}
     ${groups.length === 0 ? html`
       <${Empty} title="No dead letters">
-        ${' '}<a href=${href('flow')}>Flow</a> accounts for every line, including discarded ones.<//>`
+        The <a href=${href('flow')}>Overview</a> accounts for every line, including discarded ones.<//>`
       : html`
       <ol class="groups">${groups.map(group => html`
         <${Group} key=${group.key} group=${group} refresh=${refresh} />`)}</ol>`}`;

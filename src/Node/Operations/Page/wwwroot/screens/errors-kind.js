@@ -73,7 +73,7 @@ function Details({ kind, prefix, wanted: { since, until, node } }) {
   const showOnset = () => {
     const section = article.current.querySelector('.onset');
     section.focus({ preventScroll: true });
-    section.scrollIntoView({ block: 'end' });
+    section.scrollIntoView();
   };
   return html`
     <article class="kind" ref=${article}>

@@ -13,8 +13,8 @@ import { describePlatforms, idOfService, notBack } from './services-table.js';
  * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
  * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the worst first
  * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
- *   troubled: import('./services-table.js').Service[], checked: string, isLoading: boolean,
- *   prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
+ *   troubled: import('./services-table.js').Service[], checked: string, running: string,
+ *   isLoading: boolean, prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
  *   `doubts` says what did not answer, and `troubled` has the services whose trouble has no alert
  */
 
@@ -131,6 +131,20 @@ function describeChecked(alerts, errors) {
 }
 
 /**
+ * Only a platform knows that a service runs. Of the others, Weir sees only that they write lines.
+ * @param {import('./services-table.js').ServiceList | null} list
+ * @returns {string} empty if no service does either
+ */
+function describeRunning(list) {
+  const healthy = (list?.services ?? []).filter(service => !service.trouble);
+  const running = healthy.filter(service => service.state === 'running' || service.ready_replicas > 0).length;
+  const total = running || healthy.filter(service => service.state === 'logging').length;
+  if (total === 0) return '';
+  const bound = list.more > 0 || list.missing.length > 0 ? 'At least ' : '';
+  return `${bound}${many(total, 'service is', 'services are')} ${running > 0 ? 'running' : 'logging'}.`;
+}
+
+/**
  * @param {import('./errors-model.js').KindList | null} list
  * @returns {Kind[]} each with the time at which it began in the range
  */
@@ -177,6 +191,7 @@ export function useSymptoms(problems, listing) {
     failing,
     prefixOf,
     others: services.filter(service => !failing.includes(service)),
+    running: describeRunning(listing.data),
     doubts: listDoubts(alerts, errors, listing),
     checked: [describeChecked(alerts.data, errors.data), describeExcused(listed), describePlatforms(listing.data)]
       .filter(Boolean).join(' '),
@@ -228,7 +243,7 @@ function describeSymptoms(symptoms) {
  * A healthy verdict needs an answer from every part.
  * @param {Answer} overview
  * @param {Symptoms} symptoms
- * @returns {{ level: string, sentence: string, detail: string }}
+ * @returns {{ level: string, sentence: string, detail: string, checked?: string }}
  */
 export function judge({ data, failure }, symptoms) {
   if (failure) return { level: 'error', sentence: 'The current state is unknown.', detail: '' };
@@ -242,5 +257,6 @@ export function judge({ data, failure }, symptoms) {
   if (symptoms.doubts.length > 0)
     return { level: 'warning', sentence: 'Some checks have no result.', detail: delivery };
   if (!data || symptoms.isLoading) return { level: 'unknown', sentence: 'Querying all nodes …', detail: '' };
-  return { level: 'ok', sentence: delivery, detail: symptoms.checked };
+  const { running, checked } = symptoms;
+  return { level: 'ok', sentence: running || delivery, detail: running && delivery, checked };
 }

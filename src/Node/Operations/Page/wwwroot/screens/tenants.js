@@ -25,7 +25,7 @@ const columns = [
   ['Rate', row => (row.bytes_per_second >= 1 ? rate(row.bytes_per_second) : '–'), 'number'],
   ['Backlog', row => bytes(row.backlog_bytes), 'number'],
   ['Limit', limitOf, 'number'],
-  ['Credentials', row => row.credentials || '–', 'wide'],
+  ['Credentials', row => row.credentials || '–'],
 ];
 
 export function Tenants() {
