@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json;
 using Weir.Cluster.Tests.Support;
 using Weir.Cluster.Tests.Writers;
 using Weir.Support;
@@ -40,7 +39,8 @@ public sealed class DashboardQueryTests : IDisposable
         await using var host = await StartMemberAsync("hosts", "");
         await host.SaidAsync("connected to a writer");
 
-        List<string> silent = [.. OfDashboards().Concat(AlloyMixin.Queries)];
+        var dashboards = Dashboards.List().Where(name => name != HostDashboardTests.Dashboard);
+        List<string> silent = [.. dashboards.SelectMany(Dashboards.ReadQueries), .. AlloyMixin.Queries];
         using var late = new CancellationTokenSource(Patience);
         for (var line = 0; silent.Count > 0; line++)
         {
@@ -151,19 +151,6 @@ public sealed class DashboardQueryTests : IDisposable
                 $"--cluster.token-file=tokens/{kind}/token", .. flags,
             ]);
     }
-
-    private static IEnumerable<string> OfDashboards() =>
-        from file in Directory.GetFiles(Path.Combine(Deploy, "grafana", "dashboards"))
-        from panel in JsonSerializer.Deserialize<JsonElement>(File.ReadAllText(file)).GetProperty("panels")
-            .EnumerateArray()
-        where panel.TryGetProperty("targets", out _)
-            && panel.GetProperty("datasource").GetProperty("type").GetString() == "prometheus"
-        from target in panel.GetProperty("targets").EnumerateArray()
-        select target.GetProperty("expr").GetString()!
-            .Replace("$__rate_interval", "10s", StringComparison.Ordinal)
-            .Replace("=\"$instance\"", "=~\".*\"", StringComparison.Ordinal)
-            .Replace("$instance", ".*", StringComparison.Ordinal)
-            .Replace("$component", ".*", StringComparison.Ordinal);
 
     /// <summary>A node with a broker and every source that dashboards ask about, which scrapes itself.</summary>
     private string Configuration(string broker, LokiSink loki, PrometheusServer prometheus) => $$"""
