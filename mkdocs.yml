@@ -91,7 +91,7 @@ nav:
           - hosts.md
           - fleet-configuration.md
           - config-plan.md
-          - key-rotation.md
+          - tokens.md
           - reference/rabbitmq.md
   - Troubleshoot:
       - troubleshooting.md
