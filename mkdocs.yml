@@ -72,7 +72,6 @@ nav:
           - tenants.md
           - delivery-guarantees.md
           - backlogs.md
-          - log-storms.md
       - Control costs:
           - reduce-your-bill.md
           - series.md
