@@ -50,8 +50,7 @@ nav:
       - coming-from/promtail.md
       - coming-from/promtail-chart.md
       - coming-from/alloy.md
-      - coming-from/fluent-bit.md
-      - coming-from/vector.md
+      - coming-from/fluent-bit-and-vector.md
       - glossary.md
       - project/CHANGELOG.md
   - Logs and alerts:
@@ -67,14 +66,11 @@ nav:
       - Telegram, Teams and PagerDuty: alert-webhooks.md
   - Operate:
       - Send data:
-          - docker-logs.md
           - grafana-cloud.md
           - tenants.md
           - delivery-guarantees.md
           - backlogs.md
-      - Control costs:
-          - reduce-your-bill.md
-          - series.md
+      - reduce-your-bill.md
       - Deploy:
           - operations.md
           - upgrades.md
