@@ -21,7 +21,7 @@ services:
       - /etc/weir/config.alloy
       - --storage.path=/var/lib/weir
       - --server.http.listen-addr=0.0.0.0:12345
-      # A local copy of the lines that go to Loki, for the Logs screen and `weir errors`.
+      # Keeps a copy of the lines for Loki in the embedded store, for the Logs screen and `weir errors`.
       - --store.copy=3d
     environment:
       WEIR_TOKEN: "${WEIR_TOKEN:-}"

@@ -62,8 +62,8 @@ internal sealed class HistoryNotes(bool hasStart, DateTimeOffset now)
     {
         var age = TimeSpan.FromSeconds(copies.Key);
         var from = (now - age).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
-        return $"The local copy{Locate(copies.Value)} keeps lines for {Amount.Time(age)} (--store.copy), so it does "
-            + $"not cover the time before {from}.{Refer("older lines")}";
+        return $"The embedded store{Locate(copies.Value)} keeps its copy for {Amount.Time(age)} (--store.copy), so it "
+            + $"does not cover the time before {from}.{Refer("older lines")}";
     }
 
     /// <summary>A store that is the endpoint has been searched already.</summary>

@@ -199,7 +199,7 @@ internal sealed class LocalCopy : IAsyncDisposable
         if (piece is not null) CountLeftOut(reason, piece.Key, piece.Facts);
         if (_warnedAt is { } at && _time.GetElapsedTime(at) < ExpireEvery) return;
         _warnedAt = _time.GetTimestamp();
-        _events.Log.Write(LogSeverity.Warn, "store", "the local copy skipped lines; delivery is not affected",
+        _events.Log.Write(LogSeverity.Warn, "store", "the store's copy skipped lines; delivery is not affected",
             new LogField("error", cause));
     }
 
@@ -208,7 +208,7 @@ internal sealed class LocalCopy : IAsyncDisposable
         var lines = facts.Entries;
         if (!LeadsToStore(key.Destination)) _gaps?.Add(Math.Max(1, facts.TimestampMin), facts.TimestampMax + 1);
         _events.Metrics.Counter(
-            "weir_store_uncopied_lines_total", "Lines that were sent and are not in the local copy, by reason.",
+            "weir_store_uncopied_lines_total", "Lines that were sent and not copied to the embedded store, by reason.",
             "reason").With(reason).Add(lines);
         lock (_skipping)
         {

@@ -13,7 +13,7 @@ namespace Weir.Node.Operations.Search;
 internal sealed record StoreGap(long From, long To)
 {
     public string Describe(string node) => From <= 0
-        ? $"The local copy of {node} began at {SearchProgress.Format(To)}, and lacks the lines sent before."
+        ? $"The copy in the embedded store of {node} began at {SearchProgress.Format(To)}, and lacks earlier lines."
         : $"The store of {node} did not get all lines between {SearchProgress.Format(From)} and "
             + $"{SearchProgress.Format(To)}.";
 }

@@ -179,7 +179,7 @@ internal static class NodeFaults
     {
         Meaning = "The copy of `--store.copy` has skipped lines within the last hour, because they came faster than it "
             + "could store them, or its disk is full or failing. Delivery is not affected.",
-        Cause = "the local copy has skipped {count:line}, so search, errors and patterns count too few",
+        Cause = "the copy in the embedded store lacks {count:line}, so search, errors and patterns count too few",
         Remedy = "query the endpoint for these lines; weir_store_uncopied_lines_total has the reason",
     };
 }
