@@ -54,7 +54,7 @@ export async function startServer(program, folder, port) {
   });
   process.on('exit', () => node.kill('SIGKILL'));
   await awaitReady(address);
-  await sleep(3000); // a deploy counts only if the node has seen the version before it
+  await sleep(15_000); // for the history: a deploy counts only if the node has seen the version before it
 
   while (played < storySeconds) {
     moveClock(stepSeconds);

@@ -66,7 +66,7 @@ export function play(engine, second, time) {
   if (second === mailerCrash - 2) log('shop/mailer', 'FATAL the template "receipt.html" is missing');
   if (second === mailerCrash - 1) engine.exit('shop/mailer', 1, time);
   if (second === mailerCrash) engine.start('shop/mailer', time);
-  if (second === mailerDeploy || second === mailerCrash) log('shop/mailer', 'INFO mailer 8 has connected to the queue');
+  if (second === mailerCrash) log('shop/mailer', 'INFO mailer 8 has connected to the queue');
   if (second === databaseCrash) engine.exit('blog/db', 1, time);
   const postgres = `${new Date(time).toISOString().replace('T', ' ').replace('Z', ' UTC')} [31]`;
   writeShop(log, second, postgres);

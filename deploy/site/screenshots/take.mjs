@@ -22,8 +22,11 @@ const pictures = [
   ['flow', 'flow', async page => {
     await page.getByRole('button', { name: 'Dropped by your rules' }).click();
     await page.locator('.river small').getByText('lines/s').first().waitFor();
-    await page.locator('#river').evaluate(heading => heading.ownerDocument.defaultView.scrollBy(
-      0, heading.getBoundingClientRect().top - 24));
+    await page.locator('#river').evaluate(heading => {
+      heading.closest('main').style.paddingBottom = '20rem';
+      heading.style.scrollMarginTop = '2rem';
+      heading.scrollIntoView();
+    });
   }],
   ['errors', 'errors?since=1h', page => page.locator('.kinds li').first().waitFor()],
   ['error', 'errors?since=1h', async page => {
@@ -52,7 +55,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 const server = await startServer(WEIR, folder, Number(PORT));
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-proxy-server'] });
 const page = await browser.newPage({ viewport: { width: 1360, height: 900 }, timezoneId: 'UTC', locale: 'en-GB' });
-page.setDefaultTimeout(60_000);
+page.setDefaultTimeout(150_000); // after a failure, the Overview asks for the errors again a minute later
 await page.clock.setSystemTime(server.now());
 for (const [name, screen, prepare] of pictures) {
   await page.goto(`${server.address}/#/${screen}`);
