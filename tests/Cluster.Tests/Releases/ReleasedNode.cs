@@ -30,7 +30,7 @@ internal sealed class ReleasedNode : IAsyncDisposable
 
     public WeirProcess Process { get; private set; } = null!;
 
-    private string LogFile => Path.Combine(_folder, "app.log");
+    public string LogFile => Path.Combine(_folder, "app.log");
 
     /// <summary>Lets a release write its storage folder, and packs it.</summary>
     public static async Task RecordAsync(string program, string release)

@@ -61,7 +61,12 @@ public sealed partial class RunningNodeTests
         var paths = LastRelease.Read("routes").Select(route => route.Heading).Distinct();
         LastRelease.AssertKept("routes", await ListRoutesAsync(node.Client, paths));
         var questions = LastRelease.Read("fields").Select(field => field.Heading).Distinct();
-        await AssertKeptAsync("fields", () => ListFieldsAsync(node.Client, questions));
+        await AssertKeptAsync("fields", async () =>
+        {
+            // The time until the spool is full shows only while the backlog of a stalled lane grows.
+            await File.AppendAllLinesAsync(node.LogFile, ReleasedNode.LinesFrom(2 * Lines));
+            return await ListFieldsAsync(node.Client, questions);
+        });
         await AssertKeptAsync("series", async () => ListSeries(await node.Process.MetricsAsync()));
     }
 
