@@ -68,6 +68,7 @@ for (const [name, screen, prepare] of pictures) {
   // The version would date the pictures.
   await page.locator('aside .node').evaluate(node => { node.hidden = true; });
   await page.screenshot({ path: `${root}docs/images/${name}.png` });
+  await page.locator('main').evaluate(main => main.removeAttribute('style')); // the padding of the flow
   console.log(`docs/images/${name}.png`);
 }
 await browser.close();
