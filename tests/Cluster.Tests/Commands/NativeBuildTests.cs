@@ -13,10 +13,9 @@ namespace Weir.Cluster.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
-    /// <summary>Release 0.11.0 has 32.9 MB. That is 0.7 MB more than 0.10.0, with the types of the store's recovery,
-    /// the audit's observations, the OTLP bridges and the expiry of tokens and hosts. A further rise needs its reason
-    /// here.</summary>
-    private const long TableBytesMax = 33_200_000;
+    /// <summary>The tables take 30.64 MB, and this is a twentieth more. A rise beyond it needs its reason here.
+    /// </summary>
+    private const long TableBytesMax = 32_170_000;
 
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
 
