@@ -83,6 +83,8 @@ internal readonly struct UnitConditions(string name, UnitRecord unit, UnitFacts?
             {
                 Cause = unit.Failure is null ? Cause : $"{Cause}; systemd no longer restarts it",
                 Count = Math.Max(unit.Crashes.Count, CrashLoop.CrashesMin),
+                // The finding is sent at once, when the lines of the latest run may still be on their way.
+                RunStartedAt = unit.PreviousRunStartedAt > 0 ? unit.PreviousRunStartedAt : unit.RunStartedAt,
             };
         }
 

@@ -201,7 +201,12 @@ internal readonly struct UnitRules(UnitRecord unit, UnitFacts status, UnitSetup 
 
     private void EndRun(UnitPhase phase)
     {
-        if (unit.EndedRun != status.Run) unit.RunStartedAt = status.StartedAt;
+        if (unit.EndedRun != status.Run)
+        {
+            unit.PreviousRunStartedAt = status.Restarts > 0 ? unit.RunStartedAt : 0;
+            unit.RunStartedAt = status.StartedAt;
+        }
+
         unit.Phase = phase;
         unit.EndedRun = status.Run;
     }

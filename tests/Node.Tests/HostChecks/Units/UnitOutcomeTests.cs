@@ -42,13 +42,18 @@ public sealed class UnitOutcomeTests : UnitLife
         AssertState(ServiceCondition.Up, null);
     }
 
-    [Fact]
-    public void A_finding_quotes_only_the_run_that_has_failed()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_crash_loop_quotes_its_last_two_runs_but_none_before_a_requested_start(bool wasRequested)
     {
-        for (var i = 0; i < 2; i++) Crash(restarts: i);
+        Crash();
         Pass(seconds: 10);
-        var startedAt = Now;
-        Start(restarts: 2);
+        var previousAt = Now;
+        Crash(restarts: 1);
+        Pass(seconds: 10);
+        var startedAt = wasRequested ? Now : previousAt;
+        Start(restarts: wasRequested ? 0 : 2);
         Pass(seconds: 5);
         Fail();
         // The wait for the restart moves systemd's time of the start.

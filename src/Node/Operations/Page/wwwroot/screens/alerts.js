@@ -66,7 +66,7 @@ const showDetails = alert => html`
         ${name === 'remedy' ? html`<${Remedy} steps=${alert.remedy_steps} text=${text} />`
           : showControls(text)}</p>`)}
   ${alert.example && html`<p class="why">
-    ${alert.check && html`<b>Last ${alert.check === 'down' ? 'line' : 'error'}: </b>`}
+    ${alert.check && html`<b>Its log: </b>`}
     <code class="example">${marked(alert.example, null)}</code></p>`}
   ${alert.check && html`<p class="why"><a href=${linkToLines(alert)}>Show the lines from when it began</a></p>`}`;
 

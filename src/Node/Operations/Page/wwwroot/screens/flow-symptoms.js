@@ -57,7 +57,7 @@ const AlertRows = ({ title, alerts, link, services = [] }) => alerts.length > 0 
         <small><a href=${linkToLines(alert)} title=${`The lines around ${moment(alert.since)}`}>
           ${ago(alert.since)}</a></small>
         ${alert.check && alert.example && html`
-          <code title=${alert.check === 'down' ? 'Its last line' : 'Its last error'}>
+          <code title="Its log">
             ${showControls(alert.example)}</code>`}
       </li>`)}</ol>
   </section>`;
