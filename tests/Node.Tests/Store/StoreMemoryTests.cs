@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Store;
 using Weir.Node.Store.Blocks;
 using Weir.Node.Store.Search;
@@ -42,6 +43,22 @@ public sealed class StoreMemoryTests : StoreTrial
             Assert.Equal(["pod 7"], Find("pod=p7"));
             Assert.InRange(MeasureMemory(), 1, 2 * Limits.LabelCacheBytes);
         }
+    }
+
+    [Theory]
+    [InlineData(200, true)]
+    [InlineData(10_000, false)]
+    public void Garbage_is_collected_early_only_once_labels_have_overflowed_the_cache(int streamsMax, bool isPaced)
+    {
+        Limits = Limits with { StreamsMax = streamsMax };
+        AddBlocks(2, push => Enumerable.Range(push * 500, 500));
+        Assert.IsType<GarbagePace>(Store.Catalog.Labels.Overflowed?.Target);
+        var looks = 0;
+        Store.Catalog.Labels.Overflowed = () => looks++;
+
+        Assert.Equal(["pod 7"], Find("pod=p7"));
+
+        Assert.Equal(isPaced, looks > 0);
     }
 
     [Theory]

@@ -2,16 +2,14 @@ namespace Weir.Node.Platform.Linux;
 
 /// <summary>Has young garbage collected early, where that is cheap. The runtime has one limit for it: a small one costs
 /// a thousand tenants a fifth of their CPU, a large one a quiet host 10 MB.</summary>
-internal class GarbagePace(TimeProvider time)
+/// <param name="gapFactor">Between two collections lie so many times the length of one, at the least.</param>
+internal class GarbagePace(TimeProvider time, int gapFactor = 100)
 {
     /// <summary>A host with 400 lines a second allocates this much in about five seconds.</summary>
     private const long BytesMin = 2 * 1024 * 1024;
 
     /// <summary>A quarter of <c>Gen0MaxBudget</c>.</summary>
     private const long BytesMax = 8 * 1024 * 1024;
-
-    /// <summary>Between two collections lie so many times the length of one, at the least.</summary>
-    private const int GapFactor = 100;
 
     /// <summary>Above this part of a container's heap limit, the heap is compacted. Left alone, the runtime fills the
     /// limit and can fail an allocation although half of the heap is garbage.</summary>
@@ -57,7 +55,7 @@ internal class GarbagePace(TimeProvider time)
         {
             var elapsed = time.GetElapsedTime(_seen.At);
             var enough = elapsed < EarlyGap ? BytesMax : BytesMin;
-            if (Allocated - _seen.Allocated < enough || elapsed < LastPause * GapFactor) return;
+            if (Allocated - _seen.Allocated < enough || elapsed < LastPause * gapFactor) return;
             Collect();
         }
 

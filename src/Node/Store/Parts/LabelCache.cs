@@ -29,6 +29,11 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
     private readonly Dictionary<StorePart, PartLabels> _blocks = [];
     private long _bytes;
     private long _rejectedBytes;
+    private bool _hasOverflowed;
+
+    /// <summary>Called after each parsed block once the cache has been full, by one thread at a time. That includes the
+    /// blocks that fill it again.</summary>
+    public Action? Overflowed { get; set; }
 
     /// <param name="text">Malformed labels count as none.</param>
     public StreamRow GetStream(string tenant, ReadOnlySpan<byte> text)
@@ -64,6 +69,8 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
             labels.Starts[i] = reader.Oldest;
         }
 
+        lock (_gate)
+            if (_hasOverflowed) Overflowed?.Invoke();
         return labels;
     }
 
@@ -116,6 +123,7 @@ internal sealed class LabelCache(LabelSets labelSets, long bytesMax)
             return true;
         }
 
+        _hasOverflowed = true;
         _rejectedBytes += bytes;
         if (_rejectedBytes > RejectedBudgetsMax * bytesMax) Clear();
         return false;

@@ -34,6 +34,24 @@ public sealed class GarbagePaceTests
     }
 
     [Theory]
+    [InlineData(100, 2)]
+    [InlineData(3, 20)]
+    public void A_smaller_gap_factor_keeps_up_with_a_burst_of_garbage(int gapFactor, int collections)
+    {
+        var time = new ManualTime();
+        var heap = new ScriptedHeap(time, TimeSpan.FromMilliseconds(10), gapFactor) { Collections = 0 };
+
+        for (var step = 0; step < 20; step++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(60));
+            heap.Bytes += 8 << 20;
+            heap.Look();
+        }
+
+        Assert.Equal(collections, heap.Collections);
+    }
+
+    [Theory]
     [InlineData(0.6, 8, 0, 0)]
     [InlineData(0.8, 0, 0, 0)]
     [InlineData(0.8, 8, 0, 16)]
@@ -54,7 +72,8 @@ public sealed class GarbagePaceTests
         Assert.Equal(compactions, heap.Compactions);
     }
 
-    private sealed class ScriptedHeap(ManualTime time, TimeSpan pause) : GarbagePace(time)
+    private sealed class ScriptedHeap(ManualTime time, TimeSpan pause, int gapFactor = 100)
+        : GarbagePace(time, gapFactor)
     {
         private readonly ManualTime _time = time;
 
