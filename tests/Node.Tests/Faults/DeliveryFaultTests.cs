@@ -36,8 +36,10 @@ public sealed class DeliveryFaultTests : DeliveryTrial
         await StartAsync(Configure(Skip + Shop, CreateOther(Ads), ToShop));
         Append("first");
         await ExpectLineAsync("first");
-        Assert.Equal(0, await AskAsync("lanes", "pause", LaneId));
         var lane = LaneId;
+        // The node lists a new lane a moment later, and "first" must not pass for the backlog.
+        await UntilAsync("an empty lane", () => Running.Delivery.Lanes.All(status => status.BacklogFragments == 0));
+        await UntilAsync("the pause", async () => await AskAsync("lanes", "pause", lane) == 0);
         Append("last");
         await UntilAsync("a backlog", () => Running.Delivery.Lanes.Any(status => status.BacklogFragments > 0));
         await ReloadAsync(Configure(Skip + Ads, CreateOther(Shop), ToShop));
