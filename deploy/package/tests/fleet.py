@@ -6,7 +6,7 @@ import subprocess
 import urllib.request
 
 import disks
-from trial import census, check, end, lines, problems, run, wait
+from trial import NODE_LOGS, census, check, end, lines, problems, run, wait
 
 SERVICE = "http://127.0.0.1:12345"
 OTHER = "127.0.0.1:23345"
@@ -32,10 +32,16 @@ def configure(path, job):
 
 def start(name, *arguments, weir="weir", **variables):
     """A second node beside the service. Like one on another machine, it does not see later mounts."""
-    return subprocess.Popen(
-        ["unshare", "--mount", weir, "cluster", *arguments, f"--storage.path=/root/{name}",
-         f"--server.http.listen-addr={OTHER}", f"--cluster.node-name={name}"],
-        env={**os.environ, **variables}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    with open(f"{NODE_LOGS}/{name}.log", "w") as log:
+        return subprocess.Popen(
+            ["unshare", "--mount", weir, "cluster", *arguments, f"--storage.path=/root/{name}",
+             f"--server.http.listen-addr={OTHER}", f"--cluster.node-name={name}"],
+            env={**os.environ, **variables}, stdout=subprocess.DEVNULL, stderr=log)
+
+
+def await_writer(name, address):
+    """A writer has a token long before it accepts hosts. On a busy machine, a join would give up first."""
+    check(f"{name} is ready", wait(lambda: urllib.request.urlopen(f"{address}/-/ready")) is not None)
 
 
 def program():
@@ -49,6 +55,7 @@ check("without weir-writer it says what to install", alone.returncode == 1 and "
 run("dpkg", "-i", "/root/weir-writer.deb")
 token = re.search(r"weir1-\S+", run("weir", "cluster", "create"))[0]
 check("the service is a writer", program() == "/usr/lib/weir-writer/weir")
+await_writer("the service", SERVICE)
 configure("/root/host.alloy", "to-service")
 host = start("host", "join", token, "/root/host.alloy")
 census("a host sends to the service", LINES, SERVICE, "to-service")
@@ -63,8 +70,7 @@ run("dpkg", "--purge", "weir-writer", "weir")  # with any backlog for the cluste
 run("dpkg", "-i", "/root/weir.deb")
 
 writer = start("writer", "create", weir="/root/elsewhere/weir", **disks.WRITER_VARIABLES)
-# Its storage yields a token long before it accepts hosts.
-check("the other writer is ready", wait(lambda: urllib.request.urlopen(f"http://{OTHER}/-/ready")) is not None)
+await_writer("the other writer", f"http://{OTHER}")
 run("weir", "cluster", "join", run("weir", "cluster", "token", "--storage.path=/root/writer").strip())
 check("the service is a host", program() == "/usr/lib/weir/weir")
 check("the packaged configuration sends to the writer", wait(lambda: lines(f"http://{OTHER}", "journal")) is not None)

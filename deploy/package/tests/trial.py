@@ -1,5 +1,6 @@
 """What the trials of a host share."""
 import collections
+import glob
 import json
 import os
 import re
@@ -11,12 +12,15 @@ import urllib.request
 
 PATIENCE = 180  # seconds; on a busy machine, the start of a writer takes a minute
 PAGE = 5000  # lines of an answer
+NODE_LOGS = "/root"  # the folder with the logs of nodes that are not services, as NAME.log
 BOOT = int(os.environ.get("BOOT", "1"))  # 2 after the first reboot()
 
 failures = []
 
 
 def show_log():
+    for path in glob.glob(f"{NODE_LOGS}/*.log"):
+        subprocess.run(["tail", "--verbose", "--lines=20", path])
     print(subprocess.run(
         ["journalctl", "--no-pager", "-n", "60", "-o", "cat"], capture_output=True, text=True).stdout)
 
