@@ -126,10 +126,13 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var departed = await CountDepartedAsync(since, cancel);
         var ledger = await new ClusterLedger(cluster)
             .ReadAsync(AuditShortfall.GetEarliestRead(now), LedgerGrouping.Hour, cancel);
+        // Lines that name the endpoint's own tenant share their streams with the lines that name none.
         var results = await Task.WhenAll(
             from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
-            select AuditLaneAsync([.. lane], endpoint));
+            from key in lane
+            group key by (key.Destination, Endpoint: endpoint, endpoint.ResolveTenant(key.Tenant)) into stored
+            select AuditTenantAsync([.. stored], stored.Key.Endpoint));
 
         // A node can stop while the audit runs.
         problems.AddRange([.. nodes.Errors, .. ListAbsent(since), .. ListUncounted(counts, to)]);
@@ -145,20 +148,22 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         await UpdateStatusAsync(run, answer, ledger, nodes, cancel);
         return answer;
 
-        async Task<LaneResult> AuditLaneAsync(List<HourKey> lane, EndpointSettings endpoint)
+        async Task<LaneResult> AuditTenantAsync(List<HourKey> keys, EndpointSettings endpoint)
         {
-            var (destination, tenant, _, _) = lane[0];
+            var (destination, tenant, _, _) = keys.MinBy(key => key.Tenant.Length)!;
             var coverage = periods.GetCoverage(destination, endpoint, tenant) with
             {
+                ChangedAtMs = keys.DistinctBy(key => key.Tenant)
+                    .Max(key => periods.GetCoverage(destination, endpoint, key.Tenant).ChangedAtMs),
                 IsPerWriter = Writers?.All.Count > 1 && EndpointCoverage.IsLoopback(endpoint.Host),
             };
             var audit = new EndpointAudit(destination, endpoint, tenant)
             {
                 Coverage = coverage, DepartedLines = departed, Time = time,
             };
-            var compared = await audit.CompareAsync(lane.Where(key => key.Hour >= 0 && key.Hour <= to), scope, cancel);
+            var compared = await audit.CompareAsync(keys.Where(key => key.Hour >= 0 && key.Hour <= to), scope, cancel);
             var (result, unknown) = doubts.Separate(compared, coverage);
-            return NameEndpoint(lane[0], endpoint, result, unknown);
+            return NameEndpoint(keys[0], endpoint, result, unknown);
         }
     }
 

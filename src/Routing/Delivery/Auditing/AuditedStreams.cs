@@ -31,7 +31,7 @@ internal static class AuditedStreams
             foreach (var hour in parts.GroupBy(part => part.Key.Hour))
             {
                 var own = hour.Select(part => part.Key).OrderBy(key => key.Labels.Length).ToList();
-                var stream = own.Count == 1 ? alone[hour.First().Stream] : together;
+                var stream = own.TrueForAll(key => key.Labels == own[0].Labels) ? alone[hour.First().Stream] : together;
                 hours.Add(new AuditedHour(own, stream, counts.Find(own)!));
             }
         }

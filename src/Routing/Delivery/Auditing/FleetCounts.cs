@@ -11,7 +11,7 @@ internal sealed class FleetCounts(IReadOnlyDictionary<string, StreamCounts> node
         from stream in node.Value.Streams
         from hour in stream.Hours
         select (Key: new HourKey(stream.Destination, stream.Tenant, stream.Labels, hour.Hour),
-            Part: new NodeHour(node.Key, stream.Labels, hour, node.Value.EdgesSince)))
+            Part: new NodeHour(node.Key, stream.Tenant, stream.Labels, hour, node.Value.EdgesSince)))
         .ToLookup(row => row.Key, row => row.Part);
 
     public IReadOnlyList<StreamCounts> Nodes { get; } = [.. nodes.Values];

@@ -10,7 +10,7 @@ internal readonly record struct LineSum(long Lines, long Hash)
 
 /// <summary>What one node has counted of a stream and hour.</summary>
 /// <param name="EdgesSince">As in <see cref="StreamCounts"/>.</param>
-internal sealed record NodeHour(string Node, string Labels, CountedHour Count, long EdgesSince)
+internal sealed record NodeHour(string Node, string Tenant, string Labels, CountedHour Count, long EdgesSince)
 {
     /// <summary>Empty if there is none.</summary>
     public StreamEdge Edge => Count.Edge?.Entries <= Count.Entries ? Count.Edge.Value : default;
@@ -37,12 +37,12 @@ internal readonly record struct Growth(long Lines, long InWindow, long InHead);
 /// mix with the newest of them, and only the head can be compared: all but the last slot of ten seconds.</remarks>
 internal sealed class SentHour
 {
-    private readonly Dictionary<(string Node, string Labels), NodeHour> _nodes;
+    private readonly Dictionary<(string Node, string Tenant, string Labels), NodeHour> _nodes;
 
     public SentHour(int hour, IEnumerable<NodeHour> nodes)
     {
         Hour = hour;
-        _nodes = nodes.ToDictionary(node => (node.Node, node.Labels));
+        _nodes = nodes.ToDictionary(node => (node.Node, node.Tenant, node.Labels));
         foreach (var node in _nodes.Values)
         {
             All = All.Add(node.Count.Entries, node.Count.Hash);
@@ -86,7 +86,7 @@ internal sealed class SentHour
         if (later is null) return growth;
         foreach (var after in later._nodes.Values)
         {
-            var before = _nodes.GetValueOrDefault((after.Node, after.Labels));
+            var before = _nodes.GetValueOrDefault((after.Node, after.Tenant, after.Labels));
             var lines = Math.Max(after.Count.Entries - (before?.Count.Entries ?? 0), 0);
             var edge = before?.Edge ?? default;
             growth = new Growth(

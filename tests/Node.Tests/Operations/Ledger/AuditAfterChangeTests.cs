@@ -33,6 +33,27 @@ public sealed class AuditAfterChangeTests : OperatorTrial
         Assert.Contains(text, Output.ToString());
     }
 
+    [Theory]
+    [InlineData(false, 0, "of 3 lines in 2 streams every one is there once")]
+    [InlineData(true, 1, "of 3 lines in 2 streams 2 are lacking")]
+    public async Task Lines_that_name_the_tenant_of_the_endpoint_are_compared_with_those_that_name_none(
+        bool losesFirst, int expected, string text)
+    {
+        await using var store = await StoreServer.StartAsync();
+        await using var rig = await ClusterRig.StartAsync();
+        using var push = CreatePush(store);
+        using var query = CreateQuery(store);
+        await ApplyAsync(rig, "store:3100", "a", losesFirst ? Always(204) : push, query);
+        await SendAsync(rig, "1", "2");
+        await ApplyAsync(rig, "store:3100", "a", push, query);
+        await SendAsAsync(rig, "a", "3");
+
+        var code = await AuditAsync(rig);
+
+        Assert.Equal((expected, ""), (code, Errors.ToString()));
+        Assert.Contains(text, Output.ToString());
+    }
+
     [Fact]
     public async Task Lines_from_before_a_new_endpoint_are_unknown()
     {
@@ -83,10 +104,12 @@ public sealed class AuditAfterChangeTests : OperatorTrial
             Lookup = new EndpointLookup(query, sharesServer: true, isInsisted: true, TimeProvider.System),
         }));
 
-    private async Task SendAsync(ClusterRig rig, params string[] lines)
+    private Task SendAsync(ClusterRig rig, params string[] lines) => SendAsAsync(rig, "", lines);
+
+    private async Task SendAsAsync(ClusterRig rig, string tenant, params string[] lines)
     {
         _sent += lines.Length;
-        await rig.SendAsync("", lines);
+        await rig.SendAsync(tenant, lines);
         await rig.UntilAsync("/api/v1/ledger", ledger =>
             ledger.GetProperty("total").GetProperty("delivered").GetProperty("lines").GetInt64() >= _sent);
     }
