@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers.Answers;
 using Weir.Routing.Delivery.Writers.Sending;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Text;
@@ -77,8 +78,8 @@ internal sealed class EndpointCheck(IReadOnlyList<NodeState> states, WriterConte
             return new PathResult { State = PathState.Unused, Cause = "it has no usable entry for the tenant" };
 
         var result = await EndpointTest.CheckAsync(endpoint, path.Tenant, writer, cancel);
-        // Loki says this to a push without a tenant. No host has sent anything yet, so none may ever lack one.
-        if (!_seen.Contains(path.Endpoint) && result.Cause.Contains("no org id", StringComparison.Ordinal))
+        // No host has sent anything yet, so none may ever lack a tenant.
+        if (!_seen.Contains(path.Endpoint) && AnswerText.IsMissingTenant(result.Cause))
             return new PathResult { Cause = "the endpoint needs a tenant, and no host is sending for one" };
         return result;
     }

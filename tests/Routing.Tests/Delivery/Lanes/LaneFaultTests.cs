@@ -38,6 +38,18 @@ public sealed class LaneFaultTests
         AssertCode(code, Push(status, text));
 
     [Theory]
+    [InlineData("no org id", "", true)]
+    [InlineData("no org id", "acme", false)]
+    [InlineData("invalid credentials", "", false)]
+    [Trait("Kind", "Wording")]
+    public void The_remedy_names_the_tenant_only_if_the_endpoint_misses_one(string text, string tenant, bool isNamed)
+    {
+        var fault = Push(401, text, tenant).Fault!;
+
+        Assert.Equal(("endpoint.unauthorized", isNamed), (fault.Code, fault.Message.Contains("tenant_id")));
+    }
+
+    [Theory]
     [InlineData(260, "blocked", "rejected.ingestion_blocked")]
     [InlineData(400, "entry at 12:00:00.260 has 2600 bytes, status 260", "rejected.entries")]
     [InlineData(400, "bad stream {msg=\"timestamp too old\"}", "rejected.entries")]

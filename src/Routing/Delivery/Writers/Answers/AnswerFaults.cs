@@ -15,6 +15,8 @@ internal static class AnswerFaults
             .With("proxy", answer.Proxy)
             .With("address", answer.Address)
             .With("certificate", answer.ClientCertificate)
+            .With("needs_tenant", kind == EndpointFaults.Unauthorized && lane.Tenant.Length == 0
+                && AnswerText.IsMissingTenant(answer.Detail))
             .With("is_loki", kind == EndpointFaults.WrongUrl && content == FragmentKind.LokiPush)
             .With("is_otlp", kind == EndpointFaults.ReceiverDisabled && content != FragmentKind.RemoteWrite)
             .With("path", kind == EndpointFaults.MissingPath ? KnownUrl.GetUsualPath(content) : null)
