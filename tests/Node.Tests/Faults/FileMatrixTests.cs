@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
@@ -110,6 +111,12 @@ public sealed class FileMatrixTests : TailMatrixTrial
         UseArchives();
         for (var i = 0; i < 40; i++) WriteArchive($"{i}.gz");
         await StartSourceAsync(linesPerSecond: 1);
+        // Opening takes real time. After a review that has seen only a few of them, the backlog would seem to grow.
+        var source = Running.Running().Select(one => one.Component).OfType<IProgressSource>().Single();
+        var step = Step;
+        Step = TimeSpan.Zero;
+        await UntilAsync("most archives to wait", () => source.ReadProgress().Unread.Count >= 30);
+        Step = step;
 
         await StayHealthyAsync(AlarmTime);
 
