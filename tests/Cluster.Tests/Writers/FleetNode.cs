@@ -52,6 +52,10 @@ internal sealed class FleetNode : IAsyncDisposable
     /// <summary>Of all its lives.</summary>
     public string Log => string.Join("-- started again\n", _lives.Select(life => life.Log));
 
+    /// <summary>For the message of a failure, because the summary of a run has no logs.</summary>
+    public string? LastWarning => Process.Log.Split('\n')
+        .LastOrDefault(line => line.Split(' ') is [_, "level=warn" or "level=error", ..]);
+
     /// <summary>Makes its clock differ from that of the others.</summary>
     /// <param name="offset">As <c>+1h</c>.</param>
     public static string[] ClockOf(string offset) =>

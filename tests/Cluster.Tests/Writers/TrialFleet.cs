@@ -107,7 +107,10 @@ internal sealed class TrialFleet : IAsyncDisposable
 
     /// <summary>Waits until these writers, and no others, are one cluster.</summary>
     public static Task UnitedAsync(params IReadOnlyList<FleetNode> writers) => Task.WhenAll(
-        writers.Select(writer => writer.MetricAsync("weir_fleet_members", members => members == writers.Count)));
+        writers.Select(writer => Eventually.SeeAsync(
+            $"a cluster of {writers.Count} on {writer.Name}",
+            async () => (Members: await writer.Process.MetricAsync("weir_fleet_members"), writer.LastWarning),
+            seen => seen.Members == writers.Count)));
 
     /// <summary>No packet passes between the two groups.</summary>
     public static Task CutAsync(IReadOnlyList<FleetNode> these, IReadOnlyList<FleetNode> those) =>

@@ -14,8 +14,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Keeps a writer in the cluster of writers. It joins those that it remembers, or founds a cluster when none
-/// answers. When it is downed, meets a larger cluster, gets a new key or needs another address family, it begins again
-/// with a new actor system.</summary>
+/// answers. When it is downed, cannot join, meets a larger cluster, gets a new key or needs another address family, it
+/// begins again with a new actor system.</summary>
 /// <param name="remembered">Addresses at which writers have been.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
@@ -29,6 +29,10 @@ internal sealed class WriterCluster(
     /// <summary>A writer that has not joined after so long is shown.</summary>
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long one actor system tries to join. If the welcome of a cluster is lost, that cluster removes the
+    /// new member and quarantines its actor system, which can then never join.</summary>
+    private static readonly Backoff JoinPatience = new(JoinWithin, TimeSpan.FromMinutes(5));
+
     private readonly Signal _changed = new();
     private readonly ulong _incarnation = (ulong)Random.Shared.NextInt64() | 1;
     private volatile IReadOnlyList<WriterMember> _members = [];
@@ -37,6 +41,7 @@ internal sealed class WriterCluster(
     private volatile ActorSystem? _system;
     private volatile Outside? _outside = new(time.GetUtcNow(), "");
     private AddressFamily _nameFamily = settings.NameFamily;
+    private int _failedJoins; // in a row
 
     /// <summary>A new actor system is about to join the cluster.</summary>
     public event Action<ActorSystem>? Starting;
@@ -163,7 +168,7 @@ internal sealed class WriterCluster(
     private async Task FollowAsync(ActorSystem system, CancellationToken superseded, CancellationToken cancel)
     {
         var (cluster, wasMember) = (Akka.Cluster.Cluster.Get(system), false);
-        var lastMembers = _members;
+        var (lastMembers, began) = (_members, time.GetTimestamp());
         for (var looks = 1; !cluster.IsTerminated && !(wasMember && _members.Count == 0); looks++)
         {
             if (_members is { Count: > 0 } members) lastMembers = members;
@@ -175,6 +180,15 @@ internal sealed class WriterCluster(
             if (await FollowNamesAsync(peers.Except([settings.Address.Advertised]), cancel)) return;
             var self = Self;
             wasMember |= self.Members.Count > 0;
+            if (wasMember) _failedJoins = 0;
+            else if (time.GetElapsedTime(began) >= JoinPatience.Delay(_failedJoins + 1))
+            {
+                _failedJoins++;
+                events.Log.Write(LogSeverity.Warn, "cluster",
+                    "this writer could not join the other writers: trying again, and still serving hosts");
+                return;
+            }
+
             if (ClusterChoice.Choose(self, others) is { } chosen)
             {
                 if (wasMember) break;
