@@ -22,8 +22,13 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await OpenAsync("flow");
         var problem = _page.Locator(".problems li").Filter(new() { HasText = trial.DeadEndpoint });
 
-        await Button(problem, "Retry now").ClickAsync();
-        await Expect(Notice).ToContainTextAsync("retrying now");
+        // A click during an attempt has no wait to end.
+        await Eventually.SeeAsync("a retry", async () =>
+        {
+            await Button(problem, "Retry now").ClickAsync();
+            await Expect(Notice).ToContainTextAsync("retry");
+            return await Notice.InnerTextAsync();
+        }, notices => notices.Contains("retrying now", StringComparison.Ordinal));
         await Button(problem, "Pause").ClickAsync();
         await Expect(problem.Locator(".code")).ToHaveTextAsync("lane.paused");
         await Button(problem, "Resume").ClickAsync();

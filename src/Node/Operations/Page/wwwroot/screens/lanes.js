@@ -33,7 +33,8 @@ const steer = (lane, verb, text) => async () => {
 async function retry(lane) {
   const { nodes, errors } = await (await post(`/api/v1/lanes/${lane.id}/retry`)).json();
   if (errors.length > 0) throw new Error(errors.join('\n'));
-  return nodes.length > 0 ? `${nodes.join(', ')}: retrying now.` : 'Nothing to retry.';
+  if (nodes.length === 0) return 'Nothing to retry: the lane is sending now, or has no backlog.';
+  return `${nodes.join(', ')}: retrying now.`;
 }
 
 async function discard(lane) {
