@@ -28,7 +28,7 @@ internal sealed class HostInspection : IHostInspection
         catch (Exception failed) when (failed is SocketException or ArgumentException)
         {
             return failed is SocketException refused && DockerHost.Classify(refused) is { } kind
-                ? OwnPod.Fit(kind.Create(path))
+                ? DockerHost.CreateFault(kind, path)
                 : DockerFaults.Unreachable.Create(path).With("error", failed.Message);
         }
     }

@@ -45,13 +45,25 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         }
         catch (SocketException fault)
         {
-            var known = Classify(fault) is { } kind ? OwnPod.Fit(kind.Create(SocketPath!)) : null;
+            var known = Classify(fault) is { } kind ? CreateFault(kind, SocketPath!) : null;
             throw new DockerException(known?.Message ?? fault.Message, cause: fault) { SocketFault = known };
         }
         finally
         {
             if (!connected) socket.Dispose();
         }
+    }
+
+    /// <summary>A denial names the socket's group, which is not <c>docker</c> for every engine.</summary>
+    internal static Fault CreateFault(FaultKind kind, string socket)
+    {
+        var fault = OwnInstallation.Fit(kind.Create(socket));
+        var file = kind == DockerFaults.SocketDenied ? FileOwnership.Find(socket) : null;
+        // The group root opens far more than the socket, so nobody is told to join it.
+        if (file is null or { Group: 0 }) return fault;
+        var groups = new UserNames("/etc/group");
+        groups.Refresh();
+        return fault.With("group", groups.Find(file.Value.Group)).With("gid", file.Value.Group);
     }
 
     internal static FaultKind? Classify(SocketException fault) => fault.SocketErrorCode switch

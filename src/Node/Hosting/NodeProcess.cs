@@ -49,7 +49,7 @@ internal sealed class NodeProcess(
     private readonly MetricRegistry _metrics = new();
     private readonly LabelSets _labels = new();
     private readonly ServiceManager _manager = new(Environment.GetEnvironmentVariable, TimeProvider.System);
-    private readonly UnitFileCheck? _unitFile = UnitFileCheck.Find("/", TimeProvider.System);
+    private readonly UnitFileCheck? _unitFile = UnitFileCheck.Find("/", OwnInstallation.Current, TimeProvider.System);
     private readonly WriterBuildCheck _writerBuild = new(WriterBuild.RequiredProgram, TimeProvider.System);
     private readonly DockerSocketWatch _docker =
         new(Environment.GetEnvironmentVariable, Path.Exists, TimeProvider.System);

@@ -24,7 +24,8 @@ internal static class ListenErrors
     {
         SocketError.AddressAlreadyInUse => ListenerFaults.AddressInUse.Create(address),
         SocketError.AccessDenied when ListenAddress.TryParse(address, out var parsed)
-            && parsed.Port is > 0 and < UnprivilegedPortMin => OwnPod.Fit(ListenerFaults.PortDenied.Create(address)),
+            && parsed.Port is > 0 and < UnprivilegedPortMin =>
+            OwnInstallation.Fit(ListenerFaults.PortDenied.Create(address)),
         var error => ListenerFaults.AddressUnavailable.Create(address).With("error", failed.Message)
             .With("denied", error == SocketError.AccessDenied),
     };

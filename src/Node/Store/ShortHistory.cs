@@ -1,4 +1,3 @@
-using Weir.Node.Platform.Linux;
 using Weir.Node.Store.Parts;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
@@ -27,7 +26,7 @@ internal sealed class ShortHistory
         var last = _last;
         if (last is null) return null;
         var history = UnixNanoseconds.Of(now) - last.Until;
-        return history >= Hour ? null : OwnPod.Fit(NodeFaults.StoreHistoryShort.Create(Describe(last.Service)))
+        return history >= Hour ? null : NodeFaults.StoreHistoryShort.Create(Describe(last.Service))
             .With("history", Math.Max(1, history / UnixNanoseconds.PerSecond))
             .With("heaviest", Describe(last.Heaviest));
     }

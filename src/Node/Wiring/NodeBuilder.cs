@@ -5,6 +5,7 @@ using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Platform;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Services;
@@ -165,7 +166,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     }
 
     private ComponentState FitRemedies(ComponentState component) =>
-        component with { Health = component.Health.FitTo(component.Id, IsPromtail()) };
+        component with { Health = component.Health.FitTo(component.Id, IsPromtail(), OwnInstallation.Current) };
 
     private NodeSearch CreateSearch(
         SqliteSpool spool, NodeDelivery delivery, Func<IReadOnlyList<ComponentState>> list, StoreGaps gaps,

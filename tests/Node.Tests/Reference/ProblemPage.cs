@@ -17,7 +17,8 @@ internal static class ProblemPage
         `weir status` prints a code with each problem. Codes are stable across releases, and the wording is not.
         [Health](../health.md) explains the levels. In the remedies below, words in upper case stand for values, and
         parts in square brackets are printed only where they apply.
-        In `weir status`, they name the settings of the affected component, or of a Promtail file.
+        In `weir status`, they name the settings of the affected component, or of a Promtail file, and their commands
+        fit the way in which the node runs: as the package, in a unit that it took over, in a container or in a pod.
         For a code without a link, see the runbook's [general section](../runbook.md#{GeneralSection}).
 
         """;
@@ -31,7 +32,8 @@ internal static class ProblemPage
             page.Append($"\n## {area.Key}\n\n| code | level | meaning | remedy |\n|---|---|---|---|\n");
             foreach (var kind in area)
             {
-                var remedy = FaultText.Render(kind.Remedy.Replace("[[", @"\[").Replace("]]", @"\]"), Describe);
+                var template = kind.Remedy.Replace("[[", @"\[").Replace("]]", @"\]");
+                var remedy = FaultText.Render(template, name => Describe(kind, name));
                 var section = kind.Runbook.ToLowerInvariant().Replace(' ', '-');
                 var link = section == GeneralSection ? "" : $" ([runbook](../runbook.md#{section}))";
                 page.Append($"| `{kind.Code}` | {kind.Level.ToString().ToLowerInvariant()} | {kind.Meaning} | ")
@@ -42,6 +44,11 @@ internal static class ProblemPage
         return page.ToString();
     }
 
-    private static string Describe(string name) => name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal)
-        ? SettingNames.Find(name).Replace("__", @"\_\_") : name.ToUpperInvariant();
+    private static string Describe(FaultKind kind, string name)
+    {
+        if (name.StartsWith(InstallationSteps.Prefix, StringComparison.Ordinal))
+            return InstallationSteps.Find(name, kind.Create("SUBJECT").With("durable", "DURABLE"));
+        return name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal)
+            ? SettingNames.Find(name).Replace("__", @"\_\_") : name.ToUpperInvariant();
+    }
 }

@@ -24,7 +24,7 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 {
     private readonly KeptHttpClient _http = new(time);
 
-    public bool IsInContainer { get; init; } = ContainerMarks.ArePresent || OwnPod.Exists;
+    public bool IsInContainer { get; init; } = OwnInstallation.Current.IsInContainer;
 
     /// <summary>Plain HTTP has no tunnel, so a connection ends at the proxy, whose errors look like the receiver's.
     /// </summary>

@@ -7,8 +7,8 @@ namespace Weir.Node.Metrics.Exporters;
 internal static class DeniedAccess
 {
     public static Fault ToProcesses(string group = "") =>
-        OwnPod.Fit(ExporterFaults.ProcessesDenied.Create(group)).With("in_container", ContainerMarks.ArePresent);
+        OwnInstallation.Fit(ExporterFaults.ProcessesDenied.Create(group));
 
     public static Fault ToFiles(string collector) =>
-        OwnPod.Fit(ExporterFaults.CollectorDenied.Create(collector)).With("in_container", ContainerMarks.ArePresent);
+        OwnInstallation.Fit(ExporterFaults.CollectorDenied.Create(collector));
 }

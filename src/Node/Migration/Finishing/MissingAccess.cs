@@ -25,9 +25,10 @@ internal static class MissingAccess
         var isDenied = fault.Code == FileFaults.Denied.Code || fault.Code == FileFaults.Skipped.Code
             || fault.Code == FileFaults.FolderUnreadable.Code;
         if (isDenied) return DescribeFiles([fault.Subject]);
+        var privilege = FaultCatalogue.Find(fault.Code)?.Privilege;
         var grant = fault.Code == DockerFaults.SocketDenied.Code ? JoinGroups(["docker"])
             : fault.Code == JournalFaults.Denied.Code ? JoinGroups(["systemd-journal"])
-            : FaultCatalogue.Find(fault.Code)?.RemedyWithoutRestart ?? fault.Remedy;
+            : privilege is not null ? Grant(privilege) : fault.Remedy;
         return $"{Readable.Line($"{fault.Component}: {fault.Cause}")}\nTo grant access: {Readable.Line(grant)}";
     }
 
@@ -40,9 +41,9 @@ internal static class MissingAccess
     {
         var real = FileOwnership.Find(path)?.RealPath ?? path;
         var isHidden = PathMap.IsWithin(real, "/tmp") || PathMap.IsWithin(real, "/var/tmp");
-        List<string> steps = isHidden ? [FaultText.InstallDropIn("host-tmp", restarts: false)] : [];
+        List<string> steps = isHidden ? [Grant(Privilege.HostTmp)] : [];
         var groups = FindGroups(real, names);
-        if (groups is null) steps.Add(FaultText.InstallDropIn("read-all", restarts: false));
+        if (groups is null) steps.Add(Grant(Privilege.ReadAll));
         else if (groups.Count > 0) steps.Add(JoinGroups(groups));
         return steps.Count > 0 ? string.Join("; ", steps) : "check its ACL, and the sandbox in `systemctl cat weir`";
     }
@@ -64,6 +65,9 @@ internal static class MissingAccess
 
         return groups;
     }
+
+    private static string Grant(Privilege privilege) =>
+        $"run `{InstallationSteps.GetInstallCommand(Installation.Package, privilege)}`";
 
     private static string JoinGroups(IEnumerable<string> groups) =>
         $"run `sudo usermod -aG {ShellWord.Quote(string.Join(',', groups))} weir`";

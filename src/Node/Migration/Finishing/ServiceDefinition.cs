@@ -4,6 +4,7 @@ using Weir.Node.Migration.Takeover;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.Settings;
 using Weir.Node.Spool;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Migration.Finishing;
 
@@ -15,7 +16,7 @@ internal sealed partial class ServiceDefinition(
     RunningCommand old, NodeSettings settings, string? configuration, IReadOnlyDictionary<string, string> variables)
 {
     /// <summary>It sorts before the <c>override.conf</c> of <c>systemctl edit</c>.</summary>
-    public const string DropIn = $"{ServiceFinder.UnitFolder}/weir.service.d/10-takeover.conf";
+    public const string DropIn = $"{Installation.UnitFolder}/weir.service.d/10-takeover.conf";
 
     public const string EnvironmentFile = "/etc/weir/takeover.env";
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.LocalService;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -20,10 +21,10 @@ internal sealed class ForeignService(string name) : IForeignService
     public string Name => name;
 
     /// <summary>The file that makes the service start Weir.</summary>
-    public string DropIn => $"{ServiceFinder.UnitFolder}/{_unit}.d/{ServiceFinder.TakeoverDropIn}";
+    public string DropIn => $"{Installation.UnitFolder}/{_unit}.d/{Installation.TakeoverDropIn}";
 
     /// <summary>The file that keeps the service from starting once <c>weir.service</c> does its work.</summary>
-    public string FinishedDropIn => $"{ServiceFinder.UnitFolder}/{_unit}.d/weir-finished.conf";
+    public string FinishedDropIn => $"{Installation.UnitFolder}/{_unit}.d/weir-finished.conf";
 
     public string Unit => _unit;
 

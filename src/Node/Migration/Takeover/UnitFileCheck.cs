@@ -1,5 +1,4 @@
 using Weir.Node.Platform.Linux;
-using Weir.Node.Platform.LocalService;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -22,14 +21,9 @@ internal sealed class UnitFileCheck(string root, string unit, TimeProvider time)
     private volatile ComponentState? _missing;
 
     /// <param name="root">The root of the file system.</param>
-    /// <returns>Null unless this process runs in a unit that was taken over.</returns>
-    public static UnitFileCheck? Find(string root, TimeProvider time)
-    {
-        if (!new HostFiles().TryReadText($"{root}/proc/self/cgroup", out var groups)) return null;
-        var unit = groups.Split('/', '\n').FirstOrDefault(name => name.EndsWith(".service", StringComparison.Ordinal)
-            && File.Exists(Path.Join(root, ServiceFinder.UnitFolder, $"{name}.d", ServiceFinder.TakeoverDropIn)));
-        return unit is null ? null : new UnitFileCheck(root, unit, time);
-    }
+    /// <returns>Null unless the node runs in a unit that was taken over.</returns>
+    public static UnitFileCheck? Find(string root, Installation node, TimeProvider time) =>
+        node.Kind == InstallationKind.TakenOver ? new UnitFileCheck(root, $"{node.Unit}.service", time) : null;
 
     /// <summary>Any thread.</summary>
     /// <returns>Nothing while the file exists.</returns>

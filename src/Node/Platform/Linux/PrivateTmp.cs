@@ -1,12 +1,11 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Node.Platform.Linux;
 
 /// <summary>Tells which paths systemd's <c>PrivateTmp</c> has replaced with an empty folder.</summary>
 /// <param name="mountInfo">The lines of <c>/proc/self/mountinfo</c>.</param>
 internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
 {
-    public const string Remedy = "run sudo install -Dm644 -t /etc/systemd/system/weir.service.d "
-        + "/usr/share/weir/systemd/host-tmp.conf && sudo systemctl daemon-reload && sudo systemctl restart weir";
-
     private readonly List<(string Point, bool IsPrivate)> _mounts =
     [
         .. mountInfo.Select(line => line.Split(' ')).Where(fields => fields.Length > 4)
@@ -19,6 +18,8 @@ internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
 
     /// <summary>Read once: the sandbox of a process does not change.</summary>
     public static PrivateTmp OfProcess { get; } = new(MountTable.ReadLines());
+
+    public static string Remedy => InstallationSteps.Grant(OwnInstallation.Current, Privilege.HostTmp);
 
     /// <summary>Whether the host's file at this path or glob is invisible. The innermost mount decides.</summary>
     public bool Hides(string path) =>

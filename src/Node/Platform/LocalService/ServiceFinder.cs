@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Net;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.LocalService;
 
@@ -18,18 +19,13 @@ internal sealed record FoundService(ServiceUnit Unit, bool HasSocket, IReadOnlyL
 /// <summary>Finds the packaged service, or a unit that Weir has taken over.</summary>
 internal static class ServiceFinder
 {
-    /// <summary>The administrator's units and drop-ins.</summary>
-    public const string UnitFolder = "/etc/systemd/system";
-
-    /// <summary>The drop-in that marks a unit as taken over.</summary>
-    public const string TakeoverDropIn = "weir.conf";
-
     public static readonly Uri DefaultAddress = new("http://127.0.0.1:12345");
 
     public static bool HasSystemd => Directory.Exists("/run/systemd/system");
 
     /// <summary>Without a takeover, only the packaged unit runs Weir. This does not ask systemd.</summary>
-    public static bool HasTakeover() => HasSystemd && Directory.Exists(UnitFolder) && ListTakenOver().Any();
+    public static bool HasTakeover() =>
+        HasSystemd && Directory.Exists(Installation.UnitFolder) && ListTakenOver().Any();
 
     /// <param name="given">The address from the command line; null if there is none.</param>
     /// <returns>Null if no unit is concerned, or if this user cannot ask systemd.</returns>
@@ -75,7 +71,8 @@ internal static class ServiceFinder
         && TcpListeners.Accepts(bound, TcpListeners.GetEndpoint(url));
 
     private static IEnumerable<string> ListTakenOver() => Directory
-        .EnumerateDirectories(UnitFolder, "*.service.d", new EnumerationOptions { IgnoreInaccessible = true })
-        .Where(folder => File.Exists(Path.Combine(folder, TakeoverDropIn)))
+        .EnumerateDirectories(
+            Installation.UnitFolder, "*.service.d", new EnumerationOptions { IgnoreInaccessible = true })
+        .Where(folder => File.Exists(Path.Combine(folder, Installation.TakeoverDropIn)))
         .Select(folder => Path.GetFileNameWithoutExtension(folder)).Order(StringComparer.Ordinal);
 }

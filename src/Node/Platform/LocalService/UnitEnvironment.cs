@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.LocalService;
 
@@ -146,8 +147,8 @@ internal sealed class UnitEnvironment
         {
             yield return new IdleSetting(
                 IdleReason.NotRead, $"{WeirVariables.Options} has no effect, because {_unit.Name} has its own command",
-                $"add the flags to ExecStart in {ServiceFinder.UnitFolder}/{_unit.Name}.d/"
-                + $"{ServiceFinder.TakeoverDropIn}, or run `sudo weir takeover {_unit.Name} --finish`");
+                $"add the flags to ExecStart in {Installation.UnitFolder}/{_unit.Name}.d/"
+                + $"{Installation.TakeoverDropIn}, or run `sudo weir takeover {_unit.Name} --finish`");
         }
 
         var names = packaged.Select(variable => variable.Key).Where(name => name != WeirVariables.Options).ToList();

@@ -32,7 +32,8 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
         bool expectsFiles)
     {
         var paths = patterns.Select(pattern => pattern.GetValueOrDefault(FileMatcher.PathLabel, ""));
-        List<Fault> faults = [.. paths.Where(tmp.Hides).Select(FileFaults.Hidden.Create), .. matches.Faults];
+        var hidden = paths.Where(tmp.Hides).Select(path => OwnInstallation.Fit(FileFaults.Hidden.Create(path)));
+        List<Fault> faults = [.. hidden, .. matches.Faults];
         if (matches.Targets.Count > 0 || !expectsFiles || faults.Exists(fault => fault.Level > FaultLevel.Note))
             return faults;
         // Only if nothing else matches: the link of a deleted pod is broken until the kubelet removes it.

@@ -11,7 +11,7 @@ internal static class JournalDenial
     /// <param name="refused">A file or folder of the journal that denies access.</param>
     public static unsafe Fault Describe(string journal, string refused)
     {
-        var fault = OwnPod.Fit(JournalFaults.Denied.Create(journal)).With("user", Environment.UserName);
+        var fault = OwnInstallation.Fit(JournalFaults.Denied.Create(journal)).With("user", Environment.UserName);
         StatxBuffer status;
         if (LibC.Statx(LibC.AtCurrentDirectory, refused, 0, LibC.StatxBasicAndBirth, &status) != 0) return fault;
 

@@ -33,7 +33,7 @@ internal static class ConfigurationFaults
     {
         Meaning = "The `cluster` block changed, and a reload cannot apply it.",
         Cause = "changed since the node was started",
-        Remedy = "restart it to apply the change",
+        Remedy = "to apply the change, {step_restart}",
         Runbook = "WeirConfigurationRefused",
     };
 
@@ -43,7 +43,8 @@ internal static class ConfigurationFaults
             + "It takes effect after a day, because `m` is easily mistaken for months.",
         Cause = "{subject}={value} means minutes, not months, so all stored lines that are older than {age:time} "
             + "will be deleted at {at}",
-        Remedy = "for months, set {subject}={days}d and restart Weir; to delete the lines now, set {subject}={age}s",
+        Remedy = "for months, set {subject}={days}d and {step_apply_flags}; to delete the lines now, set "
+            + "{subject}={age}s",
         Summary = "the stored history is about to be deleted",
         Effect = HealthEffect.None,
         Runbook = "WeirConfigurationRefused",

@@ -20,8 +20,7 @@ internal static class DockerFaults
         Meaning = "Weir's user cannot open the engine's socket. It is a note if the built-in configuration found the "
             + "socket and has never reached the engine.",
         Cause = "permission denied for {subject}",
-        Remedy = "add the user to the socket's group (usermod -aG docker USER; in a container, use --group-add with "
-            + "the group's ID) and restart weir",
+        Remedy = "{step_join_docker}",
         PodRemedy = "add the ID of the socket's group " + FaultText.AddPodGroup,
         Summary = NoEngine,
     };

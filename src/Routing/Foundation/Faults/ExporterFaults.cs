@@ -3,8 +3,6 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of the <c>prometheus.exporter</c> components.</summary>
 internal static class ExporterFaults
 {
-    private const string GrantRead = "give Weir's user read permission; ";
-
     public static readonly FaultKind ProcfsMissing = new("exporter.procfs_missing", FaultLevel.Error)
     {
         Meaning = "The proc file system is not at the expected path.",
@@ -17,8 +15,8 @@ internal static class ExporterFaults
         Meaning = "Metrics are missing, because Weir may not read their files. It is a note if the collector only "
             + "runs by default.",
         Cause = "collector {subject} may not read its files[[ in {path}]]",
-        Remedy = GrantRead + FaultText.InstallDropIn("read-all", "`user: root`"),
-        RemedyWithoutRestart = GrantRead + FaultText.InstallDropIn("read-all", restarts: false),
+        Remedy = "give Weir's user read permission; otherwise {step_grant}",
+        Privilege = Privilege.ReadAll,
         PodRemedy = FaultText.AddPodCapabilities("DAC_READ_SEARCH"),
     };
 
@@ -41,8 +39,8 @@ internal static class ExporterFaults
         Meaning = "Details of other users' processes are omitted. It is a note if the configuration does not ask for "
             + "those processes.",
         Cause = "reading other users' processes[[ in group {subject}]] needs CAP_SYS_PTRACE",
-        Remedy = FaultText.InstallDropIn("processes", "`user: root` and `cap_add: [SYS_PTRACE]`"),
-        RemedyWithoutRestart = FaultText.InstallDropIn("processes", restarts: false),
+        Remedy = "if you need these metrics, {step_grant}",
+        Privilege = Privilege.Processes,
         PodRemedy = FaultText.AddPodCapabilities("SYS_PTRACE, DAC_READ_SEARCH"),
     };
 
@@ -57,8 +55,8 @@ internal static class ExporterFaults
     {
         Meaning = "Weir may open neither a ping socket nor a raw socket, so every ICMP probe fails.",
         Cause = "ICMP probes fail without CAP_NET_RAW",
-        Remedy = FaultText.InstallDropIn("icmp"),
-        RemedyWithoutRestart = FaultText.InstallDropIn("icmp", restarts: false),
+        Remedy = "{step_grant}",
+        Privilege = Privilege.Icmp,
         PodRemedy = FaultText.AddPodCapabilities("NET_RAW"),
     };
 

@@ -42,9 +42,8 @@ internal sealed class FaultKind(string code, FaultLevel level)
     /// <summary>Replaces a remedy that names settings which a Promtail file spells differently or lacks.</summary>
     public string? PromtailRemedy { get; init; }
 
-    /// <summary>Replaces a remedy that restarts <c>weir.service</c>, while that must stay stopped. Plain text.
-    /// </summary>
-    public string? RemedyWithoutRestart { get; init; }
+    /// <summary>What <c>{step_grant}</c> in the remedy grants.</summary>
+    public Privilege? Privilege { get; init; }
 
     /// <summary>Replaces a remedy that cannot be followed in a Kubernetes pod.</summary>
     public string? PodRemedy { get; init; }
@@ -52,6 +51,9 @@ internal sealed class FaultKind(string code, FaultLevel level)
     /// <summary>The remedy depends on the component or on the syntax of its configuration.</summary>
     public bool NamesOwnSettings =>
         PromtailRemedy is not null || Remedy.Contains("{" + SettingNames.Prefix, StringComparison.Ordinal);
+
+    public bool DependsOnInstallation =>
+        PodRemedy is not null || Remedy.Contains("{" + InstallationSteps.Prefix, StringComparison.Ordinal);
 
     /// <summary>A heading of <c>docs/runbook.md</c>.</summary>
     public string Runbook { get; init; } = "WeirComponentUnhealthy";

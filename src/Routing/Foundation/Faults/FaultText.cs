@@ -16,7 +16,7 @@ namespace Weir.Routing.Foundation.Faults;
 internal static partial class FaultText
 {
     /// <summary>Follows a step that grants access, because a process gets its groups when it starts.</summary>
-    public const string RestartForGroup = "if you add the user to a group, restart Weir";
+    public const string RestartForGroup = "if you add the user to a group, {step_restart}";
 
     /// <summary>The way to join a group in a Kubernetes pod.</summary>
     public const string AddPodGroup =
@@ -33,16 +33,6 @@ internal static partial class FaultText
     /// <summary>Never splits a surrogate pair.</summary>
     public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
         ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
-
-    /// <returns>The part of a remedy that installs one of the packaged systemd drop-ins.</returns>
-    public static string InstallDropIn(string name, bool restarts = true) => "under systemd, run `sudo install -Dm644 "
-        + $"-t /etc/systemd/system/weir.service.d /usr/share/weir/systemd/{name}.conf && sudo systemctl daemon-reload"
-        + (restarts ? " && sudo systemctl restart weir`" : "`");
-
-    /// <returns>The same, or the settings of a Compose service for a fault with the fact <c>in_container</c>.</returns>
-    public static string InstallDropIn(string name, string compose) =>
-        $"[[{{in_container:unless}}{InstallDropIn(name)}]]"
-        + $"[[{{in_container:if}}if you need these metrics, run Weir's container with {compose}]]";
 
     /// <summary>Kubernetes gives added capabilities only to root. The chart replaces the whole field, so the remedy
     /// repeats its default.</summary>
@@ -67,6 +57,8 @@ internal static partial class FaultText
         "subject" => fault.Subject,
         _ when name.StartsWith(SettingNames.Prefix, StringComparison.Ordinal) =>
             SettingNames.Find(name, fault[Fault.Owner], fault[Fault.Promtail].Length > 0),
+        _ when name.StartsWith(InstallationSteps.Prefix, StringComparison.Ordinal) =>
+            InstallationSteps.Find(name, fault),
         _ => fault[name],
     };
 

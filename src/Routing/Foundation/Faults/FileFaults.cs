@@ -70,8 +70,8 @@ internal static class FileFaults
     {
         Meaning = "The path is in /tmp or /var/tmp, which systemd replaces with empty folders for the service.",
         Cause = "{subject}: hidden by systemd's PrivateTmp",
-        Remedy = FaultText.InstallDropIn("host-tmp"),
-        RemedyWithoutRestart = FaultText.InstallDropIn("host-tmp", restarts: false),
+        Remedy = "{step_grant}",
+        Privilege = Privilege.HostTmp,
         Summary = Unread,
     };
 
@@ -132,7 +132,7 @@ internal static class FileFaults
     {
         Meaning = "The process or the system has reached its limit of open files.",
         Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]no file descriptors are left",
-        Remedy = "raise the limit of open files (ulimit -n)[[, or the sysctl fs.file-max{system:if}]]",
+        Remedy = "{step_raise_open_files}[[, or raise the sysctl fs.file-max{system:if}]]",
         Summary = Unread,
         Runbook = "WeirOpenFilesShort",
     };

@@ -42,9 +42,7 @@ internal static class JournalFaults
             + "it can read them.",
         Cause = "{subject}: [[{denied} of {files} files are skipped, because ]]"
             + "Weir's user [[{user} ]]lacks read permission[[ (the files belong to the group {owner})]]",
-        Remedy = Regroup + "[[add the user to the {group} group (usermod -aG {group} USER; in a container, use "
-            + "--group-add {gid})]][[{group:unless}make sure that the user is in the systemd-journal group (usermod "
-            + "-aG systemd-journal USER; in a container, use --group-add with the group's ID)]] and restart weir",
+        Remedy = Regroup + "{step_join_journal}",
         PodRemedy = Regroup + "add [[the group {gid}]][[{gid:unless}the ID of the node's systemd-journal group]] "
             + FaultText.AddPodGroup,
         Summary = Unread,

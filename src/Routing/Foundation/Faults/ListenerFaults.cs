@@ -3,15 +3,14 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of sources that listen on a port: syslog, GELF, HTTP pushes and OTLP.</summary>
 internal static class ListenerFaults
 {
-    private const string GrantPort = "use a port from 1024 up, or grant CAP_NET_BIND_SERVICE: ";
     private const string NotListening = "Weir cannot listen on {count:port}, so what is sent there can be lost";
 
     public static readonly FaultKind AddressInUse = new("listener.address_in_use", FaultLevel.Error)
     {
         Meaning = "Another socket is bound to the address. Weir retries every 5 seconds.",
         Cause = "cannot listen on {subject}: address already in use",
-        Remedy = "another process uses this port: stop it, or give the component another port; `ss -tulpn` names "
-            + "the process; Weir takes the port as soon as it is free",
+        Remedy = "another process uses this port: stop it, or give the component another port; `sudo ss -tulpn` "
+            + "names the process; Weir takes the port as soon as it is free",
         Summary = NotListening,
     };
 
@@ -19,8 +18,8 @@ internal static class ListenerFaults
     {
         Meaning = "Weir lacks CAP_NET_BIND_SERVICE, which ports below 1024 require.",
         Cause = "cannot listen on {subject}: permission denied for a port below 1024",
-        Remedy = GrantPort + FaultText.InstallDropIn("low-ports"),
-        RemedyWithoutRestart = GrantPort + FaultText.InstallDropIn("low-ports", restarts: false),
+        Remedy = "use a port from 1024 up, or {step_grant}",
+        Privilege = Privilege.LowPorts,
         PodRemedy = "use a port from 1024 up and map the low port to it in a Service, or "
             + FaultText.AddPodCapabilities("NET_BIND_SERVICE"),
         Summary = NotListening,

@@ -16,9 +16,8 @@ internal static class NodeFaults
         Meaning = "The process exited uncleanly three times in ten minutes. The problem ends with a normal stop, or "
             + "after ten minutes without an unclean exit.",
         Cause = "the process crashed or was killed {exits:time|times} in a row",
-        Remedy = "look for the exit status or an out-of-memory kill in `journalctl -u weir`, `docker inspect` or "
-            + "`kubectl describe pod`, and raise the memory limit if it was reached; report a crash with a `weir "
-            + "support` bundle; a normal restart clears this problem",
+        Remedy = "look for the exit status or an out-of-memory kill in {step_find_exit}, and raise the memory limit if "
+            + "it was reached; report a crash with a `weir support` bundle; a normal restart clears this problem",
         Summary = "{count:node keeps|nodes keep} crashing",
         Effect = HealthEffect.None,
         Runbook = "WeirCrashLoop",
@@ -28,7 +27,7 @@ internal static class NodeFaults
     {
         Meaning = "A background task ended with an unexpected error, and the node runs without it.",
         Cause = "the task {subject} failed with {exception}",
-        Remedy = "report it with a `weir support` bundle, then restart the node",
+        Remedy = "report it with a `weir support` bundle, then {step_restart}",
         Effect = HealthEffect.Degraded,
         Runbook = "WeirRestartsOften",
     };
@@ -53,8 +52,8 @@ internal static class NodeFaults
     {
         Meaning = "The spool is beside a Promtail positions file in a folder that does not survive a reboot.",
         Cause = "the spool is in the temporary folder {subject}, so a reboot can delete undelivered lines",
-        Remedy = "stop Weir, [[run `mv -T {subject} {durable}`, and start Weir again]][[{no_durable:if}move that "
-            + "folder to a persistent disk, and start Weir with --storage.path=NEW_FOLDER]]",
+        Remedy = "[[{step_move_storage}]][[{no_durable:if}stop Weir, move that folder to a persistent disk, and start "
+            + "Weir with --storage.path=NEW_FOLDER]]",
     };
 
     public static readonly FaultKind UnitMissing = new("node.unit_missing", FaultLevel.Warning)

@@ -33,21 +33,21 @@ internal static class NotificationFaults
         Meaning = "`WEIR_NOTIFY_ON` has a word that Weir does not know. The other words apply, and problems are sent.",
         Cause = "WEIR_NOTIFY_ON has the unknown word {subject}",
         Remedy = "[[write {meant}; ]]set it to a comma-separated list of problems, errors, host and units, and "
-            + "restart Weir",
+            + "{step_apply_variables}",
     };
 
     public static readonly FaultKind ExternalUrlInvalid = new("alert.external_url_invalid", FaultLevel.Warning)
     {
         Meaning = "`WEIR_EXTERNAL_URL` is not an HTTP address. Messages are sent without links.",
         Cause = "WEIR_EXTERNAL_URL is not an http or https URL, so messages have no links",
-        Remedy = "set it to the address of the web UI, such as https://weir.example.com, and restart Weir",
+        Remedy = "set it to the address of the web UI, such as https://weir.example.com, and {step_apply_variables}",
     };
 
     public static readonly FaultKind UrlMissing = new("alert.url_missing", FaultLevel.Warning)
     {
         Meaning = "`WEIR_NOTIFY_ON` and `WEIR_NOTIFY_TYPE` ask for notifications, but there is no receiver.",
         Cause = "notifications are requested, but WEIR_NOTIFY_URL is not set, so nobody is notified",
-        Remedy = "set WEIR_NOTIFY_URL and restart Weir; to turn notifications off, set it to an empty value",
+        Remedy = "set WEIR_NOTIFY_URL and {step_apply_variables}; to turn notifications off, set it to an empty value",
         Summary = "notifications cannot be sent",
     };
 

@@ -12,7 +12,7 @@ internal static class VariableFaults
     {
         Meaning = "Nothing reads a variable whose name resembles [one of Weir's](environment.md). " + Warning,
         Cause = "Weir does not know the variable {subject}" + OnlyStore,
-        Remedy = "if you mean {meant}, correct the name and restart Weir; otherwise remove the variable",
+        Remedy = "if you mean {meant}, correct the name and {step_apply_variables}; otherwise remove the variable",
         Summary = NotSent,
         Effect = HealthEffect.None,
         Runbook = Runbook,
@@ -50,7 +50,7 @@ internal static class VariableFaults
     {
         Meaning = "A variable depends on another one, which is not set.",
         Cause = "{subject} has no effect without {missing}",
-        Remedy = "set {missing} and restart Weir, or remove {subject}",
+        Remedy = "set {missing} and {step_apply_variables}, or remove {subject}",
         Runbook = Runbook,
     };
 }

@@ -55,11 +55,13 @@ public sealed record Health(HealthState State, string Message, DateTimeOffset Si
         return new Health(state, worst.Message, worst.Since ?? now) { Faults = all };
     }
 
-    /// <summary>The same, with the remedies for this component and the syntax of its configuration.</summary>
-    internal Health FitTo(string component, bool isPromtail)
+    /// <summary>The same, with the remedies for this component, the syntax of its configuration, and the way in which
+    /// the node runs.</summary>
+    internal Health FitTo(string component, bool isPromtail, Installation installation)
     {
-        if (!Faults.Any(fault => fault.Kind.NamesOwnSettings)) return this;
-        var faults = Faults.Select(fault => fault.Kind.NamesOwnSettings ? fault.FitTo(component, isPromtail) : fault);
+        if (!Faults.Any(fault => fault.Kind.NamesOwnSettings || fault.Kind.DependsOnInstallation)) return this;
+        var faults = Faults.Select(installation.Fit)
+            .Select(fault => fault.Kind.NamesOwnSettings ? fault.FitTo(component, isPromtail) : fault);
         return (this with { Faults = [] }).Add(faults, Since) with { State = State, Since = Since };
     }
 

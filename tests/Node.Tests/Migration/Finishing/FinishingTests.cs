@@ -16,7 +16,7 @@ public sealed class FinishingTests
 
         Assert.NotEmpty(faults);
         Assert.All(faults, fault => Assert.EndsWith(
-            fault.Remedy.Replace(Restart, ""),
+            fault.Remedy[fault.Remedy.IndexOf('`')..].Replace(Restart, ""),
             MissingAccess.Describe(new ReportedFault("a", fault.Code, "", fault.Cause, fault.Remedy))));
     }
 

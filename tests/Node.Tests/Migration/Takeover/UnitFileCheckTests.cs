@@ -1,5 +1,6 @@
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Tests.Terminal;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Migration.Takeover;
@@ -12,10 +13,10 @@ public sealed class UnitFileCheckTests : CommandTrial
     [Provokes("node.unit_missing")]
     public void A_deleted_or_masked_unit_file_is_a_problem_until_it_is_back(string unit, string file)
     {
-        Put("proc/self/cgroup", $"0::/system.slice/{unit}\n");
-        Assert.Null(UnitFileCheck.Find(Folder.FullName, new ManualTime()));
+        var node = new Installation(InstallationKind.TakenOver) { Unit = Path.GetFileNameWithoutExtension(unit) };
+        Assert.Null(UnitFileCheck.Find(Folder.FullName, Installation.Package, new ManualTime()));
         Put($"etc/systemd/system/{unit}.d/weir.conf", "");
-        var check = UnitFileCheck.Find(Folder.FullName, new ManualTime())!;
+        var check = UnitFileCheck.Find(Folder.FullName, node, new ManualTime())!;
         Assert.Equal("node.unit_missing", check.Check().Single().Health.Faults.Single().Code);
 
         Put(file, "[Service]");

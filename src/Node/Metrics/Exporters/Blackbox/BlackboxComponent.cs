@@ -66,7 +66,7 @@ internal sealed class BlackboxComponent(
     {
         lock (_reporting)
         {
-            Host.Report(_icmp!.IsDenied ? [OwnPod.Fit(ExporterFaults.IcmpDenied.Create())] : [],
+            Host.Report(_icmp!.IsDenied ? [OwnInstallation.Fit(ExporterFaults.IcmpDenied.Create())] : [],
                 _targets == 1 ? "1 target" : $"{_targets} targets");
         }
     }

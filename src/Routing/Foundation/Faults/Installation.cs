@@ -1,0 +1,122 @@
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>What starts a node's process. The names are sent between nodes.</summary>
+internal enum InstallationKind
+{
+    /// <summary>The fault does not say, as with those of 0.11.0 and earlier.</summary>
+    Unknown,
+
+    /// <summary>A terminal, a script, or a supervisor that Weir does not recognize.</summary>
+    Manual,
+
+    /// <summary><c>weir.service</c>.</summary>
+    Package,
+
+    /// <summary>The unit of Promtail or Alloy, after <c>weir takeover</c>.</summary>
+    TakenOver,
+
+    /// <summary>Any other unit of the system whose main process is Weir.</summary>
+    OtherUnit,
+
+    Container,
+    Pod,
+}
+
+/// <summary>How a node runs. Remedies get their unit, drop-in folder, environment file and restart command from here.
+/// A fault carries it as facts, so that the remedy is also right on the node that shows it.</summary>
+internal sealed record Installation(InstallationKind Kind)
+{
+    public const string PackagedEnvironmentFile = "/etc/weir/environment";
+    public const string PackagedDropIns = "/usr/share/weir/systemd";
+
+    /// <summary>The administrator's units and drop-ins.</summary>
+    public const string UnitFolder = "/etc/systemd/system";
+
+    /// <summary>The drop-in that marks a unit as taken over.</summary>
+    public const string TakeoverDropIn = "weir.conf";
+
+    /// <summary>The file beside it with the variables that the takeover has copied from the packaged file.</summary>
+    public const string TakeoverVariables = "weir.env";
+
+    private const string KindFact = "runs_as", UnitFact = "service_unit", UserFact = "service_user";
+    private const string FileFact = "environment_file", DropInsFact = "drop_ins", PodmanFact = "in_podman";
+
+    /// <summary>Like <see cref="Fault.InPod"/>, this is all that 0.11.0 sends and reads.</summary>
+    private const string InContainer = "in_container";
+
+    public static Installation Unknown { get; } = new(InstallationKind.Unknown);
+
+    public static Installation Package { get; } = new(InstallationKind.Package)
+    {
+        Unit = "weir", User = "weir", EnvironmentFile = PackagedEnvironmentFile,
+    };
+
+    /// <summary>The name of the service without <c>.service</c>; "" outside systemd.</summary>
+    public string Unit { get; init; } = "";
+
+    /// <summary>The user of the process; "" if it is unknown.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>The file that has the node's variables; "" if Weir does not know of one.</summary>
+    public string EnvironmentFile { get; init; } = "";
+
+    /// <summary>The folder with the drop-ins that grant privileges. That of a tarball can be anywhere.</summary>
+    public string DropIns { get; init; } = PackagedDropIns;
+
+    /// <summary>The command of a container's engine.</summary>
+    public string Engine => IsPodman ? "podman" : "docker";
+
+    public bool IsPodman { get; init; }
+
+    public bool HasUnit => Unit.Length > 0;
+
+    public bool IsInContainer => Kind is InstallationKind.Container or InstallationKind.Pod;
+
+    public string DropInFolder => $"{UnitFolder}/{Unit}.service.d";
+
+    public string RestartCommand => $"sudo systemctl restart {ShellWord.Quote(Unit)}";
+
+    /// <summary>Where the flags of <c>weir run</c> are; "" if Weir does not know.</summary>
+    public string FlagsPlace => Kind switch
+    {
+        InstallationKind.Package => $"WEIR_OPTIONS in {PackagedEnvironmentFile}",
+        InstallationKind.TakenOver => $"ExecStart in {DropInFolder}/{TakeoverDropIn}",
+        InstallationKind.OtherUnit => $"ExecStart of {Unit}.service",
+        _ => "",
+    };
+
+    /// <returns>The installation of the node that has the fault.</returns>
+    public static Installation Read(Fault fault)
+    {
+        if (!Enum.TryParse<InstallationKind>(fault[KindFact], out var kind))
+        {
+            kind = fault[Fault.InPod].Length > 0 ? InstallationKind.Pod
+                : fault[InContainer].Length > 0 ? InstallationKind.Container : InstallationKind.Unknown;
+        }
+
+        return new Installation(kind)
+        {
+            Unit = fault[UnitFact],
+            User = fault[UserFact],
+            IsPodman = fault[PodmanFact].Length > 0,
+            EnvironmentFile = fault[FileFact],
+            DropIns = fault[DropInsFact].Length > 0 ? fault[DropInsFact] : PackagedDropIns,
+        };
+    }
+
+    /// <summary>Makes the remedy of one of this node's faults fit. A fault that already fits is not changed.</summary>
+    public Fault Fit(Fault fault)
+    {
+        if (!fault.Kind.DependsOnInstallation || fault[KindFact].Length > 0) return fault;
+        return fault.With(KindFact, Kind.ToString())
+            .With(Fault.InPod, Kind == InstallationKind.Pod)
+            .With(InContainer, Kind == InstallationKind.Container)
+            .With(PodmanFact, IsPodman)
+            .With(UnitFact, Unit)
+            .With(UserFact, HasUnit ? User : null)
+            .With(FileFact, EnvironmentFile)
+            .With(DropInsFact, DropIns == PackagedDropIns ? null : DropIns);
+    }
+}

@@ -1,0 +1,117 @@
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>The steps of remedies that depend on the <see cref="Installation"/>. A template inserts one as
+/// <c>{step_restart}</c>. For an unknown installation, a step has words that are true for all of them.</summary>
+internal static class InstallationSteps
+{
+    public const string Prefix = "step_";
+
+    private const string Reload = "sudo systemctl daemon-reload";
+
+    public static string Find(string name, Fault fault)
+    {
+        var node = Installation.Read(fault);
+        return name switch
+        {
+            "step_restart" => Restart(node),
+            "step_apply_variables" => ApplyVariables(node),
+            "step_apply_flags" => ApplyFlags(node),
+            "step_grant" => Grant(node, fault.Kind.Privilege!),
+            "step_join_docker" => JoinGroup(node, fault, "docker"),
+            "step_join_journal" => JoinGroup(node, fault, "systemd-journal"),
+            "step_find_exit" => FindExit(node),
+            "step_raise_open_files" => RaiseOpenFiles(node),
+            "step_move_storage" => MoveStorage(node, fault.Subject, fault["durable"]),
+            _ => throw new ArgumentException($"there is no step {name}", nameof(name)),
+        };
+    }
+
+    public static string Grant(Installation node, Privilege privilege)
+    {
+        if (node.HasUnit) return $"run `{GetInstallCommand(node, privilege)} && {node.RestartCommand}`";
+        if (node.Kind == InstallationKind.Unknown) return $"under systemd, {Grant(Installation.Package, privilege)}";
+        if (privilege == Privilege.HostTmp) return "set PrivateTmp=no in the unit that starts Weir";
+        return node.IsInContainer ? $"recreate Weir's container with {privilege.Compose}"
+            : $"start Weir with {privilege.Capabilities}, or as root";
+    }
+
+    /// <returns>The command that grants a privilege to a unit from its next start on.</returns>
+    public static string GetInstallCommand(Installation node, Privilege privilege)
+    {
+        var file = ShellWord.Quote($"{node.DropIns}/{privilege.DropIn}");
+        return $"sudo install -Dm644 -t {ShellWord.Quote(node.DropInFolder)} {file} && {Reload}";
+    }
+
+    private static string Restart(Installation node) =>
+        node.HasUnit ? $"restart Weir with `{node.RestartCommand}`" : "restart Weir";
+
+    /// <summary>Follows a step that changes a variable.</summary>
+    private static string ApplyVariables(Installation node)
+    {
+        // After a takeover too, it is the start of weir.service that hands this file to the unit.
+        if (node.EnvironmentFile.Length > 0)
+            return $"run `{Installation.Package.RestartCommand}` to apply {node.EnvironmentFile}";
+        return Redefine(node);
+    }
+
+    /// <summary>Follows a step that changes a flag.</summary>
+    private static string ApplyFlags(Installation node) =>
+        node.HasUnit ? $"{Redefine(node)} (the flags are in {node.FlagsPlace})" : Redefine(node);
+
+    /// <summary>A plain restart would keep the former definition of the unit or the container.</summary>
+    private static string Redefine(Installation node)
+    {
+        if (node.HasUnit) return $"run `{Reload} && {node.RestartCommand}`";
+        return node.Kind == InstallationKind.Container ? "recreate Weir's container" : "restart Weir";
+    }
+
+    /// <param name="usual">The group, if the fault does not have the facts <c>group</c> and <c>gid</c>.</param>
+    private static string JoinGroup(Installation node, Fault fault, string usual)
+    {
+        var group = fault["group"].Length > 0 ? fault["group"] : usual;
+        var id = fault["gid"];
+        if (node.HasUnit && node.User.Length > 0)
+        {
+            var join = $"sudo usermod -aG {ShellWord.Quote(group)} {ShellWord.Quote(node.User)}";
+            return $"add Weir's user to the {group} group with `{join} && {node.RestartCommand}`";
+        }
+
+        var flag = id.Length > 0 ? $"--group-add {id}" : $"--group-add and the ID of the host's {group} group";
+        if (node.Kind == InstallationKind.Container)
+            return $"recreate Weir's container with {flag} (in Compose, group_add)";
+        return $"add Weir's user to the {group} group (usermod -aG {group} USER, or for a container {flag}), and "
+            + "restart Weir";
+    }
+
+    private static string FindExit(Installation node)
+    {
+        if (node.HasUnit) return $"`sudo journalctl -u {ShellWord.Quote(node.Unit)}`";
+        return node.Kind switch
+        {
+            InstallationKind.Container => $"the output of `{node.Engine} inspect` for Weir's container",
+            InstallationKind.Pod => "the output of `kubectl describe pod` for Weir's pod",
+            _ => "the log of the service manager or container engine that starts Weir",
+        };
+    }
+
+    private static string RaiseOpenFiles(Installation node)
+    {
+        if (node.HasUnit)
+            return $"raise LimitNOFILE with `sudo systemctl edit {ShellWord.Quote(node.Unit)}` and {Restart(node)}";
+        return node.Kind == InstallationKind.Container
+            ? "recreate Weir's container with a higher --ulimit nofile (in Compose, ulimits)"
+            : "raise the limit of open files (ulimit -n)";
+    }
+
+    /// <returns>"" if there is no folder to move it to.</returns>
+    private static string MoveStorage(Installation node, string from, string to)
+    {
+        if (to.Length == 0) return "";
+        var move = $"mv -T {ShellWord.Quote(from)} {ShellWord.Quote(to)}";
+        if (!node.HasUnit) return $"stop Weir, run `{move}`, and start Weir again";
+        var unit = ShellWord.Quote(node.Unit);
+        return $"run `sudo systemctl stop {unit} && sudo {move} && sudo systemctl start {unit}`";
+    }
+}

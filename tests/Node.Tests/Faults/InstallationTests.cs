@@ -1,0 +1,107 @@
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Tests.Faults;
+
+/// <summary><c>deploy/package/tests/remedies.py</c> runs the commands.</summary>
+public sealed class InstallationTests : IDisposable
+{
+    private const string Systemd = "run/systemd/system/a", Taken = "etc/systemd/system/alloy.service.d/weir.conf";
+
+    /// <summary>These arise only under systemd.</summary>
+    private static readonly FaultKind[] NeedSystemd =
+        [FileFaults.Hidden, FileFaults.PositionsHidden, NodeFaults.UnitMissing];
+
+    private static readonly Installation TakenOver = new(InstallationKind.TakenOver) { Unit = "alloy", User = "agent" };
+
+    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("weir-installation-");
+
+    public void Dispose() => _root.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("0::/system.slice/weir.service", Systemd, "", "Package weir")]
+    [InlineData("0::/system.slice/weir.service", $"{Systemd} .dockerenv", "KUBERNETES_SERVICE_HOST", "Package weir")]
+    [InlineData("0::/system.slice/alloy.service", $"{Systemd} {Taken}", "", "TakenOver alloy")]
+    [InlineData("2:cpu:/\n1:name=systemd:/a.slice/alloy.service\n0::/", $"{Systemd} {Taken}", "", "TakenOver alloy")]
+    [InlineData("0::/system.slice/logs@eu.service", Systemd, "SYSTEMD_EXEC_PID", "OtherUnit logs@eu")]
+    [InlineData("0::/system.slice/cron.service", Systemd, "", "Manual ")]
+    [InlineData("0::/user.slice/user@1000.service/app.slice/weir.service", Systemd, "SYSTEMD_EXEC_PID", "Manual ")]
+    [InlineData("0::/user.slice/session-1.scope", $"{Systemd} {Taken} .dockerenv", "", "Manual ")]
+    [InlineData("0::/", ".dockerenv", "", "Container ")]
+    [InlineData("0::/system.slice/weir.service", "run/.containerenv", "", "Container ")]
+    [InlineData("0::/", ".dockerenv", "KUBERNETES_SERVICE_HOST", "Pod ")]
+    public void A_process_knows_how_it_runs(string groups, string files, string variable, string expected)
+    {
+        Write("proc/self/cgroup", groups + "\n");
+        foreach (var file in files.Split(' ')) Write(file, "");
+
+        var found = OwnInstallation.Find(_root.FullName, name => name == variable ? $"{Environment.ProcessId}" : null);
+
+        Assert.Equal(expected, $"{found.Kind} {found.Unit}");
+    }
+
+    [Theory]
+    [InlineData("ExecStart=weir", "sudo systemctl restart alloy`")]
+    [InlineData("EnvironmentFile=-/etc/weir/environment", "`sudo systemctl restart weir`")]
+    [InlineData("EnvironmentFile=-/etc/systemd/system/alloy.service.d/weir.env", "`sudo systemctl restart weir`")]
+    public void After_a_takeover_variables_are_applied_where_the_unit_gets_them(string line, string command)
+    {
+        Write("proc/self/cgroup", "0::/system.slice/alloy.service\n");
+        Write(Systemd, "");
+        Write(Taken, $"[Service]\n{line}\n");
+
+        var node = OwnInstallation.Find(_root.FullName, _ => null);
+
+        Assert.Contains(command, Receive(node, NotificationFaults.UrlMissing));
+    }
+
+    [Fact]
+    public void No_remedy_for_a_unit_that_was_taken_over_concerns_the_packaged_one() => Assert.All(
+        FaultCatalogue.All,
+        kind => Assert.DoesNotMatch(@"weir\.service|(restart|-u|edit) weir|USER", Receive(TakenOver, kind)));
+
+    [Theory]
+    [InlineData("exporter.processes_denied", "-t /etc/systemd/system/alloy.service.d /usr/share/weir/systemd/")]
+    [InlineData("docker.socket_denied", "`sudo usermod -aG docker agent && sudo systemctl restart alloy`")]
+    [InlineData("node.crash_loop", "`sudo journalctl -u alloy`")]
+    public void Another_node_prints_the_commands_for_the_affected_one(string code, string command) =>
+        Assert.Contains(command, Receive(TakenOver, FaultCatalogue.Find(code)!));
+
+    [Theory]
+    [InlineData("Pod", "systemctl|journalctl -u|usermod|--group-add|cap_add|docker (run|compose|inspect)")]
+    [InlineData("Container", "systemctl|journalctl -u|usermod|securityContext")]
+    [InlineData("Manual", "systemctl|journalctl -u|securityContext")]
+    public void No_remedy_needs_what_the_node_lacks(string kind, string foreign)
+    {
+        var node = new Installation(Enum.Parse<InstallationKind>(kind));
+
+        Assert.All(FaultCatalogue.All.Except(NeedSystemd), fault => Assert.DoesNotMatch(foreign, Receive(node, fault)));
+    }
+
+    [Theory]
+    [InlineData("in_pod", "securityContext")]
+    [InlineData("in_container", "cap_add")]
+    [InlineData("none", "under systemd, run `sudo install -Dm644 -t /etc/systemd/system/weir.service.d ")]
+    public void The_facts_of_an_older_node_still_select_the_remedy(string fact, string part) =>
+        Assert.Contains(part, ExporterFaults.ProcessesDenied.Create().With(fact, true).Remedy);
+
+    [Theory]
+    [InlineData("Pod", "in_pod")]
+    [InlineData("Container", "in_container")]
+    public void An_older_node_gets_the_facts_that_it_knows(string kind, string fact)
+    {
+        var node = new Installation(Enum.Parse<InstallationKind>(kind));
+
+        Assert.Equal("true", node.Fit(ExporterFaults.ProcessesDenied.Create())[fact]);
+    }
+
+    private static string Receive(Installation sender, FaultKind kind) =>
+        FaultMessages.Read(FaultMessages.Write(sender.Fit(kind.Create("a").With("durable", "b")))).Remedy;
+
+    private void Write(string name, string text)
+    {
+        var path = Path.Join(_root.FullName, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+    }
+}
