@@ -35,6 +35,8 @@ public sealed class RecordingHost : IComponentHost
 
     public LabelSets Labels { get; } = new();
 
+    PortTable IComponentHost.Ports { get; } = new();
+
     public MetricRegistry Metrics { get; }
 
     public RecordingLog Log { get; }

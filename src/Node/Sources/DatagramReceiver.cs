@@ -12,7 +12,7 @@ namespace Weir.Node.Sources;
 /// <remarks>It never pauses. A thread of its own waits for the socket, so a datagram costs one wakeup, and does not
 /// wait for a busy thread pool.</remarks>
 /// <param name="refuse">Called for each datagram that the queue has no room for.</param>
-internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress, TimeProvider time, Action refuse)
+internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress progress, TimeProvider time, Action refuse)
 {
     /// <summary>Largest datagram of UDP.</summary>
     private const int DatagramBytesMax = 65_535;
@@ -24,17 +24,19 @@ internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress,
     /// <summary>Read between two checks for a stop. The kernel's buffer holds fewer.</summary>
     private const int DatagramsAtOnceMax = 16 * 1024;
 
+    private readonly Socket _socket = lease.Socket;
+
     public DatagramQueue Queue { get; } = new(time);
 
-    /// <summary>Receives until cancelled, while another loop takes from the queue.</summary>
+    /// <summary>Receives until the lease ends, while another loop takes from the queue.</summary>
     /// <param name="feed">That loop. It is cancelled when the last datagram is in the queue.</param>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
-    public async Task RunAsync(Func<CancellationToken, Task> feed, CancellationToken cancel)
+    public async Task RunAsync(Func<CancellationToken, Task> feed)
     {
-        socket.ReceiveBufferSize = ReceiveBufferBytes;
-        var address = $"{socket.LocalEndPoint}";
+        _socket.ReceiveBufferSize = ReceiveBufferBytes;
+        var address = $"{_socket.LocalEndPoint}";
         using var tracked = progress.Track(() => Queue.Measure(address));
-        using var stopReceiving = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        using var stopReceiving = CancellationTokenSource.CreateLinkedTokenSource(lease.Token);
         using var stopFeeding = new CancellationTokenSource();
         var receiving = Task.Factory.StartNew(
             () => Receive(stopReceiving.Token), CancellationToken.None,
@@ -44,6 +46,7 @@ internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress,
         await Task.WhenAny(receiving, feeding);
         await stopReceiving.CancelAsync();
         await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lease.Release();
         await stopFeeding.CancelAsync();
         await Task.WhenAll(receiving, feeding);
     }
@@ -63,11 +66,11 @@ internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress,
         if (opened < 0) throw Failure(Marshal.GetLastPInvokeError());
         using var stop = new SafeFileHandle(opened, ownsHandle: true);
         using var stopping = cancel.Register(() => Notify(stop));
-        var descriptor = (int)socket.SafeHandle.DangerousGetHandle(); // its owner waits for this loop
+        var descriptor = (int)_socket.SafeHandle.DangerousGetHandle(); // its owner waits for this loop
         var entries = stackalloc PollEntry[2];
         entries[0] = new PollEntry { Descriptor = opened, Wanted = LibC.PollIn };
         entries[1] = new PollEntry { Descriptor = descriptor, Wanted = LibC.PollIn };
-        var sender = new SocketAddress(socket.AddressFamily);
+        var sender = new SocketAddress(_socket.AddressFamily);
         var buffer = ArrayPool<byte>.Shared.Rent(DatagramBytesMax);
         try
         {

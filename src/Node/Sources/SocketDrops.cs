@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Datagrams that the kernel dropped because the buffer of a socket was full.</summary>
+/// <summary>Datagrams that the kernel dropped because the buffer of a socket was full. Thread-safe.</summary>
 internal sealed class SocketDrops(Socket socket)
 {
     // getsockopt(SOL_SOCKET, SO_MEMINFO): nine numbers, the last counts drops (Linux).
@@ -11,24 +11,37 @@ internal sealed class SocketDrops(Socket socket)
     private const int MemoryInformation = 55;
     private const int DropsAt = 8;
 
+    private readonly Lock _gate = new();
+    private uint _drops;
     private uint _counted;
 
     /// <returns>Those since the last call.</returns>
     public long Take()
     {
+        lock (_gate)
+        {
+            Update();
+            var since = unchecked(_drops - _counted);
+            _counted = _drops;
+            return since;
+        }
+    }
+
+    /// <summary>Reads the kernel's count, so that <see cref="Take"/> has it after the socket is closed.</summary>
+    public void Update()
+    {
         Span<byte> information = stackalloc byte[(DropsAt + 1) * sizeof(uint)];
         try
         {
-            if (socket.GetRawSocketOption(SocketLevel, MemoryInformation, information) < information.Length) return 0;
+            lock (_gate)
+            {
+                if (socket.GetRawSocketOption(SocketLevel, MemoryInformation, information) == information.Length)
+                    _drops = BinaryPrimitives.ReadUInt32LittleEndian(information[(DropsAt * sizeof(uint))..]);
+            }
         }
-        catch (SocketException)
+        catch (Exception unknown) when (unknown is SocketException or ObjectDisposedException)
         {
-            return 0; // a kernel that does not tell
+            // The kernel does not tell, or the socket is closed.
         }
-
-        var drops = BinaryPrimitives.ReadUInt32LittleEndian(information[(DropsAt * sizeof(uint))..]);
-        var since = unchecked(drops - _counted);
-        _counted = drops;
-        return since;
     }
 }

@@ -131,16 +131,15 @@ public sealed class AddedSourceTests
         private async Task ListenAsync(PostcardOptions options, CancellationToken cancel)
         {
             _ = ListenAddress.TryParse(options.Address, out var address);
-            using var socket = ListenAddress.Bind(
-                await address!.ResolveAsync(cancel), SocketType.Dgram, ProtocolType.Udp);
-            Host.Report(HealthState.Healthy, $"listens on {socket.LocalEndPoint}");
+            using var socket = await ListenSocket.OpenAsync(Host, address!, ProtocolType.Udp, cancel);
+            Host.Report(HealthState.Healthy, $"listens on {socket.Socket.LocalEndPoint}");
             using var inlet = new FanOut(() => options.ForwardTo) { Source = Host };
             var labels = Labels.With(Labels.Empty, "job", "postcard");
             var buffer = new byte[ushort.MaxValue];
             while (true)
             {
                 // A real source fills a batch with all that has arrived, as GelfSource does.
-                var length = await socket.ReceiveAsync(buffer, cancel);
+                var length = await socket.Socket.ReceiveAsync(buffer, socket.Token);
                 var batch = new LogBatch();
                 batch.Add(UnixNanoseconds.Of(Time.GetUtcNow()), labels, buffer.AsSpan(0, length), resume: 0);
                 await inlet.SendAsync(batch, cancel);

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Sources;
@@ -26,13 +24,18 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     /// <summary>At once, on each listener. Every process of a fleet keeps one to its gateway.</summary>
     private const int ConnectionsMax = 20_000;
 
+    private const string Grpc = "grpc", Http = "http";
+
+    private const string OpenWarning = "anyone who can reach this address can push telemetry: set auth = "
+        + "otelcol.auth.bearer.NAME.handler, or listen on 127.0.0.1";
+
     private readonly RunningArguments<OtlpReceiverOptions> _arguments = new();
     private readonly PushBudget _budget = new(host);
     private readonly ListenerProgress _progress = new(host.Time);
-    private volatile OtlpStatus _status = new(null, null);
+    private readonly HttpListeners _listeners = new(host);
 
     /// <summary>An <see cref="OtlpStatus"/>.</summary>
-    public override object? Status => _status;
+    public override object? Status => new OtlpStatus(_listeners.FindAddress(Grpc), _listeners.FindAddress(Http));
 
     public SourceProgress ReadProgress() => _progress.Read();
 
@@ -41,8 +44,8 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
         var intake = new PushIntake(Host, positions, () => new TelemetryTarget(() => _arguments.Current!.Output),
             hasOwnTimes: true) { Progress = _progress };
         var exports = new ExportIntake(Host, intake);
-        return intake.RunAsync(either => _arguments.RunAsync(
-            (options, replaced) => ServeAsync(options, exports, replaced), either), cancel);
+        return intake.RunAsync(
+            either => _listeners.RunAsync(_arguments, options => Plan(options, exports), either), cancel);
     }
 
     /// <summary>Arguments that are not the listeners' leave them alone.</summary>
@@ -53,36 +56,17 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
 
     private static bool IsWanted(OtlpReceiverOptions options, OtlpSignal signal) => options.Output.Of(signal).Count > 0;
 
-    private async Task ServeAsync(OtlpReceiverOptions options, ExportIntake exports, CancellationToken cancel)
+    private Dictionary<string, HttpListenerPlan> Plan(OtlpReceiverOptions options, ExportIntake exports)
     {
-        var starting = options.Grpc?.Endpoint;
-        try
-        {
-            OtlpSignal[] signals = [.. Enum.GetValues<OtlpSignal>().Where(signal => IsWanted(options, signal))];
-            await using var grpc = await ListenGrpcAsync(options.Grpc, signals, exports, cancel);
-            starting = options.Http?.Endpoint;
-            await using var http = await ListenHttpAsync(options.Http, signals, exports, cancel);
-            _status = new OtlpStatus(grpc?.Address, http?.Address);
-            Uri?[] addresses = [_status.Grpc, _status.Http];
-            Host.Report(HealthState.Healthy, $"listens on {string.Join(" and ", addresses.OfType<Uri>())}");
-            await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancel);
-        }
-        catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
-        {
-            Host.Report([ListenErrors.Classify(failed, starting ?? "")]);
-            await Task.Delay(ListenErrors.RetryDelay, Time, cancel);
-        }
-        finally
-        {
-            _status = new OtlpStatus(null, null);
-        }
+        OtlpSignal[] signals = [.. Enum.GetValues<OtlpSignal>().Where(signal => IsWanted(options, signal))];
+        var plans = new Dictionary<string, HttpListenerPlan>();
+        if (options.Grpc is { } grpc) plans[Grpc] = PlanGrpc(grpc, signals, exports);
+        if (options.Http is { } http) plans[Http] = PlanHttp(http, signals, exports);
+        return plans;
     }
 
-    private Task<ApiServer?> ListenGrpcAsync(
-        GrpcListenerOptions? options, OtlpSignal[] signals, ExportIntake exports, CancellationToken cancel)
+    private HttpListenerPlan PlanGrpc(GrpcListenerOptions options, OtlpSignal[] signals, ExportIntake exports)
     {
-        if (options is null) return Task.FromResult<ApiServer?>(null);
-        var routes = new GrpcRoutes(exports, _budget, new ListenerAccess(options.Authentication), options);
         var connections = new GrpcConnections(options, Time);
         var settings = new ListenerSettings
         {
@@ -92,14 +76,15 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
             AroundConnection = connections.LimitAge,
         };
         var asksWho = AsksWho(options.Authentication, options.Tls);
-        return ListenAsync(options.Endpoint, settings, to => routes.Map(to, signals), asksWho, cancel);
+        return CreatePlan(options.Endpoint, settings, () =>
+        {
+            var routes = new GrpcRoutes(exports, _budget, new ListenerAccess(options.Authentication), options);
+            return to => routes.Map(to, signals);
+        }, asksWho);
     }
 
-    private Task<ApiServer?> ListenHttpAsync(
-        HttpListenerOptions? options, OtlpSignal[] signals, ExportIntake exports, CancellationToken cancel)
+    private HttpListenerPlan PlanHttp(HttpListenerOptions options, OtlpSignal[] signals, ExportIntake exports)
     {
-        if (options is null) return Task.FromResult<ApiServer?>(null);
-        var routes = new HttpRoutes(exports, _budget, new ListenerAccess(options.Authentication), options, Time);
         var defaults = new ListenerSettings();
         var settings = new ListenerSettings
         {
@@ -110,34 +95,19 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
             IdleTimeout = options.IdleTimeout > TimeSpan.Zero ? options.IdleTimeout : defaults.IdleTimeout,
         };
         var asksWho = AsksWho(options.Authentication, options.Tls);
-        return ListenAsync(options.Endpoint, settings, to => routes.Map(to, signals), asksWho, cancel);
+        return CreatePlan(options.Endpoint, settings, () =>
+        {
+            var routes = new HttpRoutes(exports, _budget, new ListenerAccess(options.Authentication), options, Time);
+            return to => routes.Map(to, signals);
+        }, asksWho);
     }
 
-    private async Task<ApiServer?> ListenAsync(
-        string text, ListenerSettings settings, Action<IEndpointRouteBuilder> map, bool asksWho,
-        CancellationToken cancel)
+    private HttpListenerPlan CreatePlan(
+        string endpoint, ListenerSettings settings, Func<Action<IEndpointRouteBuilder>> createRoutes, bool asksWho)
     {
-        _ = ListenAddress.TryParse(text, out var address); // checked when the options were
-        var endpoint = await address!.ResolveAsync(cancel);
-        var server = new ApiServer(endpoint, settings with { Progress = _progress, Log = Log }, map);
-        try
-        {
-            await server.StartAsync(cancel);
-        }
-        catch (Exception failed) when (failed is IOException or SocketException)
-        {
-            await server.DisposeAsync();
-            throw;
-        }
-
-        if (!asksWho && !IPAddress.IsLoopback(endpoint.Address))
-        {
-            Log.Write(LogSeverity.Warn, Id, "anyone who can reach this address can push telemetry: set auth = "
-                + "otelcol.auth.bearer.NAME.handler, or listen on 127.0.0.1",
-                new LogField("address", server.Address));
-        }
-
-        return server;
+        _ = ListenAddress.TryParse(endpoint, out var address); // checked when the options were
+        return new HttpListenerPlan(
+            address!, settings with { Progress = _progress, Log = Log }, createRoutes, asksWho ? null : OpenWarning);
     }
 
     private static bool AsksWho(IAuthenticationHandler? handler, ListenerTlsOptions? tls) =>

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Weir.Node.Sources.Faro.SourceMaps;
 using Weir.Node.Sources.Push;
 using Weir.Protocol.Batches;
@@ -20,14 +18,17 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
     /// <summary>At once. Each open page keeps one.</summary>
     private const int ConnectionsMax = 10_000;
 
+    private const string OpenWarning = "anyone who can reach this address can send lines and traces: set api_key in "
+        + "the server block, or listen on 127.0.0.1";
+
     private readonly RunningArguments<FaroSettings> _settings = new();
     private readonly FaroMetrics _metrics = new(host.Events.Metrics, host.Id);
     private readonly SourceMapEvents _mapEvents = new(host);
     private readonly ListenerProgress _progress = new(host.Time);
-    private volatile Uri? _address;
+    private readonly HttpListeners _listeners = new(host);
 
     /// <summary>An <see cref="ApiStatus"/>.</summary>
-    public override object? Status => new ApiStatus(_address);
+    public override object? Status => new ApiStatus(_listeners.FindAddress());
 
     public SourceProgress ReadProgress() => _progress.Read();
 
@@ -39,8 +40,8 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
             Progress = _progress,
         };
         var routes = new FaroRoutes(Host, intake, _metrics, () => _settings.Current!);
-        return intake.RunAsync(either => _settings.RunAsync(
-            (settings, replaced) => ListenAsync(settings.Options.Server, routes, replaced), either), cancel);
+        return intake.RunAsync(either => _listeners.RunAsync(
+            _settings, settings => new() { [""] = Plan(settings.Options.Server, routes) }, either), cancel);
     }
 
     public override ValueTask DisposeAsync()
@@ -64,38 +65,15 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         if (before?.Rates != rates) before?.Rates.Dispose();
     }
 
-    private async Task ListenAsync(FaroServerOptions options, FaroRoutes routes, CancellationToken cancel)
+    private HttpListenerPlan Plan(FaroServerOptions options, FaroRoutes routes)
     {
+        var settings = new ListenerSettings
+        {
+            BodyBytesMax = options.PayloadBytesMax, ConnectionsMax = ConnectionsMax, Time = Time, Progress = _progress,
+        };
         var address = new ListenAddress(options.Address.Trim('[', ']'), options.Port);
-        try
-        {
-            var endpoint = await address.ResolveAsync(cancel);
-            var settings = new ListenerSettings
-            {
-                BodyBytesMax = options.PayloadBytesMax, ConnectionsMax = ConnectionsMax, Time = Time,
-                Progress = _progress,
-            };
-            await using var server = new ApiServer(endpoint, settings, routes.Map);
-            await server.StartAsync(cancel);
-            _address = server.Address;
-            if (options.ApiKey.IsEmpty && !IPAddress.IsLoopback(endpoint.Address))
-            {
-                Log.Write(LogSeverity.Warn, Id, "anyone who can reach this address can send lines and traces: set "
-                    + "api_key in the server block, or listen on 127.0.0.1", new LogField("address", _address));
-            }
-
-            Host.Report(HealthState.Healthy, $"listens on {_address}");
-            await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancel);
-        }
-        catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
-        {
-            Host.Report([ListenErrors.Classify(failed, address.ToString())]);
-            await Task.Delay(ListenErrors.RetryDelay, Time, cancel);
-        }
-        finally
-        {
-            _address = null;
-        }
+        var warning = options.ApiKey.IsEmpty ? OpenWarning : null;
+        return new HttpListenerPlan(address, settings, () => routes.Map, warning);
     }
 
     /// <summary>Lines and traces of a request go their own ways, under one position.</summary>

@@ -5,13 +5,14 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Gelf;
 
 /// <summary>Makes lines of datagrams: the JSON of a message as it came, unpacked.</summary>
-internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, GelfMetrics metrics)
+internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> current, GelfMetrics metrics)
 {
     /// <summary>Combinations of labels that are remembered.</summary>
     private const int LabelsMax = 1000;
 
     private readonly GelfChunks _chunks = new(host.Time);
     private readonly Dictionary<(string, string, string, int), LabelSet?> _labels = [];
+    private GelfSourceOptions _options = current();
     private long _last;
 
     /// <inheritdoc cref="GelfChunks.HasIncomplete"/>
@@ -19,6 +20,14 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
 
     /// <inheritdoc cref="GelfChunks.TakeLost"/>
     public int TakeIncomplete() => _chunks.TakeLost();
+
+    /// <summary>Call it before each batch, to apply the arguments of a reload.</summary>
+    public void Begin()
+    {
+        var options = current();
+        if (!ReferenceEquals(options, _options)) _labels.Clear();
+        _options = options;
+    }
 
     /// <param name="arrival">Unix nanoseconds.</param>
     public void Take(ReadOnlySpan<byte> datagram, long arrival, LogBatch batch)
@@ -46,13 +55,13 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
     {
         metrics.Malformed();
         host.Events.Log.Write(LogSeverity.Warn, host.Id, $"dropped an invalid GELF message: {reason}",
-            new LogField("listener", options.Address));
+            new LogField("listener", _options.Address));
     }
 
     /// <summary>Loki keeps one of two equal lines with equal timestamps, so each line gets a nanosecond of its
     /// own.</summary>
     private long TimeOf(in GelfMessage message, long arrival) =>
-        options.UseIncomingTimestamp && message.Timestamp > 0 ? message.Timestamp
+        _options.UseIncomingTimestamp && message.Timestamp > 0 ? message.Timestamp
             : _last = ArrivalTime.GetNext(_last, arrival);
 
     /// <returns>Null: a rule drops it.</returns>
@@ -61,7 +70,7 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
         var key = (message.Host, message.Version, message.Facility, message.Level);
         if (_labels.TryGetValue(key, out var known)) return known;
         if (_labels.Count >= LabelsMax) _labels.Clear();
-        var labels = options.RelabelRules.Apply(new Dictionary<string, string>(StringComparer.Ordinal)
+        var labels = _options.RelabelRules.Apply(new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["__gelf_message_host"] = message.Host,
             ["__gelf_message_version"] = message.Version,

@@ -30,7 +30,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
     {
         try
         {
-            await ListenAsync(options, either);
+            await ListenAsync(options.Address, either);
         }
         catch (Exception failed) when (failed is SocketException or ComponentException)
         {
@@ -39,22 +39,20 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
     }, cancel);
 
-    /// <inheritdoc/>
+    /// <summary>The listener goes on at the same address, so that it keeps the chunks of incomplete messages.</summary>
     protected override ValueTask ApplyAsync(GelfSourceOptions options, CancellationToken cancel) =>
-        _arguments.ReplaceAsync(options, goesOn: false);
+        _arguments.ReplaceAsync(options, goesOn: _arguments.Current?.Address == options.Address);
 
-    private async Task ListenAsync(GelfSourceOptions options, CancellationToken cancel)
+    private async Task ListenAsync(string text, CancellationToken cancel)
     {
-        _ = ListenAddress.TryParse(options.Address, out var address); // checked when the options were
-        using var socket = ListenAddress.Bind(
-            await address!.ResolveAsync(cancel), SocketType.Dgram, ProtocolType.Udp);
-        _address = socket.LocalEndPoint!.ToString();
+        _ = ListenAddress.TryParse(text, out var address); // checked when the options were
+        using var socket = await ListenSocket.OpenAsync(Host, address!, ProtocolType.Udp, cancel);
+        _address = socket.Socket.LocalEndPoint!.ToString();
         Host.Report(HealthState.Healthy, $"listens on {_address}");
         var receiver = new DatagramReceiver(socket, _progress, Time, () => _metrics.Miss("udp_queue_full", 1));
-        var drops = new SocketDrops(socket);
         try
         {
-            await receiver.RunAsync(stop => FeedAsync(options, receiver.Queue, drops, stop), cancel);
+            await receiver.RunAsync(stop => FeedAsync(receiver.Queue, socket.Drops, stop));
         }
         finally
         {
@@ -62,11 +60,10 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
     }
 
-    private async Task FeedAsync(
-        GelfSourceOptions options, DatagramQueue queue, SocketDrops drops, CancellationToken cancel)
+    private async Task FeedAsync(DatagramQueue queue, SocketDrops drops, CancellationToken cancel)
     {
-        var lines = new GelfLines(Host, options, _metrics);
-        using var inlet = new FanOut(() => options.ForwardTo) { Source = Host };
+        var lines = new GelfLines(Host, () => _arguments.Current!, _metrics);
+        using var inlet = new FanOut(() => _arguments.Current!.ForwardTo) { Source = Host };
         using var handOver = new HandOverTime(cancel);
         try
         {
@@ -100,6 +97,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         {
             while (next < datagrams.Count)
             {
+                lines.Begin();
                 var batch = new LogBatch { Losses = _metrics };
                 for (; next < datagrams.Count && batch.Count < BatchLinesMax
                     && batch.BytesUsed < LogBatch.ArenaDefault; next++)

@@ -10,6 +10,9 @@ namespace Weir.Node.Sources.Push;
 /// <summary>How a listener for pushes behaves.</summary>
 internal sealed record ListenerSettings
 {
+    /// <summary>Null: the server binds a socket of its own.</summary>
+    public ListenSocket? Socket { get; init; }
+
     /// <summary>As it comes, packed or not; null: whoever reads the body bounds it.</summary>
     public long? BodyBytesMax { get; init; }
 
@@ -103,7 +106,7 @@ internal sealed class ApiServer : IAsyncDisposable
         });
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.AddRoutingCore();
-        ListenSockets.AddTo(builder.Services);
+        if (settings.Socket is { } socket) LeasedTransport.AddTo(builder.Services, socket);
         ReceiveBuffers.AddTo(builder.Services);
         _application = builder.Build();
         if (settings.Progress is { } progress)

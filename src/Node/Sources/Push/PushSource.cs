@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
@@ -23,10 +21,10 @@ internal abstract class PushSource<TOptions>(
 {
     private readonly RunningArguments<TOptions> _arguments = new();
     private readonly ListenerProgress _progress = new(host.Time);
-    private volatile ApiServer? _server;
+    private readonly HttpListeners _listeners = new(host);
 
     /// <summary>An <see cref="ApiStatus"/>.</summary>
-    public override object? Status => new ApiStatus(_server?.Address);
+    public override object? Status => new ApiStatus(_listeners.FindAddress());
 
     protected ApiMetrics Metrics => metrics;
 
@@ -42,7 +40,9 @@ internal abstract class PushSource<TOptions>(
     public override Task RunAsync(CancellationToken cancel)
     {
         var intake = new PushIntake(Host, positions, OpenTarget) { Progress = _progress };
-        return intake.RunAsync(either => ServeAsync(intake, either), cancel);
+        return intake.RunAsync(
+            either => _listeners.RunAsync(_arguments, options => new() { [""] = Plan(options, intake) }, either),
+            cancel);
     }
 
     /// <inheritdoc/>
@@ -55,44 +55,10 @@ internal abstract class PushSource<TOptions>(
 
     protected abstract PushRoutes MakeRoutes(PushIntake intake, PushAccess access);
 
-    private Task ServeAsync(PushIntake intake, CancellationToken cancel) => _arguments.RunAsync(
-        async (options, either) =>
-        {
-            var address = new ListenAddress(options.Http.Address, options.Http.Port);
-            try
-            {
-                await ListenAsync(address, options, intake, either);
-            }
-            catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
-            {
-                Host.Report([ListenErrors.Classify(failed, address.ToString())]);
-                await Task.Delay(ListenErrors.RetryDelay, Time, either);
-            }
-        }, cancel);
-
-    private async Task ListenAsync(ListenAddress address, TOptions options, PushIntake intake, CancellationToken cancel)
-    {
-        var endpoint = await address.ResolveAsync(cancel);
-        var routes = MakeRoutes(intake, new PushAccess(options.Http.Auth));
-        var settings = ListenerSettings.Of(options) with { Time = Time, Progress = _progress, Log = Log };
-        await using var server = new ApiServer(endpoint, settings, routes.Map);
-        await server.StartAsync(cancel);
-        _server = server;
-        if (!options.AsksWho && !IPAddress.IsLoopback(endpoint.Address))
-        {
-            Log.Write(LogSeverity.Warn, Id, $"anyone who can reach this address can push {what}: add http {{ auth {{ "
-                + "bearer_token_file = … } }, or listen on 127.0.0.1",
-                new LogField("address", server.Address));
-        }
-
-        Host.Report(HealthState.Healthy, $"listens on {server.Address}");
-        try
-        {
-            await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancel);
-        }
-        finally
-        {
-            _server = null;
-        }
-    }
+    private HttpListenerPlan Plan(TOptions options, PushIntake intake) => new(
+        new ListenAddress(options.Http.Address, options.Http.Port),
+        ListenerSettings.Of(options) with { Time = Time, Progress = _progress, Log = Log },
+        () => MakeRoutes(intake, new PushAccess(options.Http.Auth)).Map,
+        options.AsksWho ? null : $"anyone who can reach this address can push {what}: add http {{ auth {{ "
+            + "bearer_token_file = … } }, or listen on 127.0.0.1");
 }

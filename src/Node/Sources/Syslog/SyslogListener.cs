@@ -48,6 +48,10 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
             {
                 await ServeAsync(cancel);
             }
+            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+            {
+                // Another listener has taken the port. This one waits to be stopped, or to get the port back.
+            }
             catch (Exception failed) when (failed is SocketException or ComponentException)
             {
                 (_bound, _fault) = (null, ListenErrors.Classify(failed, Options.Address));
@@ -60,16 +64,16 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
     private async Task ServeAsync(CancellationToken cancel)
     {
         _ = ListenAddress.TryParse(Options.Address, out var address); // checked when the options were
-        var endpoint = await address!.ResolveAsync(cancel);
         var isTcp = Options.Protocol == ListenerProtocol.Tcp;
-        using var socket = ListenAddress.Bind(
-            endpoint, isTcp ? SocketType.Stream : SocketType.Dgram, isTcp ? ProtocolType.Tcp : ProtocolType.Udp);
+        using var socket = await ListenSocket.OpenAsync(
+            context.Host, address!, isTcp ? ProtocolType.Tcp : ProtocolType.Udp, cancel);
+        var bound = (IPEndPoint)socket.Socket.LocalEndPoint!;
         var serving = isTcp
-            ? new TcpListener(context, Progress, _supervisor, socket, () => _form).RunAsync(cancel)
-            : new UdpListener(context, Progress, socket, () => _form).RunAsync(cancel);
+            ? new TcpListener(context, Progress, _supervisor, socket, () => _form).RunAsync()
+            : new UdpListener(context, Progress, socket, () => _form).RunAsync();
         if (!serving.IsFaulted)
         {
-            (_bound, _fault) = ((IPEndPoint)socket.LocalEndPoint!, null);
+            (_bound, _fault) = (bound, null);
             changed();
         }
 

@@ -93,8 +93,9 @@ internal sealed class SyslogSource : Component<SyslogSourceOptions>, IProgressSo
             wanted.Remove(form);
         }
 
-        // Before others begin: they may want the same port.
-        foreach (var gone in _running) await EndAsync(gone);
+        // New listeners take over the ports at once, while the old ones drain.
+        var gone = _running.ToList();
+        foreach (var running in gone) await running.Cancel.CancelAsync();
         _running.Clear();
         _running.AddRange(kept);
         foreach (var form in wanted)
@@ -105,6 +106,7 @@ internal sealed class SyslogSource : Component<SyslogSourceOptions>, IProgressSo
         }
 
         _shown = [.. _running.Select(one => one.Listener)];
+        foreach (var running in gone) await EndAsync(running);
     }
 
     private static async ValueTask EndAsync(RunningListener running)

@@ -13,7 +13,8 @@ namespace Weir.Node.Sources.Syslog;
 /// <summary>Accepts connections of senders, each with a loop of its own.</summary>
 /// <param name="supervisor">The listener's: the parent of the connections.</param>
 internal sealed class TcpListener(
-    SyslogContext context, ListenerProgress progress, Supervisor supervisor, Socket socket, Func<SyslogForm> form)
+    SyslogContext context, ListenerProgress progress, Supervisor supervisor, ListenSocket socket,
+    Func<SyslogForm> form)
 {
     /// <summary>Connections of one listener; further ones are closed at once.</summary>
     public const int ConnectionsMax = 1024;
@@ -24,6 +25,9 @@ internal sealed class TcpListener(
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>When another listener takes the port, senders have this long to finish and connect again.</summary>
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(1);
+
     /// <summary>A fault ends its connection; the sender opens another one.</summary>
     private static readonly RestartPolicy Never = new(0, TimeSpan.Zero, TimeSpan.Zero, TimeSpan.MaxValue);
 
@@ -32,19 +36,19 @@ internal sealed class TcpListener(
     // A pause delays ACKs, so lines wait in the sender's kernel, which discards them if it resets the connection.
     private volatile bool _hasResettingSender;
 
-    /// <summary>Runs until cancelled; all connections have ended then.</summary>
+    /// <summary>Runs until the lease ends; all connections have ended then.</summary>
     /// <exception cref="SocketException">The socket accepts none any more.</exception>
     /// <exception cref="ComponentException">The certificate cannot be used.</exception>
-    public async Task RunAsync(CancellationToken cancel)
+    public async Task RunAsync()
     {
         var tls = form().Options.Tls is { } options ? new ListenerTls(context.Host, options) : null;
-        socket.Listen(BacklogMax);
-        using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        socket.Socket.Listen(BacklogMax);
+        using var all = new CancellationTokenSource();
         try
         {
             while (true)
             {
-                var accepted = await socket.AcceptAsync(all.Token);
+                var accepted = await socket.Socket.AcceptAsync(socket.Token);
                 _connections.RemoveWhere(connection => connection.IsCompleted);
                 if (_connections.Count < ConnectionsMax)
                 {
@@ -63,8 +67,16 @@ internal sealed class TcpListener(
         }
         finally
         {
+            socket.Release();
+            var ended = Task.WhenAll(_connections);
+            if (socket.HasSuccessor)
+            {
+                await ended.WaitAsync(ReconnectTime, context.Host.Time)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
             await all.CancelAsync();
-            await Task.WhenAll(_connections).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -82,6 +94,7 @@ internal sealed class TcpListener(
             };
             var peer = await context.Peers.FindAsync(address, form().NamesPeers, cancel);
             Stream stream = tls is null ? plain : await HandshakeAsync(plain, tls, cancel);
+            await using var moving = socket.Token.Register(() => AskToReconnect(accepted));
             using var backlog = new ConnectionBacklog(accepted, progress);
             await ReadAsync(new SyslogConnection(context, backlog, plain, stream, peer, form), backlog, cancel);
         }
@@ -101,6 +114,20 @@ internal sealed class TcpListener(
         {
             accepted.Dispose();
             context.Metrics.Connections.Add(-1L);
+        }
+    }
+
+    /// <summary>Closes only this side of the connection. Senders such as rsyslog look for that before they write, and
+    /// connect again. Lines that are on their way are still read, whereas a full close would discard them.</summary>
+    private void AskToReconnect(Socket accepted)
+    {
+        try
+        {
+            if (socket.HasSuccessor) accepted.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The connection has already ended.
         }
     }
 

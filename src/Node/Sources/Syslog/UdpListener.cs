@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Syslog;
 
 /// <summary>Takes messages from a UDP socket: one loop empties the socket, another one feeds the pipeline.</summary>
 internal sealed class UdpListener(
-    SyslogContext context, ListenerProgress progress, Socket socket, Func<SyslogForm> form)
+    SyslogContext context, ListenerProgress progress, ListenSocket socket, Func<SyslogForm> form)
 {
     /// <summary>Lines of a batch; one is sent when its arena is full, too.</summary>
     private const int BatchLinesMax = 4096;
@@ -17,14 +17,14 @@ internal sealed class UdpListener(
 
     private readonly Dictionary<SenderAddress, SyslogPeer> _peers = [];
     private readonly SyslogLines _lines = new(context.Host, form);
-    private readonly SocketDrops _drops = new(socket);
+    private readonly SocketDrops _drops = socket.Drops;
 
-    /// <summary>Runs until cancelled.</summary>
+    /// <summary>Runs until the lease ends.</summary>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
-    public Task RunAsync(CancellationToken cancel)
+    public Task RunAsync()
     {
         var receiver = new DatagramReceiver(socket, progress, context.Host.Time, Refuse);
-        return receiver.RunAsync(stop => FeedAsync(receiver.Queue, stop), cancel);
+        return receiver.RunAsync(stop => FeedAsync(receiver.Queue, stop));
     }
 
     private void Refuse()

@@ -22,6 +22,9 @@ public interface IComponentHost
     /// <summary>The node's table of label sets.</summary>
     LabelSets Labels { get; }
 
+    /// <summary>The graph's listening sockets. A host without a graph hands none over.</summary>
+    internal PortTable Ports => new();
+
     /// <summary>Publishes new exports. Components that use them are evaluated again. Equal exports change
     /// nothing.</summary>
     void Export(object exports);

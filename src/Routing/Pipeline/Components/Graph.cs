@@ -25,6 +25,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         Channel.CreateUnbounded<(string, long)>(new UnboundedChannelOptions { SingleReader = true });
 
     private readonly EvaluationMetrics _metrics = new(events.Metrics, time);
+    private readonly PortTable _ports = new();
 
     private volatile IReadOnlyList<GraphNode> _nodes = [];
     private volatile IReadOnlyList<ComponentState> _delayed = [];
@@ -120,6 +121,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     public async ValueTask DisposeAsync()
     {
         await _gate.WaitAsync();
+        _ports.Configure([]);
         foreach (var node in _nodes.Reverse()) await node.DisposeAsync();
         _nodes = [];
         _gate.Dispose();
@@ -254,6 +256,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync)
         {
             ListGraph = ListIdsAsync, ListConfigured = ListConfigured, UnlistedDiscoveries = change.Unlisted[plan.Id],
+            Ports = _ports,
         };
         change.Made.Add(made);
         var isMade = await TryMakeAsync(made, options, change.Errors, cancel);
@@ -294,6 +297,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
         var gone = _nodes.Except(next).Reverse().ToList();
         var running = next.ToHashSet();
+        _ports.Configure(change.ListPortClaims(running));
         _delayed = delayed; // first, so that no reader sees a component twice
         _nodes = next;
         _byId = next.ToDictionary(node => node.Id, StringComparer.Ordinal);
@@ -340,7 +344,11 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         var started = time.GetTimestamp();
         var unlisted = GraphNode.FindUnlisted(node.Plan, _byId.GetValueOrDefault);
         var result = node.Plan.Evaluate(id => _byId.GetValueOrDefault(id)?.Exports);
-        if (result.Options is not null) await node.UpdateAsync(result.Options, unlisted, cancel);
+        if (result.Options is not null)
+        {
+            _ports.Configure(node.Id, result.Options);
+            await node.UpdateAsync(result.Options, unlisted, cancel);
+        }
         else node.Refused(string.Join("; ", result.Errors));
         _metrics.Evaluated(node.Id, started);
     }
@@ -367,6 +375,13 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         /// <returns>The component that holds this one up, or this one if it is late itself; null: none.</returns>
         public GraphNode? FindLate(string id) =>
             Next.GetValueOrDefault(id) is { IsLate: true } late ? late : Delayed.GetValueOrDefault(id);
+
+        public List<PortClaim> ListPortClaims(HashSet<GraphNode> running) =>
+        [
+            .. Kept.Concat(Made.Select(node => (Node: node, Options: node.Options!)))
+                .Where(next => running.Contains(next.Node))
+                .SelectMany(next => PortClaim.FindAll(next.Node.Id, next.Options)),
+        ];
 
         /// <returns>How many components the round has added.</returns>
         public int TakeRound()

@@ -43,6 +43,10 @@ internal sealed class GraphNode(
 
     public LabelSets Labels => labels;
 
+    public required PortTable Ports { get; init; }
+
+    PortTable IComponentHost.Ports => Ports;
+
     public ComponentPlan Plan { get; set; } = plan;
 
     public required Func<CancellationToken, Task<IReadOnlySet<string>?>> ListGraph { get; init; }

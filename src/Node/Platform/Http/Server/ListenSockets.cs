@@ -5,7 +5,7 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Binds the socket of an HTTP listener, or takes over the one that systemd holds.</summary>
+/// <summary>Binds the socket of the admin listener, or takes over the one that systemd holds.</summary>
 internal static class ListenSockets
 {
     public static void AddTo(IServiceCollection services) => services.Configure<SocketTransportOptions>(sockets =>

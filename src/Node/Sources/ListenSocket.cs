@@ -1,0 +1,100 @@
+using System.Net;
+using System.Net.Sockets;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Sources;
+
+/// <summary>A listener's lease on a socket of the <see cref="PortTable"/>. Every source that listens opens its port
+/// here, so that a reload can move the port to any other source.</summary>
+internal sealed class ListenSocket : IDisposable
+{
+    private readonly PortTable.Lease _lease;
+    private readonly Bound _bound;
+
+    private ListenSocket(PortTable.Lease lease)
+    {
+        _lease = lease;
+        _bound = (Bound)lease.Socket;
+    }
+
+    /// <summary>Do not dispose it: the next listener may need it.</summary>
+    public Socket Socket => _bound.Socket;
+
+    /// <summary>Stays with the socket, so that each drop is counted once.</summary>
+    public SocketDrops Drops => _bound.Drops;
+
+    /// <summary>The configured address, with its name resolved.</summary>
+    public IPEndPoint Endpoint => _lease.Endpoint;
+
+    /// <inheritdoc cref="PortTable.Lease.Token"/>
+    public CancellationToken Token => _lease.Token;
+
+    /// <inheritdoc cref="PortTable.Lease.HasSuccessor"/>
+    public bool HasSuccessor => _lease.HasSuccessor;
+
+    /// <exception cref="SocketException">The address is taken, or not of this host.</exception>
+    /// <exception cref="ComponentException">systemd holds another address of the port.</exception>
+    public static async Task<ListenSocket> OpenAsync(
+        IComponentHost host, ListenAddress address, ProtocolType protocol, CancellationToken cancel)
+    {
+        try
+        {
+            return await AcquireAsync(host, address, protocol, cancel);
+        }
+        catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        {
+            // When addresses come from exports, the graph changes its components one after the other. The holder of
+            // the port may be next, so wait until the graph is done.
+            await host.ListComponentsAsync(cancel);
+            return await AcquireAsync(host, address, protocol, cancel);
+        }
+    }
+
+    /// <inheritdoc cref="PortTable.GiveUp"/>
+    public static void GiveUp(IComponentHost host, ListenAddress address, ProtocolType protocol) =>
+        host.Ports.GiveUp(CreateClaim(host, address, protocol));
+
+    /// <inheritdoc cref="PortTable.Lease.Stop"/>
+    public void Stop() => _lease.Stop();
+
+    /// <inheritdoc cref="PortTable.Lease.Release"/>
+    public void Release() => _lease.Release();
+
+    public void Dispose() => _lease.Dispose();
+
+    private static PortClaim CreateClaim(IComponentHost host, ListenAddress address, ProtocolType protocol) =>
+        new(host.Id, protocol == ProtocolType.Udp, address.Host.Trim('[', ']'), address.Port);
+
+    private static async Task<ListenSocket> AcquireAsync(
+        IComponentHost host, ListenAddress address, ProtocolType protocol, CancellationToken cancel)
+    {
+        IPEndPoint endpoint;
+        try
+        {
+            endpoint = await address.ResolveAsync(cancel);
+        }
+        catch (SocketException)
+        {
+            GiveUp(host, address, protocol);
+            throw;
+        }
+
+        var type = protocol == ProtocolType.Udp ? SocketType.Dgram : SocketType.Stream;
+        return new ListenSocket(await host.Ports.AcquireAsync(
+            CreateClaim(host, address, protocol), endpoint,
+            () => new Bound(ListenAddress.Bind(endpoint, type, protocol)), cancel));
+    }
+
+    private sealed class Bound(Socket socket) : IDisposable
+    {
+        public Socket Socket => socket;
+
+        public SocketDrops Drops { get; } = new(socket);
+
+        public void Dispose()
+        {
+            Drops.Update(); // its listener may still drain, and takes the count afterwards
+            socket.Dispose();
+        }
+    }
+}
