@@ -17,15 +17,17 @@ ARG IMAGE_KIND=native
 ARG MEMORY_CHECK
 RUN deploy/package/publish.sh /weir "--$IMAGE_KIND" && install -d -m 700 /state/weir
 
-FROM ${RUNTIME} AS weir
+FROM ${RUNTIME} AS program
 COPY --from=build /weir /usr/lib/weir
 COPY --from=build /source/deploy/package/copyright /usr/share/doc/weir/copyright
-# Of the user that runs and closed to others, so that a fresh named volume is too.
-COPY --from=build --chown=1654:1654 /state /var/lib
 # For `docker exec` and `kubectl exec`.
 ENV PATH=$PATH:/usr/lib/weir
-USER 1654:1654
 EXPOSE 12345
+
+FROM program AS weir
+# Of the user that runs and closed to others, so that a fresh named volume is too.
+COPY --from=build --chown=1654:1654 /state /var/lib
+USER 1654:1654
 VOLUME /var/lib/weir
 # The check waits 3 s for the node. The rest of the timeout is for its own start, which is slower in the quick image.
 HEALTHCHECK --interval=10s --timeout=8s --start-period=30s CMD ["/usr/lib/weir/weir", "health"]
@@ -36,17 +38,19 @@ CMD ["run", "/etc/weir/config.alloy", "--storage.path=/var/lib/weir", "--server.
 # volumes and logs belong to root there.
 #   docker build --target alloy -t weir:alloy .
 #   docker build --target promtail -t weir:promtail .
-FROM weir AS alloy
+FROM program AS replacement
 USER 0:0
+# The volume gets a spool that would otherwise end with the container. Any `user:` can create its private folder there, also with `cap_drop: ALL`.
+RUN install -d -m 1777 /var/lib/weir
+VOLUME /var/lib/weir
+
+FROM replacement AS alloy
 RUN ln -s ../lib/weir/weir /usr/bin/alloy
-HEALTHCHECK NONE
 ENTRYPOINT ["/usr/bin/alloy"]
 CMD ["run", "/etc/alloy/config.alloy", "--storage.path=/var/lib/alloy/data"]
 
-FROM weir AS promtail
-USER 0:0
+FROM replacement AS promtail
 RUN ln -s ../lib/weir/weir /usr/bin/promtail
-HEALTHCHECK NONE
 ENTRYPOINT ["/usr/bin/promtail"]
 CMD ["-config.file=/etc/promtail/config.yml"]
 

@@ -12,6 +12,7 @@ using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Promtail;
+using Weir.Routing.Configuration.Recovery;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -60,6 +61,9 @@ internal sealed record ReadConfiguration(
     /// <summary>The address at which a Promtail file lets its server listen, as <c>host:port</c> or <c>:port</c>; ""
     /// when its server is off, null when it says nothing.</summary>
     public string? ListenAddress { get; init; }
+
+    /// <summary>The <c>host:port</c> of a <c>server</c> block in Alloy's syntax; null if there is none.</summary>
+    internal string? ServerBlockAddress { get; init; }
 
     /// <summary>The <c>server.http_path_prefix</c> of a Promtail file; "" if there is none.</summary>
     internal string PathPrefix { get; init; } = "";
@@ -196,7 +200,7 @@ internal sealed class ConfigurationReader
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted()) with
         {
             Plan = exportsOf => Plan(loader, trees, exportsOf), Disabled = loaded?.Disabled ?? [],
-            Digest = DigestOf(files),
+            Digest = DigestOf(files), ServerBlockAddress = PromtailServer.FindListener(trees),
             AdminTls = loaded?.Settings.FirstOrDefault(block => block.Name == "http")?.Preview()
                 is HttpBlockOptions { Tls: { IsComplete: true } tls } ? tls : null,
             Places = understood.GroupBy(block => block.Id)

@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Actors;
@@ -15,4 +16,7 @@ namespace Weir.Node.Features;
 internal sealed record AdminContext(
     ProcessLog Log, MetricRegistry Metrics, TimeProvider Time, NodeDelivery Delivery, Supervisor Host,
     Func<IReadOnlyList<ComponentState>> Running, Func<IReadOnlyList<ComponentState>> All, Func<string> Unready,
-    Func<CancellationToken, Task<IReadOnlyList<string>>> ReloadAsync);
+    Func<CancellationToken, Task<IReadOnlyList<string>>> ReloadAsync)
+{
+    public ProbeWords ProbeWords { get; init; } = ProbeWords.None;
+}

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Weir.Node.Checking;
 using Weir.Node.Checking.Planning;
@@ -62,6 +60,7 @@ internal sealed class NodeProcess(
     public static async Task<int> RunAsync(NodeSettings settings, ProcessLog log, CancellationToken cancel)
     {
         MemoryRelease.EndPhase();
+        settings = StorageLocation.ChooseForAlloy(settings, log);
         var reader = new ConfigurationReader(
             settings.Stability, settings.Format, new HostInspection(), isRunning: true)
         {
@@ -86,7 +85,8 @@ internal sealed class NodeProcess(
             settings = settings with { Managed = settings.Managed.MergeStored(settings.ClusterPath) };
             var managed = ManagedWiring.Open(settings, reader, log);
             early = managed?.Read() ?? early;
-            settings = early?.ReadsInput == true ? settings.BesideService() : ChooseStorage(settings, early, log);
+            settings = early?.ReadsInput == true ? settings.BesideService()
+                : StorageLocation.ChooseForPromtail(settings, early, log);
             early = ApplyHostName(settings, reader, early, log);
             before = new Predecessor(settings, early, log);
             var process = new NodeProcess(settings, reader, early, remote, managed, log);
@@ -108,16 +108,6 @@ internal sealed class NodeProcess(
     }
 
     private string PathPrefix => settings.PathPrefix.Length > 0 ? settings.PathPrefix : early?.PathPrefix ?? "";
-
-    private static NodeSettings ChooseStorage(NodeSettings settings, ReadConfiguration? early, ProcessLog log)
-    {
-        if (settings.StoragePath.Length > 0 || early is { Plans: null }) return settings;
-        var (path, warning, isScratch) = new PromtailStorage(Environment.GetEnvironmentVariable)
-            .Choose(Path.GetFullPath(early?.PositionsFile ?? "positions.yaml"));
-        log.Write(warning is null ? LogSeverity.Info : LogSeverity.Warn, Part,
-            warning?.Message ?? "storage path chosen", new LogField("path", path));
-        return settings with { StoragePath = path, StorageWarning = isScratch ? null : warning };
-    }
 
     /// <summary>The storage decides the host name, and a Promtail file decides where the storage is. So such a file may
     /// have been evaluated with the wrong name.</summary>
@@ -154,8 +144,9 @@ internal sealed class NodeProcess(
         // The listener ends after the node, because it may be a destination (the store).
         using var store = settings.ServesStore || settings.Retention is not null
             ? new LogStore(Path.Combine(settings.StoragePath, "store.db"), _labels, settings.StoreBytesMax) : null;
-        var listen = settings.Address ?? PromtailEndpoint() ?? ListenEndpoint.Default;
-        var access = CreateAccess(listen.Address);
+        var listener = new AdminListener(settings, early, log);
+        var listen = listener.ChooseEndpoint();
+        var access = listener.CreateAccess(listen.Address, _metrics, _time);
         await using var server = new AdminServer(listen, access) { PathPrefix = PathPrefix };
         var state = new ConfigurationState(settings.ConfigurationName, _metrics, _time)
         {
@@ -224,6 +215,7 @@ internal sealed class NodeProcess(
         if (errors.Count > 0) return await RefuseAsync(errors, stop);
         await node.Fleet.StartAsync(node.Cluster, stop);
         using var localToken = LocalTokenFile.Create(server.Address, access, log);
+        AdminListener.PublishInContainer(server.Address);
         using var serviceToken = _manager.IsPresent ? ServiceToken.Publish(access.LocalToken) : null;
         _unready = "";
         _manager.PublishAddress(server.Address);
@@ -302,7 +294,10 @@ internal sealed class NodeProcess(
     [
         .. node.Factory.CreateRoutes(new AdminContext(
             log, _metrics, _time, node.Delivery, node.Host, node.Running, configuration.ListAll,
-            () => _unready is { Length: > 0 } reason ? reason : node.Fleet.Unready, configuration.ReloadAsync)),
+            () => _unready is { Length: > 0 } reason ? reason : node.Fleet.Unready, configuration.ReloadAsync)
+        {
+            ProbeWords = AdminListener.GetProbeWords(settings.Dialect),
+        }),
         .. CheckingFeature.CreateRoutes(settings, reader, state, node.Running),
         .. MigrationFeature.CreateRoutes(reader, state, node.Running),
         .. node.Cluster.Routes,
@@ -332,55 +327,5 @@ internal sealed class NodeProcess(
             environment, _ => hasDocker, store, needsToken: token is not null, systemLog, container);
         return reader.Read([new SourceFile(BuiltInConfiguration.Name, text)])
             with { Export = new SourceFile(BuiltInConfiguration.Name, export) };
-    }
-
-    private AdminAccess CreateAccess(IPAddress address) => new(
-        early?.FindBlock<HttpBlockOptions>("http") ?? new HttpBlockOptions { Tls = early?.AdminTls },
-        AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable)),
-        !IPAddress.IsLoopback(address), _time)
-    {
-        Hosts = new AllowedHosts(address, settings.AllowedHosts),
-        MetricsArePublic = settings.MetricsArePublic,
-        // Whoever has let Promtail listen there has its targets read from elsewhere.
-        TargetsArePublic = settings.Dialect == Dialect.Promtail && early?.ListenAddress is { Length: > 0 },
-        AllowsSidecarReload = settings.Dialect == Dialect.Alloy,
-        Metrics = _metrics,
-        Log = log,
-    };
-
-    /// <summary>Where a Promtail file has its server listen. Where the file has a port alone, Promtail listens on every
-    /// address; this node does so only on request or in its place, because its API can do more.</summary>
-    private IPEndPoint? PromtailEndpoint()
-    {
-        var isInItsPlace = settings.Dialect == Dialect.Promtail;
-        // Promtail needed no port with its server disabled, so a port in use must not prevent the start.
-        if (isInItsPlace && early?.ListenAddress is "" && !CanBind(ListenEndpoint.Default))
-            return new IPEndPoint(IPAddress.Loopback, 0);
-        if ((early?.ListenAddress ?? (isInItsPlace ? NodeSettings.PromtailPort : "")) is not { Length: > 0 } text)
-            return null;
-        _ = ListenEndpoint.TryParse( // checked when the file was read
-            text, isInItsPlace ? IPAddress.Any : IPAddress.Loopback, out var endpoint);
-        if (text.StartsWith(':') && !isInItsPlace)
-        {
-            log.Write(LogSeverity.Warn, Part, "unlike Promtail, this node listens only on loopback: for remote access, "
-                + "set server.http_listen_address or --server.http.listen-addr, and --server.http.token-file",
-                new LogField("address", endpoint));
-        }
-
-        return endpoint;
-    }
-
-    private static bool CanBind(IPEndPoint address)
-    {
-        using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.Bind(address);
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
     }
 }

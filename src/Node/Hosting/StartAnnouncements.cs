@@ -30,7 +30,7 @@ internal sealed class StartAnnouncements(
     {
         log.Write(LogSeverity.Info, Part, "listening", new LogField("address", address),
             new LogField("version", NodeVersion.Text));
-        if (access.IsShut) log.Write(LogSeverity.Warn, Part, AdminAccess.ShutText);
+        if (access.IsShut) log.Write(LogSeverity.Warn, Part, access.ShutAdvice);
         if (settings.Configuration is not null || settings.Managed.Managed == true) return;
         // Kestrel rejects the header "Host: [::]".
         if (address.Host == "[::]") address = new UriBuilder(address) { Host = "127.0.0.1" }.Uri;

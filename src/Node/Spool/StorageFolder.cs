@@ -70,6 +70,9 @@ internal static partial class StorageFolder
         foreach (var kept in ListUsed(path)) CloseContent(kept);
     }
 
+    /// <summary>Whether this process may create files in an existing folder.</summary>
+    public static bool IsWritable(string folder) => Access(folder, ReadWriteSearch) == 0;
+
     private static void Create(string path)
     {
         try

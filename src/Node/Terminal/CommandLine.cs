@@ -72,6 +72,7 @@ internal static class CommandLine
     {
         "ps" or "ls" or "list" or "containers" or "pods" or "units" => ["list", "services"],
         "search" or "grep" or "find" or "query" => ["logs"],
+        "eval" or "check" => ["validate"],
         "follow" or "watch" => ["tail"],
         _ => [],
     };

@@ -311,16 +311,23 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         File.Delete(file);
     }
 
-    [Fact]
-    public async Task The_sign_in_page_is_centred_and_names_Weir_and_the_command_that_prints_a_generated_token()
+    [Theory]
+    [InlineData("", "docker compose exec weir sh -c")]
+    [InlineData("docker%20exec%200123456789ab%20cat%20%2Fdata%2Ftoken", "docker exec 0123456789ab cat /data/token")]
+    public async Task The_sign_in_page_is_centred_and_names_Weir_and_the_command_that_prints_a_generated_token(
+        string header, string command)
     {
         var page = await trial.Browser.OpenAsync();
         await page.RouteAsync("**/api/v1/**", route => route.FulfillAsync(
-            new() { Status = 401, Headers = [new(AdminAccess.TokenHeader, "generated")] }));
+            new()
+            {
+                Status = 401,
+                Headers = [new(AdminAccess.TokenHeader, "generated"), new(AdminAccess.CommandHeader, header)],
+            }));
 
         await page.GotoAsync((await trial.Node.AddressAsync()).ToString());
 
-        await Expect(page.Locator(".locked")).ToContainTextAsync("docker compose exec weir sh -c");
+        await Expect(page.Locator(".locked")).ToContainTextAsync(command);
         await Geometry.AssertAtBothWidthsAsync(page);
         await Expect(page.Locator(".locked .brand")).ToHaveTextAsync("Weir");
     }

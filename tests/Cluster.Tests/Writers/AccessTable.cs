@@ -23,8 +23,8 @@ internal static class AccessTable
     /// <summary>A pattern without a method accepts any.</summary>
     public static readonly (string Method, string Pattern, Roles Allowed)[] Routes =
     [
-        .. Rows(Public, "GET", "/", "-/ready -/healthy ready"),
-        .. Rows(Public, "GET HEAD", "", "/ /page/{**file}"),
+        .. Rows(Public, "GET HEAD", "/", "-/ready -/healthy ready"),
+        .. Rows(Public, "GET HEAD", "", "/ /page/{**file} /graph/{**module} /component/{**id}"),
         .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context logs/advice tail tokens/self"),
         .. Rows(Logs, "GET", "/api/v1/", "logs/patterns logs/patterns/stage logs/errors"),
         .. Rows(Logs, "GET", "/api/v1/", "alerts series services/status"),
@@ -46,7 +46,8 @@ internal static class AccessTable
         .. Rows(Control, "POST", "/api/v1/", "deadletters/resend deadletters/discard tenants/{name}/limit"),
         .. Rows(Control, "POST", "/api/v1/", "hosts/{id}/revoke hosts/{id}/forget hosts/forget tokens/{name}/revoke"),
         .. Rows(Control, "", "/api/v1/", "hosts/{**rest} tokens/{**rest} history tenants/{name}/limit"),
-        .. Rows(Roles.NodeToken, "GET", "/", "metrics targets config service-discovery"),
+        .. Rows(Roles.NodeToken, "GET HEAD", "/", "metrics targets"),
+        .. Rows(Roles.NodeToken, "GET", "/", "config service-discovery"),
         .. Rows(Roles.NodeToken, "GET POST", "/", "-/reload"),
         .. Rows(Roles.NodeToken, "GET", "/api/v1/", "actors cardinality components components/{**id} configuration"),
         .. Rows(Roles.NodeToken, "GET", "/api/v1/", "lanes log"),

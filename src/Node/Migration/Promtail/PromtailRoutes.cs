@@ -16,7 +16,8 @@ internal sealed class PromtailRoutes(Func<IReadOnlyList<ComponentState>> compone
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(ProbePaths.Targets, context => AnswerAsync(context, "Targets", Targets()));
+        routes.MapMethods(
+            ProbePaths.Targets, ProbePaths.Methods, context => AnswerAsync(context, "Targets", Targets()));
         routes.MapGet("/config", context => AdminServer.TextAsync(context, StatusCodes.Status200OK, file()));
         routes.MapGet("/service-discovery", context => AnswerAsync(context, "Service discovery", Discovered()));
     }

@@ -37,11 +37,14 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
         }
 
         if (state is null) return new(beside, Describe(beside, null));
-        var durable = Path.Combine(state, Name + positions.Replace('/', '-'));
+        var durable = Path.Combine(state, GetFolderName(positions));
         if (HasSpool(durable)) return new(durable);
         if (!TryCreate(HasSpool(beside) ? state : durable)) return new(beside, Describe(beside, null));
         return HasSpool(beside) ? new(beside, Describe(beside, durable)) : new(durable);
     }
+
+    /// <summary>The name of a storage that is not beside its positions.</summary>
+    public static string GetFolderName(string positions) => Name + positions.Replace('/', '-');
 
     /// <summary>Each positions file of a folder has its own storage. Earlier releases used <c>weir</c> for any.
     /// </summary>
@@ -87,10 +90,10 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
         return mounts.Where(mount => isContainer && mount is [_, _, not "tmpfs", ..]).Select(mount => mount[1]);
     }
 
-    private static bool IsWithin(string path, string folder) =>
+    public static bool IsWithin(string path, string folder) =>
         $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
 
-    private static bool HasSpool(string storage) => StoppedSpool.Exists(SpoolOf(storage));
+    public static bool HasSpool(string storage) => StoppedSpool.Exists(SpoolOf(storage));
 
     private static string SpoolOf(string storage) => Path.Combine(storage, "spool");
 }

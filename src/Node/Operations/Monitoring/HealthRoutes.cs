@@ -10,31 +10,43 @@ internal sealed class HealthRoutes(
     Func<string> unready, Func<IReadOnlyList<ComponentState>> components,
     Func<CancellationToken, Task<IReadOnlyList<string>>> reload, Func<string?>? spoolTrouble = null) : IAdminRoutes
 {
+    /// <summary>The words of the program that this node replaces.</summary>
+    public ProbeWords Original { get; init; } = ProbeWords.None;
+
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(ProbePaths.Ready, context => ReadyAsync(context, "Weir is ready."));
-        routes.MapGet(ProbePaths.LokiReady, context => ReadyAsync(context, "ready"));
-        routes.MapGet(ProbePaths.Healthy, HealthyAsync);
+        routes.MapMethods(ProbePaths.Ready, ProbePaths.Methods, context => ReadyAsync(context, "Weir is ready."));
+        routes.MapMethods(ProbePaths.LokiReady, ProbePaths.Methods, context => ReadyAsync(context, "ready"));
+        routes.MapMethods(ProbePaths.Healthy, ProbePaths.Methods, HealthyAsync);
         routes.MapMethods(ProbePaths.Reload, ["GET", "POST"], ReloadAsync);
     }
 
-    private Task ReadyAsync(HttpContext context, string text) => unready() is { Length: > 0 } reason
-        ? AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable, $"Weir is not ready: {reason}")
-        : AdminServer.TextAsync(context, StatusCodes.Status200OK, text);
+    private Task ReadyAsync(HttpContext context, string text)
+    {
+        var reason = unready();
+        if (reason.Length == 0) return AnswerAsync(context, StatusCodes.Status200OK, Original.Ready, text);
+        return AnswerAsync(
+            context, StatusCodes.Status503ServiceUnavailable, Original.NotReady, $"Weir is not ready: {reason}");
+    }
 
     private Task HealthyAsync(HttpContext context)
     {
         var unhealthy = Named(components(), state => state is HealthState.Unhealthy or HealthState.Blocked);
         var degraded = Named(components(), state => state == HealthState.Degraded);
         if (spoolTrouble?.Invoke() is { } trouble) unhealthy.Insert(0, $"spool: {trouble}");
-        return (unhealthy.Count, degraded.Count) switch
+        if (unhealthy.Count > 0)
         {
-            (0, 0) => AdminServer.TextAsync(context, StatusCodes.Status200OK, "All components are healthy."),
-            (0, _) => AdminServer.TextAsync(context, StatusCodes.Status200OK, List("degraded", degraded)),
-            _ => AdminServer.TextAsync(
-                context, StatusCodes.Status500InternalServerError, List("unhealthy", unhealthy)),
-        };
+            return AnswerAsync(
+                context, StatusCodes.Status500InternalServerError, Original.Unhealthy, List("unhealthy", unhealthy));
+        }
+
+        // Alloy has no degraded state, and calls such a component healthy.
+        var text = degraded.Count == 0 ? "All components are healthy." : List("degraded", degraded);
+        return AnswerAsync(context, StatusCodes.Status200OK, Original.Healthy, text);
     }
+
+    private static Task AnswerAsync(HttpContext context, int status, string? original, string text) =>
+        AdminServer.TextAsync(context, status, original is null ? text : $"{original}\n{text}");
 
     private static List<string> Named(IEnumerable<ComponentState> components, Func<HealthState, bool> which) =>
     [

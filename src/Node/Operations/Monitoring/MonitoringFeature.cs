@@ -11,7 +11,10 @@ internal sealed class MonitoringFeature : Feature
 
     public override IEnumerable<IAdminRoutes> CreateRoutes(AdminContext node) =>
     [
-        new HealthRoutes(node.Unready, node.Running, node.ReloadAsync, () => node.Delivery.SpoolTrouble),
+        new HealthRoutes(node.Unready, node.Running, node.ReloadAsync, () => node.Delivery.SpoolTrouble)
+        {
+            Original = node.ProbeWords,
+        },
         new MetricsRoutes(node.Metrics),
         new LogRoutes(node.Log),
         new ComponentRoutes(node.All),

@@ -30,6 +30,23 @@ internal sealed class PageRoutes : IAdminRoutes
         routes.MapMethods(PagePaths.Root, reading, context => SendAsync(context, Start));
         routes.MapMethods($"{PagePaths.Files}/{{**file}}", reading, context =>
             SendAsync(context, context.Request.RouteValues["file"] as string ?? Start));
+        routes.MapMethods($"{PagePaths.AlloyGraph}/{{**module}}", reading, RedirectToComponentsAsync);
+        routes.MapMethods($"{PagePaths.AlloyComponent}/{{**id}}", reading, RedirectToComponentsAsync);
+    }
+
+    private static Task RedirectToComponentsAsync(HttpContext context)
+    {
+        var id = context.Request.RouteValues["id"] is string given ? $"/{Uri.EscapeDataString(given)}" : "";
+        context.Response.Redirect($"{GetRoot(context)}/#/components{id}");
+        return Task.CompletedTask;
+    }
+
+    /// <summary>A relative address works under any path that a proxy strips.</summary>
+    private static string GetRoot(HttpContext context)
+    {
+        var prefix = context.Features.GetRequiredFeature<PageListener>().Prefix;
+        return prefix.HasValue ? prefix.ToUriComponent()
+            : "." + string.Concat(Enumerable.Repeat("/..", context.Request.Path.Value.AsSpan().Count('/') - 1));
     }
 
     private static async Task SendAsync(HttpContext context, string path)
@@ -79,9 +96,7 @@ internal sealed class PageRoutes : IAdminRoutes
     {
         var request = context.Request;
         var listener = context.Features.GetRequiredFeature<PageListener>();
-        // Relative addresses work under any path that a proxy strips.
-        var root = listener.Prefix.HasValue ? listener.Prefix.ToUriComponent()
-            : "." + string.Concat(Enumerable.Repeat("/..", request.Path.Value.AsSpan().Count('/') - 1));
+        var root = GetRoot(context);
         var access = RequestCredentials.IsClusterToken(RequestCredentials.GetBearer(request)) ? "assigned"
             : listener.IsUnrestricted ? "unrestricted" : "restricted";
         // A bare proxy_pass adds no header, but changes Host, which the page compares with its own address.

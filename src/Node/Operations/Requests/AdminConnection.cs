@@ -20,7 +20,7 @@ internal static class AdminConnection
         var isNamed = parsed.GetResult(address) is { Implicit: false } || node != ServiceFinder.DefaultAddress;
         var service = await ServiceHandler.FindAsync(
             isNamed ? node : null, usesToken: givenToken is null && password is null, startWait, cancel);
-        node = service?.Address ?? node;
+        node = service?.Address ?? (isNamed ? null : ContainerAddress.Read()) ?? node;
         var localToken = givenToken is null ? LocalTokenFile.Read(node) : null;
         var http = service is not null ? new HttpClient(service)
             : new HttpClient(CreateHandler(localToken is not null, password is not null));

@@ -37,22 +37,42 @@ internal static class PromtailServer
     /// <summary>One warning of the block, with the address that it names, and one of each other field.</summary>
     public static void Report(BlockSyntax server, DiagnosticBag diagnostics, string code)
     {
-        var (address, port) = ("", "");
         foreach (var (name, value, statement) in FieldsOf(server.Body))
         {
-            if (name is "http_listen_address" or "listen_address") address = value;
-            else if (name is "http_listen_port" or "listen_port") port = value;
-            else
-                diagnostics.Warning(statement.NamePlace, $"\"{name}\" has no effect in the block \"server\"",
-                    HintFor(name, value), code);
+            if (IsAddress(name) || IsPort(name)) continue;
+            diagnostics.Warning(statement.NamePlace, $"\"{name}\" has no effect in the block \"server\"",
+                HintFor(name, value), code);
         }
 
-        diagnostics.Warning(server.NamePlace, "block \"server\" is a Promtail setting and has no effect",
+        var (address, port) = ReadListener(server);
+        var exception = address.Length > 0 && port.Length > 0 ? ", except on the address of `weir alloy run`" : "";
+        diagnostics.Warning(server.NamePlace, $"block \"server\" is a Promtail setting and has no effect{exception}",
             port.Length == 0 && address.Length == 0
                 ? $"remove it; the flag {Address} sets the listen address"
                 : $"remove it; start weir with {Address}={(address.Length == 0 ? "0.0.0.0" : address)}"
                     + $":{(port.Length == 0 ? "80" : port)}", code);
     }
+
+    /// <returns><c>host:port</c>; null unless a <c>server</c> block has both.</returns>
+    public static string? FindListener(IEnumerable<SyntaxTree> trees)
+    {
+        var server = trees.SelectMany(tree => tree.Body.Statements).OfType<BlockSyntax>()
+            .FirstOrDefault(block => block.Name == "server");
+        if (server is null) return null;
+        var (address, port) = ReadListener(server);
+        return address.Length > 0 && port.Length > 0 ? $"{address}:{port}" : null;
+    }
+
+    private static (string Address, string Port) ReadListener(BlockSyntax server)
+    {
+        var fields = FieldsOf(server.Body).ToList();
+        return (fields.FindLast(field => IsAddress(field.Name)).Value ?? "",
+            fields.FindLast(field => IsPort(field.Name)).Value ?? "");
+    }
+
+    private static bool IsAddress(string name) => name is "http_listen_address" or "listen_address";
+
+    private static bool IsPort(string name) => name is "http_listen_port" or "listen_port";
 
     private static string HintFor(string name, string value)
     {

@@ -56,6 +56,15 @@ internal static class NodeFaults
             + "Weir with --storage.path=NEW_FOLDER]]",
     };
 
+    public static readonly FaultKind VolumeDenied = new("node.volume_denied", FaultLevel.Warning)
+    {
+        Meaning = "In the place of Promtail or Alloy, the container's user may not write to the image's volume.",
+        Cause = "this user may not write to {subject}, so the spool is in {storage}, and a backlog in the volume is "
+            + "not sent",
+        Remedy = "run the container as the owner of {subject}, or change that owner to the container's user; a spool "
+            + "outside a volume is lost when the container is recreated",
+    };
+
     public static readonly FaultKind UnitMissing = new("node.unit_missing", FaultLevel.Warning)
     {
         Meaning = "Weir runs in a service that it has taken over, and the unit file is deleted or masked. Removing the "

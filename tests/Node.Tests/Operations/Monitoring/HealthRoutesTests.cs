@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Node.Operations.Monitoring;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
@@ -40,6 +41,45 @@ public sealed class HealthRoutesTests
         rig.Client.DefaultRequestHeaders.Host = "weir.logging.svc";
 
         Assert.Equal((status, text), await rig.GetAsync(path));
+    }
+
+    [Theory]
+    [InlineData("/-/ready", "", HttpStatusCode.OK)]
+    [InlineData("/ready", "it waits", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("/-/healthy", "", HttpStatusCode.OK)]
+    [InlineData("/metrics", "", HttpStatusCode.OK)]
+    [InlineData("/-/reload", "", HttpStatusCode.MethodNotAllowed)]
+    public async Task HEAD_gets_the_status_of_a_probe_and_reloads_nothing(
+        string path, string unready, HttpStatusCode status)
+    {
+        _unready = unready;
+        await using var rig = await AdminRig.StartAsync(Routes(), new MetricsRoutes(new MetricRegistry()));
+
+        using var request = new HttpRequestMessage(HttpMethod.Head, path);
+        using var answer = await rig.Client.SendAsync(request);
+
+        Assert.Equal(status, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("alloy", "/-/ready", true, "Alloy is ready.\nWeir is ready.")]
+    [InlineData("alloy", "/-/ready", false, "Alloy is not ready.\nWeir is not ready: it waits")]
+    [InlineData("alloy", "/-/healthy", true, "All Alloy components are healthy.\nAll components are healthy.")]
+    [InlineData("alloy", "/-/healthy", false, "unhealthy components:\n1 unhealthy:\nb: broken")]
+    [InlineData("promtail", "/ready", true, "Ready\nready")]
+    [InlineData("promtail", "/ready", false, "Not ready\nWeir is not ready: it waits")]
+    public async Task In_the_place_of_another_program_a_probe_has_its_words_too(
+        string program, string path, bool succeeds, string text)
+    {
+        if (succeeds) _unready = "";
+        else _components.Add(State("b", HealthState.Unhealthy, "broken"));
+        await using var rig = await AdminRig.StartAsync(
+            new HealthRoutes(() => _unready, () => _components, _ => Task.FromResult(_errors))
+            {
+                Original = program == "alloy" ? ProbeWords.Alloy : ProbeWords.Promtail,
+            });
+
+        Assert.Equal(text, (await rig.GetAsync(path)).Text);
     }
 
     [Fact]

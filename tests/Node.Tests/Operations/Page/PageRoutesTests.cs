@@ -73,6 +73,23 @@ public sealed partial class PageRoutesTests
         Assert.Equal(HttpStatusCode.Unauthorized, (await rig.GetAsync("/pages")).Status);
     }
 
+    [Theory]
+    [InlineData("/graph", "/#/components")]
+    [InlineData("/graph/", "/#/components")]
+    [InlineData("/graph/import.file.a/b", "/#/components")]
+    [InlineData("/component/loki.write.default", "/#/components/loki.write.default")]
+    public async Task The_pages_of_Alloy_lead_to_the_components_without_a_token(string path, string screen)
+    {
+        var access = new AdminAccess(new HttpBlockOptions(), AdminToken.None(), isPublic: true, TimeProvider.System);
+        await using var rig = await AdminRig.StartAsync(access, new PageRoutes());
+
+        using var answer = await rig.Client.GetAsync(path);
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        var reached = answer.RequestMessage!.RequestUri!;
+        Assert.Equal(screen, reached.PathAndQuery + reached.Fragment);
+    }
+
     /// <summary>The page works where there is no internet, and a file that is named wrongly would leave it
     /// empty.</summary>
     [Fact]

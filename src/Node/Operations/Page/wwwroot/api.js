@@ -67,7 +67,8 @@ async function readRefusal(answer, path) {
   if (isGenerated || (message && headers.get('WWW-Authenticate')?.endsWith(' realm="weir"'))) {
     // Every node of a fleet passes this route to a writer, so a challenge there means that the token opens nothing.
     if (hasClusterToken() && path !== '/api/v1/tokens/self') return new NodeTokenNeeded();
-    if (!isTokenAssigned) dispatchEvent(new CustomEvent('weir-locked', { detail: { message, isGenerated } }));
+    const detail = { message, isGenerated, command: decodeURIComponent(headers.get('X-Weir-Token-Command') ?? '') };
+    if (!isTokenAssigned) dispatchEvent(new CustomEvent('weir-locked', { detail }));
     return new Refusal(401, message);
   }
   if (status === 401 || answer.type === 'opaqueredirect')

@@ -103,8 +103,18 @@ function Notices() {
       <button type="button" aria-label="Close" onClick=${() => setNotice(null)}>×</button></p>`}</div>`;
 }
 
-/** A node without a configured token accepts the one that it writes for local commands. */
-function GeneratedToken() {
+/**
+ * A node without a configured token accepts the one that it writes for local commands. In the place of Alloy or
+ * Promtail, it also keeps one in its storage.
+ * @param {{command: string}} props the command that prints the stored token; empty if there is none
+ */
+function GeneratedToken({ command }) {
+  if (command) {
+    return html`
+      <p>No token is configured, so Weir has generated one. It stays valid across restarts. This command prints it:</p>
+      <p><code>${command}</code></p>
+      <p>To use your own, start the node with <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`;
+  }
   return html`
     <p>No token is configured. A node that listens on all addresses generates one at each start.
       With Docker Compose, this command prints it:</p>
@@ -134,7 +144,7 @@ function Locked({ reason, unlock }) {
       <p class="brand"><${Logo} /></p>
       <form onSubmit=${submit}>
         <h1>This node requires a token</h1>
-        ${reason.isGenerated ? html`<${GeneratedToken} />`
+        ${reason.isGenerated ? html`<${GeneratedToken} command=${reason.command} />`
           : html`<p>Enter the token from <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`}
         <p>In a fleet, an operator or reader token works too.</p>
         <label>Token <input name="token" type="password" autocomplete="off" required autofocus

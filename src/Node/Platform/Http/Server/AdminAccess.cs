@@ -28,6 +28,10 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>Set on a 401 response if no token is configured, so that clients need not read the text.</summary>
     internal const string TokenHeader = "X-Weir-Token-Source";
 
+    /// <summary>Set beside <see cref="TokenHeader"/>: the percent-encoded command that prints the stored token.
+    /// </summary>
+    internal const string CommandHeader = "X-Weir-Token-Command";
+
     private const string MetricsHint =
         "; --server.http.metrics-public opens /metrics to everybody who reaches this address";
 
@@ -74,6 +78,13 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>While no credentials are configured, <c>POST /-/reload</c> from loopback needs none. The sidecar in
     /// Alloy's Helm chart sends it.</summary>
     internal bool AllowsSidecarReload { get; init; }
+
+    /// <summary>It is valid only while the node <see cref="IsShut"/>.</summary>
+    internal StoredToken? StoredToken { get; init; }
+
+    /// <summary>Says how to get access while the node <see cref="IsShut"/>.</summary>
+    internal string ShutAdvice => StoredToken is null ? ShutText
+        : $"{ShutText}; until then, `{StoredToken.Command}` prints a generated token";
 
     /// <summary>The <c>external_url</c> of the <c>alerting</c> block.</summary>
     internal Uri? ExternalUrl { get; set; }
@@ -208,7 +219,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         && context.Connection.RemoteIpAddress is { } client && IPAddress.IsLoopback(client);
 
     private Caller CallerOf(HttpRequest request) =>
-        token.IsCarriedBy(request) ? Caller.HasToken
+        token.IsCarriedBy(request) || (IsShut && StoredToken?.IsCarriedBy(request) == true) ? Caller.HasToken
         : _options.Auth?.Basic is { } basic && RequestCredentials.IsPassword(request, basic) ? Caller.HasPassword
         : Caller.Unknown;
 
@@ -231,7 +242,9 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         var isBasic = _options.Auth?.Basic is not null;
         context.Response.Headers.WWWAuthenticate = isBasic ? "Basic realm=\"weir\"" : "Bearer realm=\"weir\"";
         if (IsShut) context.Response.Headers[TokenHeader] = "generated";
-        var text = IsShut ? $"unauthorized: {ShutText}"
+        if (IsShut && StoredToken is not null)
+            context.Response.Headers[CommandHeader] = Uri.EscapeDataString(StoredToken.Command);
+        var text = IsShut ? $"unauthorized: {ShutAdvice}"
             : isBasic ? "unauthorized: this path needs the user name and password of the http block, or the token"
             : "unauthorized: send the node's token, Authorization: Bearer …";
         // After a 401, a browser discards the password of a proxy and prompts for it again.

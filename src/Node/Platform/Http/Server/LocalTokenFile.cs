@@ -9,7 +9,7 @@ namespace Weir.Node.Platform.Http.Server;
 internal sealed class LocalTokenFile : IDisposable
 {
     // Writable in containers with a read-only root file system too, and never on disk.
-    private const string Folder = "/dev/shm";
+    public const string Folder = "/dev/shm";
 
     private readonly string _path;
 
@@ -25,12 +25,7 @@ internal sealed class LocalTokenFile : IDisposable
         {
             var path = GetPath(listener.Port);
             File.Delete(path); // left by a crash
-            using var file = new StreamWriter(path, new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew, Access = FileAccess.Write,
-                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-            });
-            file.Write(access.OwnToken);
+            CreatePrivate(path, access.LocalToken);
             return new LocalTokenFile(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -50,10 +45,21 @@ internal sealed class LocalTokenFile : IDisposable
     }
 
     /// <summary>Network namespaces can share the folder, and each has its own ports.</summary>
-    public static string GetPath(int port)
+    public static string GetPath(int port) =>
+        $"{Folder}/weir-{LibC.EffectiveUser()}-{ReadNamespace("net")}-{port}.token";
+
+    /// <returns>The number of a namespace of this process.</returns>
+    public static string ReadNamespace(string kind) =>
+        string.Concat((new FileInfo($"/proc/self/ns/{kind}").LinkTarget ?? "").Where(char.IsAsciiDigit));
+
+    /// <summary>Fails if the path exists, so it follows no link of another user.</summary>
+    public static void CreatePrivate(string path, string text)
     {
-        var network = string.Concat((new FileInfo("/proc/self/ns/net").LinkTarget ?? "").Where(char.IsAsciiDigit));
-        return $"{Folder}/weir-{LibC.EffectiveUser()}-{network}-{port}.token";
+        using var file = new StreamWriter(path, new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = WholeFile.Private,
+        });
+        file.Write(text);
     }
 
     public void Dispose()
@@ -62,7 +68,7 @@ internal sealed class LocalTokenFile : IDisposable
     }
 
     /// <summary>Every user can create files and links in the folder, but cannot replace those of others.</summary>
-    private static unsafe bool IsOwnFile(string path)
+    public static unsafe bool IsOwnFile(string path)
     {
         StatxBuffer file;
         return LibC.Statx(LibC.AtCurrentDirectory, path, LibC.AtNoFollow, LibC.StatxBasicAndBirth, &file) == 0

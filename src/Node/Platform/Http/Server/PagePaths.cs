@@ -12,6 +12,12 @@ internal static class PagePaths
     public const string Root = "/";
     public const string Files = "/page";
 
+    /// <summary>Pages of Alloy's web UI, which redirect to the components screen.</summary>
+    public const string AlloyGraph = "/graph";
+    public const string AlloyComponent = "/component";
+
     public static bool Contains(PathString path) =>
-        path == Root || path.StartsWithSegments(Files, StringComparison.OrdinalIgnoreCase);
+        path == Root || path.StartsWithSegments(Files, StringComparison.OrdinalIgnoreCase)
+        || path.StartsWithSegments(AlloyGraph, StringComparison.OrdinalIgnoreCase)
+        || path.StartsWithSegments(AlloyComponent, StringComparison.OrdinalIgnoreCase);
 }

@@ -11,6 +11,9 @@ internal static class ProbePaths
     public const string LokiReady = "/ready";
     public const string Healthy = "/-/healthy";
 
+    /// <summary>Health checks such as <c>wget --spider</c> send HEAD.</summary>
+    public static readonly IReadOnlyList<string> Methods = [HttpMethods.Get, HttpMethods.Head];
+
     /// <summary>What supervisors and load balancers ask, without credentials.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, LokiReady, Healthy];
 }

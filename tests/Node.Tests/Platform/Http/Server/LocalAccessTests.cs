@@ -107,10 +107,64 @@ public sealed class LocalAccessTests : CommandTrial
         Assert.Null(LocalTokenFile.Create(new Uri("http://192.0.2.1:1"), CreateAccess(), _log));
     }
 
-    private AdminAccess CreateAccess(string? token = null, bool isAlloy = true) =>
+    [Fact]
+    public async Task The_stored_token_is_private_outlasts_a_restart_and_is_replaced_when_it_is_damaged()
+    {
+        var first = CreateAccess(stored: OpenStoredToken());
+        var token = ReadStoredToken();
+        var restarted = CreateAccess(stored: OpenStoredToken());
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(StoredTokenPath));
+        Assert.Equal(200, await SendTokenAsync(restarted, token));
+        Assert.Equal(401, await SendTokenAsync(restarted, first.LocalToken));
+        Assert.DoesNotContain(token, restarted.ShutAdvice + string.Concat(_log.Lines), StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(StoredTokenPath, "short");
+        var repaired = CreateAccess(stored: OpenStoredToken());
+
+        Assert.Equal(200, await SendTokenAsync(repaired, ReadStoredToken()));
+        Assert.Equal(401, await SendTokenAsync(repaired, token));
+        Assert.Equal(401, await SendTokenAsync(repaired, "short"));
+    }
+
+    [Fact]
+    public async Task The_stored_token_is_invalid_while_a_token_or_a_password_is_configured()
+    {
+        var access = CreateAccess(stored: OpenStoredToken());
+        var basic = new HttpBasicOptions { Username = "admin", Password = new("a password") };
+
+        access.Apply(new HttpBlockOptions { Auth = new HttpAuthOptions { Basic = basic } });
+        Assert.Equal(401, await SendTokenAsync(access, ReadStoredToken()));
+
+        access.Apply(new HttpBlockOptions());
+        Assert.Equal(200, await SendTokenAsync(access, ReadStoredToken()));
+        Assert.Equal(401, await SendTokenAsync(CreateAccess(GivenToken, stored: OpenStoredToken()), ReadStoredToken()));
+    }
+
+    [Fact]
+    public void A_storage_that_cannot_take_the_token_is_logged_and_does_not_stop_the_node()
+    {
+        Assert.Null(StoredToken.Open(Path.Combine(Folder.FullName, "missing"), "", _log));
+        Assert.Single(_log.Lines);
+    }
+
+    private string StoredTokenPath => Path.Combine(Folder.FullName, StoredToken.FileName);
+
+    private StoredToken? OpenStoredToken() => StoredToken.Open(Folder.FullName, "", _log);
+
+    private string ReadStoredToken() => File.ReadAllText(StoredTokenPath).Trim();
+
+    private static async Task<int> SendTokenAsync(AdminAccess access, string token)
+    {
+        var request = CreateRequest("GET", "/api/v1/overview", "192.0.2.1");
+        request.Request.Headers.Authorization = $"Bearer {token}";
+        return (await SendAsync(access, request)).Status;
+    }
+
+    private AdminAccess CreateAccess(string? token = null, bool isAlloy = true, StoredToken? stored = null) =>
         new(new HttpBlockOptions(), AdminToken.Read(null, token), isPublic: true, _time)
         {
-            AllowsSidecarReload = isAlloy, Log = _log,
+            AllowsSidecarReload = isAlloy, Log = _log, StoredToken = stored,
         };
 
     private static DefaultHttpContext CreateRequest(

@@ -1,0 +1,98 @@
+using System.Net;
+using System.Net.Sockets;
+using Weir.Node.Configuration;
+using Weir.Node.Docker;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Settings;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Hosting;
+
+/// <summary>Decides where the admin endpoint listens and who may use it. Both depend on the program that the node
+/// replaces.</summary>
+/// <param name="early">The configuration as it was at the start; null for the built-in one.</param>
+internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? early, IProcessLog log)
+{
+    public static ProbeWords GetProbeWords(Dialect dialect) => dialect switch
+    {
+        Dialect.Alloy => ProbeWords.Alloy,
+        Dialect.Promtail => ProbeWords.Promtail,
+        _ => ProbeWords.None,
+    };
+
+    /// <summary>Only the node that a container exists for publishes its address, and no trial run beside it.</summary>
+    public static void PublishInContainer(Uri address)
+    {
+        // A shell script, or the host's process namespace, gives that node another process id.
+        var isWrapped = ImageVolume.Find() is not null && ContainerAddress.Read() is null;
+        if (OwnContainer.IsMainProcess() || isWrapped) ContainerAddress.Publish(address);
+    }
+
+    public IPEndPoint ChooseEndpoint() =>
+        settings.Address ?? FindPromtailEndpoint() ?? FindServerBlockEndpoint() ?? ListenEndpoint.Default;
+
+    public AdminAccess CreateAccess(IPAddress address, MetricRegistry metrics, TimeProvider time)
+    {
+        var options = early?.FindBlock<HttpBlockOptions>("http") ?? new HttpBlockOptions { Tls = early?.AdminTls };
+        var token = AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable));
+        var isPublic = !IPAddress.IsLoopback(address);
+        var needsStoredToken = settings.Dialect != Dialect.Weir && isPublic && !token.IsSet;
+        return new AdminAccess(options, token, isPublic, time)
+        {
+            Hosts = new AllowedHosts(address, settings.AllowedHosts),
+            MetricsArePublic = settings.MetricsArePublic,
+            // Whoever has let Promtail listen there has its targets read from elsewhere.
+            TargetsArePublic = settings.Dialect == Dialect.Promtail && early?.ListenAddress is { Length: > 0 },
+            AllowsSidecarReload = settings.Dialect == Dialect.Alloy,
+            StoredToken = needsStoredToken ? StoredToken.Open(settings.SpoolPath, OwnContainer.Read(), log) : null,
+            Metrics = metrics,
+            Log = log,
+        };
+    }
+
+    /// <summary>Where a Promtail file has its server listen. Where the file has a port alone, Promtail listens on every
+    /// address; this node does so only on request or in its place, because its API can do more.</summary>
+    private IPEndPoint? FindPromtailEndpoint()
+    {
+        var isInItsPlace = settings.Dialect == Dialect.Promtail;
+        // Promtail needed no port with its server disabled, so a port in use must not prevent the start.
+        if (isInItsPlace && early?.ListenAddress is "" && !CanBind(ListenEndpoint.Default))
+            return new IPEndPoint(IPAddress.Loopback, 0);
+        if ((early?.ListenAddress ?? (isInItsPlace ? NodeSettings.PromtailPort : "")) is not { Length: > 0 } text)
+            return null;
+        _ = ListenEndpoint.TryParse( // checked when the file was read
+            text, isInItsPlace ? IPAddress.Any : IPAddress.Loopback, out var endpoint);
+        if (text.StartsWith(':') && !isInItsPlace)
+        {
+            log.Write(LogSeverity.Warn, "node", "unlike Promtail, this node listens only on loopback: for remote "
+                + "access, set server.http_listen_address or --server.http.listen-addr, and --server.http.token-file",
+                new LogField("address", endpoint));
+        }
+
+        return endpoint;
+    }
+
+    /// <summary>Files that were ported from Promtail keep its <c>server</c> block, and their Compose files publish that
+    /// port. The block is not Alloy's, so a useless address in it must not prevent the start.</summary>
+    private IPEndPoint? FindServerBlockEndpoint()
+    {
+        if (settings.Dialect != Dialect.Alloy || early?.ServerBlockAddress is not { } text) return null;
+        return ListenEndpoint.TryParse(text, IPAddress.Any, out var endpoint) && CanBind(endpoint) ? endpoint : null;
+    }
+
+    private static bool CanBind(IPEndPoint address)
+    {
+        using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(address);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}

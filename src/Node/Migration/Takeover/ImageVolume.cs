@@ -1,0 +1,62 @@
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Spool;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary>The volume that Weir's images declare. It gets a new spool that would otherwise end with the container,
+/// because the Compose files of Promtail and Alloy have no reason to keep a backlog.</summary>
+/// <param name="folder">The mount point of the volume.</param>
+/// <param name="mounts">The lines of <c>/proc/self/mountinfo</c>.</param>
+internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)
+{
+    public Func<string, bool> IsWritable { get; init; } = StorageFolder.IsWritable;
+
+    /// <returns>Null outside Weir's images, and in a pod, where an image's volume ends with the container.</returns>
+    public static ImageVolume? Find()
+    {
+        if (OwnInstallation.Current.Kind != InstallationKind.Container) return null;
+        var volume = new ImageVolume(StorageFolder.OfService, MountTable.ReadLines());
+        return volume.FindMount(StorageFolder.OfService) is (StorageFolder.OfService, not "tmpfs") ? volume : null;
+    }
+
+    /// <param name="usual">The choice without this volume.</param>
+    /// <param name="positions">The absolute path at which the replaced program keeps its positions.</param>
+    public StorageChoice Choose(StorageChoice usual, string positions)
+    {
+        if (PromtailStorage.HasSpool(usual.Path)) return usual;
+        var inVolume = Path.Combine(folder, PromtailStorage.GetFolderName(positions));
+        var hasSpool = PromtailStorage.HasSpool(inVolume);
+        var hasJoined = Directory.Exists(Path.Combine(usual.Path, Membership.FolderName));
+        if (!hasSpool && (hasJoined || OutlivesContainer(usual.Path))) return usual;
+
+        var exists = Directory.Exists(inVolume);
+        if (IsWritable(exists ? inVolume : folder)) return new(inVolume);
+        // A folder that another user has left may hold a backlog, so the status shows it.
+        if (usual.Warning is not null && !exists) return usual;
+        var warning = NodeFaults.VolumeDenied.Create(exists ? inVolume : folder).With("storage", usual.Path);
+        return new(usual.Path, warning, IsScratch: !exists);
+    }
+
+    private bool OutlivesContainer(string path) => FindMount(path) is (not "/", not "tmpfs");
+
+    /// <summary>Finds the mount that has a path, or would have it once it is created.</summary>
+    private (string Point, string Type) FindMount(string path)
+    {
+        var existing = Path.GetFullPath(path);
+        while (!Directory.Exists(existing)) existing = Path.GetDirectoryName(existing)!;
+        var real = FileOwnership.Find(existing)?.RealPath ?? existing;
+        var found = (Point: "/", Type: "");
+        foreach (var line in mounts)
+        {
+            // id, parent, device, root, mount point, options, optional fields, "-", type, …
+            var fields = line.Split(' ');
+            var point = MountTable.Unescape(fields[4]);
+            if (point.Length >= found.Point.Length && PromtailStorage.IsWithin(real, point))
+                found = (point, fields[Array.IndexOf(fields, "-") + 1]);
+        }
+
+        return found;
+    }
+}

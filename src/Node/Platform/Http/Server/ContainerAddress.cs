@@ -1,0 +1,34 @@
+using System.Net;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>Tells the commands in a container where its node listens, so that they need no <c>--addr</c> for
+/// Promtail's port or any other.</summary>
+/// <seealso href="docs/formats/local-service.md"/>
+internal static class ContainerAddress
+{
+    /// <summary>Containers can share the network and the folder, but each has its own mount namespace.</summary>
+    private static string FilePath =>
+        $"{LocalTokenFile.Folder}/weir-{LibC.EffectiveUser()}-{LocalTokenFile.ReadNamespace("mnt")}.address-1";
+
+    /// <summary>The file ends with the container.</summary>
+    public static void Publish(Uri listener)
+    {
+        var isWildcard = listener.Host is "0.0.0.0" or "[::]";
+        var address = isWildcard ? new UriBuilder(listener) { Host = $"{IPAddress.Loopback}" }.Uri : listener;
+        try
+        {
+            File.Delete(FilePath);
+            LocalTokenFile.CreatePrivate(FilePath, $"{address}");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // Commands then need --addr, as their error message says.
+        }
+    }
+
+    /// <returns>Null unless a node of this user and container has published its address.</returns>
+    public static Uri? Read() => LocalTokenFile.IsOwnFile(FilePath)
+        && Uri.TryCreate(File.ReadAllText(FilePath), UriKind.Absolute, out var address) ? address : null;
+}
