@@ -18,6 +18,7 @@ internal sealed class AlertMemory
         Counts = CountTable.Restore(snapshot.Counts);
         snapshot.Counts.Clear();
         StoredFindings.Unpack(snapshot);
+        Incidents.AssignIds(snapshot);
     }
 
     /// <summary>Without its counts.</summary>
@@ -62,6 +63,7 @@ internal sealed class AlertMemory
 
     public byte[] Serialize()
     {
+        Incidents.AssignIds(Snapshot);
         Snapshot.Counts.Add(Counts.All);
         StoredFindings.Pack(Snapshot);
         var bytes = Snapshot.ToByteArray();
@@ -79,18 +81,9 @@ internal sealed class AlertMemory
         // For new errors, a step forward is time that has passed, as after a suspend.
         if (stepMs < 0) Snapshot.Kinds?.ClockOffsetMs -= stepMs;
         Counts.Shift(stepMs, id => Snapshot.Counters.GetValueOrDefault(id)?.BucketMs ?? 0);
-        foreach (var alert in Snapshot.Active.Values.Concat(Snapshot.Resolved))
-        {
-            alert.ActiveAt = Move(alert.ActiveAt);
-            alert.FiredAt = Move(alert.FiredAt);
-            alert.ResolvedAt = Move(alert.ResolvedAt);
-            alert.ClearedAt = Move(alert.ClearedAt);
-            alert.HeldAt = Move(alert.HeldAt);
-            alert.AwayAt = Move(alert.AwayAt);
-            alert.RecurredAt = Move(alert.RecurredAt);
-            alert.AnnouncedAt = Move(alert.AnnouncedAt);
-        }
-
+        foreach (var alert in Snapshot.Active.Values.Concat(Snapshot.Resolved)) Shift(alert, stepMs);
+        foreach (var incident in Snapshot.Closed.Values) incident.EndedAt = Move(incident.EndedAt);
+        Snapshot.ForgottenUntil = Move(Snapshot.ForgottenUntil);
         foreach (var counter in Snapshot.Counters.Values)
         {
             counter.CreatedAt = Move(counter.CreatedAt);
@@ -107,6 +100,21 @@ internal sealed class AlertMemory
         foreach (var sent in Snapshot.Firings.Values)
             (sent.Last, sent.Previous) = (Move(sent.Last), Move(sent.Previous));
 
-        long Move(long time) => time == 0 ? 0 : Math.Max(time + stepMs, 1);
+        long Move(long time) => Shift(time, stepMs);
     }
+
+    public static void Shift(AlertRecord alert, long stepMs)
+    {
+        alert.ActiveAt = Shift(alert.ActiveAt, stepMs);
+        alert.FiredAt = Shift(alert.FiredAt, stepMs);
+        alert.ResolvedAt = Shift(alert.ResolvedAt, stepMs);
+        alert.ClearedAt = Shift(alert.ClearedAt, stepMs);
+        alert.HeldAt = Shift(alert.HeldAt, stepMs);
+        alert.AwayAt = Shift(alert.AwayAt, stepMs);
+        alert.RecurredAt = Shift(alert.RecurredAt, stepMs);
+        alert.AnnouncedAt = Shift(alert.AnnouncedAt, stepMs);
+        alert.CountedElsewhereAt = Shift(alert.CountedElsewhereAt, stepMs);
+    }
+
+    private static long Shift(long time, long stepMs) => time == 0 ? 0 : Math.Max(time + stepMs, 1);
 }

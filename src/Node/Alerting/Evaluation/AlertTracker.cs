@@ -97,8 +97,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
             memory.Snapshot.DroppedAt = now;
         }
 
-        resolved.Clear();
-        resolved.Add(kept);
+        Incidents.Retain(memory.Snapshot, resolved, kept, now);
     }
 
     /// <summary>Routing trusts the name and the tenant, so no label from a line can replace them.</summary>
@@ -261,7 +260,9 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         successor.IsRecurrence = true;
         successor.IsLate = false;
         successor.AnnouncedAt = 0;
+        successor.Incident = 0;
         successor.Notified.Clear();
+        successor.ToldAt.Clear();
 
         // Only a receiver that identifies alerts by their labels is told that the old labels have resolved.
         var carried = receivers.Where(receiver => isNewIncident || receiver.Type.IsChat)

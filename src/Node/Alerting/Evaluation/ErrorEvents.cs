@@ -136,8 +136,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         }
 
         foreach (var alert in kept.SkipLast(AlertLimits.EventExamplesMax)) alert.Example = "";
-        events.Clear();
-        events.Add(kept);
+        Incidents.Retain(memory.Snapshot, events, kept, round.Now);
     }
 
     private static string GetPath(AlertRecord alert) => new ServiceIdentity(alert.Scope, alert.ShownName).Path;

@@ -92,6 +92,7 @@ internal sealed class NotificationSchedule(AlertMemory memory)
             }
 
             if (!isFiring) head.Owed.Remove(receiver.Name);
+            else head.ToldAt[receiver.Name] = Math.Max(now, head.ToldAt.GetValueOrDefault(receiver.Name) + 1);
             foreach (var alert in earlier) alert.Owed.Remove(receiver.Name);
         }
 

@@ -19,6 +19,15 @@ internal static class OlderAlerting
         // Before 0.10.0, an event named its service only in a label.
         foreach (var alert in snapshot.Events.Where(alert => alert.ShownName.Length == 0))
             alert.ShownName = alert.Labels.GetValueOrDefault(RuleLabels.Service, "");
+
+        // Before 0.12.0, an alert left a full history without a trace.
+        if (snapshot.ClosedSavedAt != snapshot.SavedAt && snapshot.Resolved.Count >= AlertLimits.HistoryMax)
+        {
+            var oldest = snapshot.Resolved[^AlertLimits.HistoryMax];
+            snapshot.ForgottenUntil = Math.Max(snapshot.ForgottenUntil, oldest.ResolvedAt);
+        }
+
+        snapshot.ClosedSavedAt = snapshot.SavedAt;
     }
 
     /// <summary>A node of 0.4.0 sends no clock and names no streams, so all its lines count as one stream.</summary>

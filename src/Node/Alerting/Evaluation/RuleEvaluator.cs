@@ -125,14 +125,18 @@ internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCo
         {
             MayFire = trend != RuleTrend.Any || counters.TrueForAll(counter => now >= GetRecord(counter).ReadyAt),
             IsDelayed = trend != RuleTrend.Monotone && missing.IsRecent,
-            IsHeld = alert => missing.Holds(alert) || IsEdited(alert),
-            IsResumed = alert => IsEdited(alert)
+            IsHeld = alert => missing.Holds(alert) || IsEdited(alert) || IsAdopted(alert),
+            IsResumed = alert => IsEdited(alert) || IsAdopted(alert)
                 || (now - alert.HeldAt < AlertLimits.DoubtMsMax && nodes.HasReturning(alert.Nodes, now)),
         };
 
         // The new counter of an edited rule has not seen the lines that the alert has fired for.
         bool IsEdited(AlertRecord alert) => alert.FiredAt > 0 && counters.Exists(counter =>
             alert.FiredAt < GetRecord(counter).CreatedAt && now < GetRecord(counter).CreatedAt + counter.WindowMs);
+
+        // Another writer has counted the lines that the alert has fired for, and they may still be in the window.
+        bool IsAdopted(AlertRecord alert) => trend != RuleTrend.Any && alert.CountedElsewhereAt > 0
+            && counters.Exists(counter => now < alert.CountedElsewhereAt + counter.WindowMs);
     }
 
     private CounterRecord GetRecord(LineCounter counter) => memory.Snapshot.Counters[counter.Id];

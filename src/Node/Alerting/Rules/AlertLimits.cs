@@ -32,6 +32,12 @@ internal static class AlertLimits
     /// <summary>Resolved alerts that are kept for display.</summary>
     public const int HistoryMax = 200;
 
+    /// <summary>The ids of alerts that have left the history, about 150 KB in each snapshot.</summary>
+    public const int ClosedMax = 5000;
+
+    /// <summary>How long after its end the id of such an alert is kept.</summary>
+    public const long ClosedMemoryMs = 7 * TimeSpan.MillisecondsPerDay;
+
     /// <summary>A <c>new</c> rule sends nothing for this long after it was added, or a service first wrote.</summary>
     public const long LearningMs = TimeSpan.MillisecondsPerHour;
 

@@ -26,7 +26,7 @@ internal sealed class AlertState
     /// <summary>Null before the first round of a term.</summary>
     private Evaluator? _evaluator;
 
-    private bool _hasSilenceNews;
+    private bool _hasNews;
     private long _savedAt;
 
     /// <param name="self">The id of this node.</param>
@@ -225,13 +225,13 @@ internal sealed class AlertState
         }
     }
 
-    /// <returns>Whether a silence was added or ended here since the last call.</returns>
-    public bool TakeSilenceNews()
+    /// <returns>Whether a silence or an alert that the evaluator lacks has appeared since the last call.</returns>
+    public bool TakeNews()
     {
         lock (_gate)
         {
-            var hasNews = _hasSilenceNews;
-            _hasSilenceNews = false;
+            var hasNews = _hasNews;
+            _hasNews = false;
             return hasNews;
         }
     }
@@ -245,7 +245,7 @@ internal sealed class AlertState
         {
             var now = ReadClock();
             var snapshot = _memory.Snapshot;
-            if (hasFailed || (isLast && snapshot.Counters.Count > 0)) _memory.NoteChange();
+            if (hasFailed || (isLast && snapshot.Counters.Count + snapshot.Active.Count > 0)) _memory.NoteChange();
             var isDue = isLast || _memory.Changes == Urgency.Now || Math.Abs(now - _savedAt) >= SaveEveryMs;
             if (_memory.Changes == Urgency.None || !isDue) return null;
             _memory.Changes = Urgency.None;
@@ -294,26 +294,37 @@ internal sealed class AlertState
         if (!isSaved) Wake.Set();
     }
 
-    /// <summary>Adopts the snapshot of another writer if it is newer, and merges the silences.</summary>
+    /// <summary>Merges the alerts and silences of another writer. A replica takes everything else from the newer state.
+    /// </summary>
     /// <param name="sentAt">By the other writer's clock; 0 if it did not say.</param>
     public void Merge(AlertSnapshot other, bool isFromEvaluator, long sentAt)
     {
         lock (_gate)
         {
             var now = ReadClock();
+            var own = _memory;
+            var received = new AlertMemory(other) { Kinds = own.Kinds };
             var skewMs = CountCollector.GetSkewMs(sentAt, now);
-            var own = _memory.Snapshot;
-            var isNewer = other.SavedAt > own.SavedAt || (isFromEvaluator && other.SavedAt != own.SavedAt);
-            if (isNewer && !_isEvaluating)
+            if (skewMs != 0) received.Shift(skewMs);
+            OlderAlerting.Upgrade(other, now);
+            own.Kinds.Merge(other.Kinds?.Recent ?? []);
+
+            var openHere = AlertMerge.DescribeOpen(own.Snapshot);
+            var openThere = AlertMerge.DescribeOpen(other);
+            var savedAt = own.Snapshot.SavedAt;
+            var isReplaced = !_isEvaluating && (isFromEvaluator ? other.SavedAt != savedAt : other.SavedAt > savedAt);
+            if (isReplaced)
             {
-                MergeSilences(other, own);
-                _memory = new AlertMemory(other) { Kinds = _memory.Kinds };
-                _memory.Kinds.Merge(other.Kinds?.Recent ?? []);
+                _memory = received;
                 _rules = null;
-                if (skewMs != 0) _memory.Shift(skewMs);
-                OlderAlerting.Upgrade(other, now);
             }
-            else if (!MergeSilences(own, other)) return;
+
+            var source = isReplaced ? own : received;
+            var hasNewSilence = MergeSilences(_memory.Snapshot, source.Snapshot);
+            new AlertMerge(_memory, source, _isEvaluating, now).Run();
+            var open = AlertMerge.DescribeOpen(_memory.Snapshot);
+            _hasNews |= isFromEvaluator && !_isEvaluating && !open.SetEquals(openThere);
+            if (!isReplaced && !hasNewSilence && open.SetEquals(openHere)) return;
             _memory.NoteChange(Urgency.Now);
         }
 
@@ -331,7 +342,7 @@ internal sealed class AlertState
 
     private void NoteSilence()
     {
-        _hasSilenceNews = true;
+        _hasNews = true;
         _memory.NoteChange(Urgency.Now);
         Wake.Set();
     }
@@ -341,6 +352,7 @@ internal sealed class AlertState
         var snapshot = _memory.Snapshot;
         snapshot.SavedAt = Math.Max(now, snapshot.SavedAt + 1);
         snapshot.SavedAheadMs = snapshot.SavedAt - now;
+        snapshot.ClosedSavedAt = snapshot.SavedAt;
     }
 
     private RuleSet GetRules(long now) => _rules?.IsCurrent(_settings, now) == true

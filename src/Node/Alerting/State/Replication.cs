@@ -5,7 +5,7 @@ using Weir.Routing.Cluster;
 namespace Weir.Node.Alerting.State;
 
 /// <summary>Copies the evaluator's state to the other writers, so that any of them can take over and answer requests.
-/// Silences travel in both directions.</summary>
+/// Silences, and alerts that the evaluator lacks, travel in the other direction.</summary>
 internal sealed class Replication(AlertState state, Participation cluster, TimeProvider time)
 {
     private const int PartBytes = 1 << 20;
@@ -48,7 +48,7 @@ internal sealed class Replication(AlertState state, Participation cluster, TimeP
         var before = _peers;
         _peers = [.. cluster.Members.Writers.Where(id => id != cluster.Self.Id).Select(cluster.Members.Find)
             .Where(peer => peer?.State.Alerting is not null).Select(peer => (peer!.Id, peer.StartedAt))];
-        var isDue = state.TakeSilenceNews() || (isEvaluator && saved is not null)
+        var isDue = state.TakeNews() || (isEvaluator && saved is not null)
             || Math.Abs(now - _sentAt) >= RepeatMs || !_peers.IsSubsetOf(before);
         var header = new SnapshotPart
         {

@@ -1,0 +1,72 @@
+using System.IO.Hashing;
+using System.Text;
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Gives each alert that has fired an id, and remembers the ids of those that have left the history. A merge
+/// can then tell an alert that a state has never had from one that it has resolved.</summary>
+internal static class Incidents
+{
+    /// <returns>The alerts that have fired, the resolved ones first.</returns>
+    public static IEnumerable<AlertRecord> ListFired(AlertSnapshot snapshot) =>
+        snapshot.Resolved.Concat(snapshot.Active.Values.Where(alert => alert.FiredAt > 0));
+
+    /// <summary>All writers derive the same id for an alert of an older release. Once stored, an id no longer depends
+    /// on the time of firing, which moves with the clock.</summary>
+    public static void AssignIds(AlertSnapshot snapshot)
+    {
+        var taken = new HashSet<ulong>();
+        foreach (var alert in ListFired(snapshot).Concat(snapshot.Events))
+        {
+            // Up to 0.11.0, the successor of an alert inherits the fields that the release does not know.
+            if (alert.Incident == 0 || taken.Contains(alert.Incident))
+            {
+                var identity = $"{alert.Key}\n{AlertTracker.GetSeverity(alert)}\n{alert.FiredAt}";
+                alert.Incident = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(identity));
+            }
+
+            while (!taken.Add(alert.Incident)) alert.Incident++;
+        }
+    }
+
+    /// <summary>Removes all other alerts from a list of the snapshot, and remembers their ids.</summary>
+    public static void Retain(AlertSnapshot snapshot, IList<AlertRecord> list, List<AlertRecord> kept, long now)
+    {
+        if (kept.Count == list.Count) return;
+        AssignIds(snapshot);
+        foreach (var alert in list.Except<AlertRecord>(kept, ReferenceEqualityComparer.Instance))
+            Close(snapshot, alert, alert.IsEvent ? alert.FiredAt : alert.ResolvedAt);
+        list.Clear();
+        foreach (var alert in kept) list.Add(alert);
+        Expire(snapshot, now);
+    }
+
+    public static void Close(AlertSnapshot snapshot, AlertRecord alert, long endedAt) =>
+        Close(snapshot, alert.Incident, new ClosedIncident { EndedAt = endedAt, ToldAt = GetLastTold(alert) });
+
+    public static void Close(AlertSnapshot snapshot, ulong id, ClosedIncident incident)
+    {
+        if (snapshot.Closed.TryGetValue(id, out var known)) known.ToldAt = Math.Max(known.ToldAt, incident.ToldAt);
+        else snapshot.Closed[id] = incident;
+    }
+
+    /// <returns>False also if a receiver was told afterwards that the alert still fires.</returns>
+    public static bool IsClosed(AlertSnapshot snapshot, AlertRecord alert) =>
+        snapshot.Closed.TryGetValue(alert.Incident, out var closed) && GetLastTold(alert) <= closed.ToldAt;
+
+    public static void Expire(AlertSnapshot snapshot, long now)
+    {
+        var excess = snapshot.Closed.Count - AlertLimits.ClosedMax;
+        var expired = snapshot.Closed.OrderBy(closed => closed.Value.EndedAt)
+            .TakeWhile((closed, i) => i < excess || now - closed.Value.EndedAt > AlertLimits.ClosedMemoryMs).ToList();
+        foreach (var (id, incident) in expired)
+        {
+            snapshot.Closed.Remove(id);
+            snapshot.ForgottenUntil = Math.Max(snapshot.ForgottenUntil, Math.Min(incident.EndedAt, now));
+        }
+    }
+
+    private static long GetLastTold(AlertRecord alert) => alert.ToldAt.Values.DefaultIfEmpty().Max();
+}

@@ -1,0 +1,250 @@
+using Google.Protobuf;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.State;
+
+/// <summary>Adds the alerts of one writer's state to another's, with what each receiver was told. The target keeps its
+/// own counts, rules and pending alerts. Both states must have the times of the same clock.</summary>
+/// <seealso href="docs/formats/alerts.md"/>
+internal sealed class AlertMerge
+{
+    private readonly AlertSnapshot _target;
+    private readonly AlertSnapshot _source;
+    private readonly long _targetSavedAt;
+    private readonly long _sourceSavedAt;
+    private readonly long _now;
+
+    /// <summary>Alerts that only one state has, because the other one has dropped them from its history.</summary>
+    private readonly HashSet<AlertRecord> _outdated = new(ReferenceEqualityComparer.Instance);
+
+    /// <param name="target">Its records are changed in place, because a message with them may be in flight.</param>
+    /// <param name="source">Must not be used afterwards.</param>
+    /// <param name="isTargetLive">The target is being evaluated, so its last save says nothing about its age.</param>
+    public AlertMerge(AlertMemory target, AlertMemory source, bool isTargetLive, long now)
+    {
+        _target = target.Snapshot;
+        _source = source.Snapshot;
+        _targetSavedAt = isTargetLive ? long.MaxValue : target.SavedAt;
+        _sourceSavedAt = source.SavedAt;
+        _now = now;
+    }
+
+    /// <summary>How far a receiver has followed an alert. Of two records, the further one counts.</summary>
+    private enum Progress { AwaitsFiring, NeedsNothing, KnowsFiring, KnowsEnd }
+
+    /// <returns>A line for each alert that fires or is owed to a receiver. States that agree have equal sets.</returns>
+    public static HashSet<string> DescribeOpen(AlertSnapshot snapshot) =>
+    [
+        .. from alert in Incidents.ListFired(snapshot).Concat(snapshot.Events)
+           where alert.Owed.Count > 0 || (IsFiring(alert) && !alert.IsEvent)
+           select string.Join(
+               '\n', alert.Key, AlertTracker.GetSeverity(alert), IsFiring(alert),
+               string.Join(',', alert.Notified.Order(StringComparer.Ordinal)),
+               string.Join(',', alert.Owed.Order(StringComparer.Ordinal))),
+    ];
+
+    public void Run()
+    {
+        Incidents.AssignIds(_target);
+        Incidents.AssignIds(_source);
+        var wasFiring = _target.Active.Values.Where(alert => alert.FiredAt > 0).ToList();
+        var alerts = JoinById([.. Incidents.ListFired(_target)], [.. Incidents.ListFired(_source)]);
+        var events = JoinById([.. _target.Events], [.. _source.Events]);
+        alerts = [.. alerts.GroupBy(alert => alert.Key).SelectMany(JoinSeries)];
+
+        foreach (var alert in wasFiring) _target.Active.Remove(alert.Key);
+        foreach (var alert in alerts.Where(IsFiring)) _target.Active[alert.Key] = alert;
+        foreach (var alert in wasFiring.Where(alert => !_outdated.Contains(alert))) KeepPendingTime(alert);
+
+        foreach (var (id, incident) in _source.Closed) Incidents.Close(_target, id, incident);
+        _target.ForgottenUntil = Math.Max(_target.ForgottenUntil, _source.ForgottenUntil);
+        Store(_target.Resolved, alerts.Where(alert => !IsFiring(alert)).OrderBy(alert => alert.ResolvedAt),
+            AlertLimits.HistoryMax, AlertLimits.QueuedMax);
+        Store(_target.Events, events.Where(alert => !_outdated.Contains(alert)).OrderBy(alert => alert.FiredAt),
+            AlertLimits.EventHistoryMax, AlertLimits.EventsQueuedMax);
+        Incidents.Expire(_target, _now);
+    }
+
+    private static bool IsFiring(AlertRecord alert) => alert.ResolvedAt == 0;
+
+    private static long GetEnd(AlertRecord alert) => IsFiring(alert) ? long.MaxValue : alert.ResolvedAt;
+
+    /// <returns>With the time of the last message in which the receiver got the alert as firing.</returns>
+    private static (long ToldAt, Progress Progress) GetProgress(AlertRecord alert, string receiver)
+    {
+        var isOpen = IsFiring(alert) || alert.Owed.Contains(receiver);
+        if (!alert.Notified.Contains(receiver)) return (0, isOpen ? Progress.AwaitsFiring : Progress.NeedsNothing);
+        return (alert.ToldAt.GetValueOrDefault(receiver), isOpen ? Progress.KnowsFiring : Progress.KnowsEnd);
+    }
+
+    /// <summary>Joins two records of one incident. It has ended if either says so. A receiver is owed the end again if
+    /// the other writer has repeated the firing since.</summary>
+    /// <param name="resolvedAt">Of the other record.</param>
+    private static void Join(AlertRecord alert, AlertRecord other, long resolvedAt)
+    {
+        var receivers = alert.Notified.Union(alert.Owed).Union(other.Notified).Union(other.Owed).ToList();
+        var furthest = receivers.ConvertAll(name => new[] { GetProgress(alert, name), GetProgress(other, name) }.Max());
+        var knowPredecessor = alert.Owed.Union(other.Owed).ToList();
+        if (IsFiring(alert) && resolvedAt > 0)
+        {
+            alert.IsRemoved = other.IsRemoved;
+            alert.IsSuperseded = other.IsSuperseded;
+        }
+
+        alert.ResolvedAt = Math.Max(alert.ResolvedAt, resolvedAt);
+        alert.Notified.Clear();
+        alert.Owed.Clear();
+        if (IsFiring(alert)) alert.Owed.Add(knowPredecessor);
+        foreach (var (receiver, (toldAt, progress)) in receivers.Zip(furthest))
+        {
+            if (toldAt > 0) alert.ToldAt[receiver] = toldAt;
+            if (progress is Progress.KnowsFiring or Progress.KnowsEnd) alert.Notified.Add(receiver);
+            if (!IsFiring(alert) && progress is Progress.AwaitsFiring or Progress.KnowsFiring) alert.Owed.Add(receiver);
+        }
+    }
+
+    /// <summary>Before a firing alert ends: a receiver that knows only its predecessor must learn of the end too.
+    /// </summary>
+    private static void IncludePredecessor(AlertRecord alert)
+    {
+        if (IsFiring(alert)) alert.Notified.Add(alert.Owed.Except(alert.Notified).ToList());
+    }
+
+    private static void JoinEvent(AlertRecord alert, AlertRecord other)
+    {
+        foreach (var receiver in alert.Owed.Except(other.Owed).ToList()) alert.Owed.Remove(receiver);
+    }
+
+    /// <returns>The target's records, and those that only the source has.</returns>
+    private List<AlertRecord> JoinById(List<AlertRecord> own, List<AlertRecord> others)
+    {
+        var added = others.ToDictionary(alert => alert.Incident);
+        // The estimate of another writer's clock includes the delay of its message. A shared incident shows the error.
+        var clockErrors = new Dictionary<string, long>();
+        foreach (var alert in own)
+        {
+            if (!added.Remove(alert.Incident, out var other))
+            {
+                if (Incidents.IsClosed(_source, alert) || _targetSavedAt < _source.ForgottenUntil) _outdated.Add(alert);
+                continue;
+            }
+
+            var errorMs = alert.FiredAt - other.FiredAt;
+            clockErrors[alert.Key] = errorMs;
+            if (alert.IsEvent) JoinEvent(alert, other);
+            else Join(alert, other, IsFiring(other) ? 0 : other.ResolvedAt + errorMs);
+        }
+
+        foreach (var alert in added.Values)
+        {
+            AlertMemory.Shift(alert, clockErrors.GetValueOrDefault(alert.Key));
+            if (Incidents.IsClosed(_target, alert) || _sourceSavedAt < _target.ForgottenUntil) _outdated.Add(alert);
+            else if (!alert.IsEvent) Adopt(alert);
+        }
+
+        return [.. own, .. added.Values];
+    }
+
+    private void Adopt(AlertRecord alert)
+    {
+        // Otherwise a repetition would be due at once.
+        foreach (var key in alert.Notified.Select(receiver => NotificationSchedule.GetKey(receiver, alert)))
+        {
+            if (_source.SentAt.TryGetValue(key, out var sentAt) && sentAt > _target.SentAt.GetValueOrDefault(key))
+                _target.SentAt[key] = sentAt;
+        }
+
+        if (!IsFiring(alert)) return;
+        alert.CountedElsewhereAt = _sourceSavedAt;
+        // Each state numbers the nodes in its own way.
+        var slots = alert.Nodes;
+        alert.Nodes = ByteString.Empty;
+        foreach (var (id, node) in _source.Nodes.Where(node => NodeSet.Contains(slots, node.Value.Slot)))
+            if (_target.Nodes.TryGetValue(id, out var own)) alert.Nodes = NodeSet.Add(alert.Nodes, own.Slot);
+    }
+
+    /// <returns>The incidents of one key, of which only the last can be firing.</returns>
+    private List<AlertRecord> JoinSeries(IEnumerable<AlertRecord> series)
+    {
+        // An incident can end, and its successor fire, in the millisecond in which it has fired.
+        var ordered = series.OrderBy(alert => (alert.FiredAt, alert.ResolvedAt != alert.FiredAt, alert.Incident));
+        var incidents = new List<AlertRecord>();
+        var previous = new Dictionary<string, AlertRecord>(); // by severity
+        foreach (var alert in ordered)
+        {
+            var severity = AlertTracker.GetSeverity(alert);
+            var earlier = previous.GetValueOrDefault(severity);
+            if (earlier is not null && GetEnd(earlier) > alert.FiredAt)
+            {
+                if (_outdated.Contains(alert) && !_outdated.Contains(earlier))
+                {
+                    // It has nothing to add, but its end can still concern the next one.
+                    if (!IsFiring(alert) && alert.ResolvedAt > GetEnd(earlier)) previous[severity] = alert;
+                    continue;
+                }
+
+                JoinConcurrent(alert, earlier);
+                incidents.RemoveAll(incident => ReferenceEquals(incident, earlier));
+            }
+
+            previous[severity] = alert;
+            incidents.Add(alert);
+        }
+
+        incidents.RemoveAll(_outdated.Contains);
+        foreach (var (alert, next) in incidents.Zip(incidents.Skip(1)).Where(pair => IsFiring(pair.First)))
+        {
+            // The writers have sent different severities, and a receiver may show both.
+            IncludePredecessor(alert);
+            alert.Owed.Clear();
+            alert.Owed.Add(alert.Notified);
+            alert.IsSuperseded = true;
+            alert.ResolvedAt = next.FiredAt;
+        }
+
+        return incidents;
+    }
+
+    /// <summary>Two writers have each fired the same alert, which a receiver sees as one.</summary>
+    private void JoinConcurrent(AlertRecord alert, AlertRecord earlier)
+    {
+        // Both are outdated if two writers have joined them already, and have each kept the other one.
+        if (!_outdated.Remove(alert) && _outdated.Contains(earlier))
+        {
+            // What it has told the receivers is settled, but its end still ends the alert that has replaced it.
+            if (IsFiring(earlier)) return;
+            earlier.Notified.Clear();
+            earlier.Owed.Clear();
+        }
+
+        Incidents.Close(_target, earlier, _now);
+        if (!IsFiring(alert)) IncludePredecessor(earlier);
+        if (!IsFiring(earlier)) IncludePredecessor(alert);
+        alert.CountedElsewhereAt = Math.Max(alert.CountedElsewhereAt, earlier.CountedElsewhereAt);
+        Join(alert, earlier, earlier.ResolvedAt);
+    }
+
+    /// <summary>The other writer has resolved the alert. If its condition still holds here, it fires again at once.
+    /// </summary>
+    private void KeepPendingTime(AlertRecord alert)
+    {
+        if (HostCheckKind.IsFinding(alert) || _target.Active.ContainsKey(alert.Key)) return;
+        _target.Active[alert.Key] = new AlertRecord
+        {
+            Key = alert.Key, Rule = alert.Rule, Name = alert.Name, Tenant = alert.Tenant, ActiveAt = alert.ActiveAt,
+            Labels = { alert.Labels },
+        };
+    }
+
+    /// <summary>Only the evaluator gives up on a receiver. The limit here is for an evaluator of an older release,
+    /// which never takes the queue of the other writers.</summary>
+    private void Store(IList<AlertRecord> list, IEnumerable<AlertRecord> oldestFirst, int historyMax, int queuedMax)
+    {
+        list.Clear();
+        foreach (var alert in oldestFirst) list.Add(alert);
+        var kept = list.Where((alert, i) => i >= list.Count - historyMax || alert.Owed.Count > 0);
+        Incidents.Retain(_target, list, [.. kept.TakeLast(2 * queuedMax)], _now);
+    }
+}
