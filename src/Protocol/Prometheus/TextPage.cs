@@ -193,7 +193,9 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     {
         var rest = line[1..].TrimStart(Blanks);
         if (rest.Length == line.Length - 1 || rest.IndexOfAny(Blanks) != "TYPE".Length) return;
-        if (!rest.StartsWith("TYPE"u8) && !rest.StartsWith("HELP"u8) && !rest.StartsWith("UNIT"u8)) return;
+        // Only OpenMetrics has units. In the text format, Prometheus reads "# UNIT" as an ordinary comment.
+        var isUnit = isOpenMetrics && rest.StartsWith("UNIT"u8);
+        if (!rest.StartsWith("TYPE"u8) && !rest.StartsWith("HELP"u8) && !isUnit) return;
         var keyword = rest[0];
         rest = rest["TYPE".Length..].TrimStart(Blanks);
         var isQuoted = rest.StartsWith((byte)'"');

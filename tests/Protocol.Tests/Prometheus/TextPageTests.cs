@@ -81,7 +81,20 @@ public sealed class TextPageTests
             Encoding.UTF8.GetBytes(Page), ExpositionFormat.Text, new PageOptions(PageSink.Now), sink, out _);
 
         Assert.Equal(
-            ["3=[1=1 2=a 4=[]]", "3=[1=2 2=b_seconds 5=seconds]", "3=[2=d 4=Of no type.]"], sink.Metadata);
+            ["3=[1=1 2=a 4=[]]", "3=[1=2 2=b_seconds]", "3=[2=d 4=Of no type.]"], sink.Metadata);
+    }
+
+    [Theory]
+    [InlineData(ExpositionFormat.OpenMetrics, "3=[1=2 2=a 5=ms]")]
+    [InlineData(ExpositionFormat.Text, "3=[1=2 2=a]")]
+    public void Only_OpenMetrics_has_units(ExpositionFormat format, string metadata)
+    {
+        var sink = new PageSink();
+
+        new PageReader().TryRead(
+            "# TYPE a gauge\n# UNIT a ms\na 1\n# EOF\n"u8, format, new PageOptions(PageSink.Now), sink, out _);
+
+        Assert.Equal([metadata], sink.Metadata);
     }
 
     [Theory]
