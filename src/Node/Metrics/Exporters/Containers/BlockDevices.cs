@@ -38,6 +38,9 @@ internal sealed class BlockDevices
     /// <param name="numbers">Major and minor, <c>8:0</c>.</param>
     public BlockDevice? Find(string numbers) => _devices.GetValueOrDefault(numbers);
 
+    /// <param name="name">Such as <c>/dev/sda1</c>.</param>
+    public BlockDevice? FindByName(string name) => _devices.Values.FirstOrDefault(device => device.Name == name);
+
     /// <returns>The numbers themselves for a device that is not listed.</returns>
     public string NameOf(string numbers) => Find(numbers)?.Name ?? numbers;
 }

@@ -31,7 +31,7 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     private static readonly Family WeightedSeconds = Counter(
         "container_fs_io_time_weighted_seconds_total", "The time of all requests added up.");
 
-    private readonly List<(BlockDevice Device, string Point)> _mounts = [];
+    private readonly List<MountedDevice> _mounts = [];
     private byte[] _text = new byte[16 * 1024];
 
     /// <summary>A mount point whose sizes were omitted from this page for lack of a permission.</summary>
@@ -49,16 +49,7 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
             if (!proc.TryRead("1/mountinfo"u8, ref _text, out var text)) return;
             foreach (var range in text.Split((byte)'\n'))
             {
-                // 27 1 8:1 / /data rw,relatime shared:1 - ext4 /dev/sda1 rw
-                var line = text[range];
-                var source = new KernelFields(line[Math.Max(line.IndexOf(" - "u8), 0)..]);
-                source.Skip(2);
-                if (!source.Next().StartsWith("/dev/"u8)) continue;
-                var fields = new KernelFields(line);
-                fields.Skip(2);
-                var device = devices.Find(Encoding.ASCII.GetString(fields.Next()));
-                fields.Skip(1);
-                if (device is not null) _mounts.Add((device, Encoding.UTF8.GetString(fields.Next())));
+                if (!text[range].IsEmpty) _mounts.Add(ParseMount(text[range], devices));
             }
         }
     }
@@ -66,27 +57,49 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     /// <summary>Writes each file system once, however often it is mounted.</summary>
     public void AddHost(SampleLabels labels)
     {
-        foreach (var (device, _) in _mounts.DistinctBy(mount => mount.Device.Name)) Add(labels, device);
+        var devices = _mounts.Select(mount => mount.Device).OfType<BlockDevice>();
+        foreach (var device in devices.DistinctBy(device => device.Name)) Add(labels, device);
     }
 
-    /// <summary>Writes what a container uses of the file system that its files are on.</summary>
+    /// <summary>Writes what a container uses of the file system that its files are on. Writes nothing if that file
+    /// system has no block device, as with ZFS.</summary>
     /// <param name="folder">The folder of all containers.</param>
     public void AddLayer(SampleLabels labels, string folder, long bytes)
     {
-        var (device, _) = _mounts.Where(mount => IsBelow(folder, mount.Point)).MaxBy(mount => mount.Point.Length);
+        // The deepest mount holds the folder. Of several on the same point, the last one hides the others.
+        var holders = _mounts.Where(mount => Contains(mount.Point, folder)).OrderBy(mount => mount.Point.Length);
+        var device = holders.LastOrDefault()?.Device;
         if (device is null) return;
         page.Add(Used, bytes, labels.With(("device", device.Name)));
         if (ReadCapacity(device) is { } capacity) page.Add(Limit, capacity.Bytes, labels.With(("device", device.Name)));
     }
 
-    private static bool IsBelow(string folder, string point) =>
-        folder.StartsWith(point.TrimEnd('/') + "/", StringComparison.Ordinal);
+    /// <param name="line">Such as <c>27 1 8:1 / /data rw,relatime shared:1 - ext4 /dev/sda1 rw</c>.</param>
+    private static MountedDevice ParseMount(ReadOnlySpan<byte> line, BlockDevices devices)
+    {
+        var fields = new KernelFields(line);
+        fields.Skip(2);
+        var numbers = Encoding.ASCII.GetString(fields.Next());
+        fields.Skip(1);
+        var point = MountTable.Unescape(Encoding.UTF8.GetString(fields.Next()));
+
+        var afterSeparator = new KernelFields(line[Math.Max(line.IndexOf(" - "u8), 0)..]);
+        afterSeparator.Skip(2);
+        var source = Encoding.UTF8.GetString(afterSeparator.Next());
+        if (!source.StartsWith("/dev/", StringComparison.Ordinal)) return new MountedDevice(null, point);
+
+        // btrfs gives its mounts numbers of their own, so only the source names the device.
+        return new MountedDevice(devices.Find(numbers) ?? devices.FindByName(source), point);
+    }
+
+    private static bool Contains(string point, string folder) =>
+        (folder + "/").StartsWith(point.TrimEnd('/') + "/", StringComparison.Ordinal);
 
     /// <summary>Uses the first of the device's mount points that can be opened.</summary>
     private FileSystemCapacity? ReadCapacity(BlockDevice device)
     {
         string? denied = null;
-        foreach (var (_, point) in _mounts.Where(mount => mount.Device.Name == device.Name))
+        foreach (var (_, point) in _mounts.Where(mount => mount.Device?.Name == device.Name))
         {
             if (KernelFolder.TryOpen(host.Root + point, out var folder))
             {
@@ -126,4 +139,7 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
         page.Add(BusySeconds, device.BusyMilliseconds / Thousand, labels.With(name));
         page.Add(WeightedSeconds, device.WeightedMilliseconds / Thousand, labels.With(name));
     }
+
+    /// <param name="Device">Null if the file system is not on a block device that the host lists.</param>
+    private sealed record MountedDevice(BlockDevice? Device, string Point);
 }

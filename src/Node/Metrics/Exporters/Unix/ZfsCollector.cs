@@ -55,7 +55,8 @@ internal sealed class ZfsCollector(HostPaths host) : ICollector
         {
             var name = line.Take();
             var type = files.ToText(line.Take());
-            if (name.SequenceEqual("dataset_name"u8)) dataset = files.ToText(line.Take());
+            // The name of a dataset can contain spaces.
+            if (name.SequenceEqual("dataset_name"u8)) dataset = files.ToText(line.Rest.Trim(" \t"u8));
             if (type is not (SignedType or UnsignedType)) continue;
             if (pool.Length == 0) page.Add(families.Of(name)!, line.TakeNumber());
             else page.Add(families.Of(name)!, line.TakeNumber(), ("zpool", pool), ("dataset", dataset));
