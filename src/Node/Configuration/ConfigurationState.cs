@@ -1,3 +1,4 @@
+using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
@@ -63,6 +64,10 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         if (StartWarning is { } warning) (faults, _doubts) = ([warning, .. faults], [warning.Message, .. _doubts]);
         foreach (var block in read.Disabled)
             faults.Add(ConfigurationFaults.Skipped.Create(block.Id).With("reason", block.Reason));
+        // The status shows only the first skipped component, so the sources get a note that names all of them.
+        var sources = read.Disabled.Where(block => ComponentKinds.IsInput(block.Name)).Select(block => block.Id);
+        var sourceList = string.Join(", ", sources);
+        if (sourceList.Length > 0) faults.Add(ConfigurationFaults.SourcesSkipped.Create(sourceList));
         _loads.Increment();
         _digest.Remove(_digestShown);
         _digestShown = read.Digest;

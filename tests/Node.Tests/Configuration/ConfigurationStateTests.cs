@@ -69,6 +69,35 @@ public sealed class ConfigurationStateTests
 
         var health = Assert.Single(_state.Shown).Health;
         Assert.Equal((HealthState.Healthy, "config.component_skipped"), (health.State, health.Faults[0].Code));
+        Assert.DoesNotContain(health.Faults, fault => fault.Code == "config.sources_skipped");
+    }
+
+    [Fact]
+    [Provokes("config.sources_skipped")]
+    public void The_sources_that_are_disabled_with_a_skipped_component_are_all_named()
+    {
+        _state.Taken(Read("""
+            otelcol.exporter.datadog "d" { }
+            otelcol.receiver.loki "bridge" {
+              output { logs = [otelcol.exporter.datadog.d.input] }
+            }
+            loki.source.file "app" {
+              targets    = [{__path__ = "/var/log/app.log"}]
+              forward_to = [otelcol.receiver.loki.bridge.receiver]
+            }
+            otelcol.receiver.filelog "jobs" {
+              include = ["/var/log/jobs.log"]
+              output { logs = [otelcol.exporter.datadog.d.input] }
+            }
+            loki.echo "screen" { }
+            loki.source.file "running" {
+              targets    = [{__path__ = "/var/log/other.log"}]
+              forward_to = [otelcol.receiver.loki.bridge.receiver, loki.echo.screen.receiver]
+            }
+            """));
+
+        var note = Assert.Single(_state.Shown[0].Health.Faults, fault => fault.Code == "config.sources_skipped");
+        Assert.Equal("loki.source.file.app, otelcol.receiver.filelog.jobs", note.Subject);
     }
 
     private static ReadConfiguration Read(string text) => new ConfigurationReader(

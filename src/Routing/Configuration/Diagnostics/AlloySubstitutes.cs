@@ -5,6 +5,14 @@ internal static class AlloySubstitutes
 {
     private const string Exporter = "prometheus.exporter.";
 
+    private const string RemoteWriteBlock = """
+        prometheus.remote_write "default" {
+          endpoint {
+            url = "http://localhost:9090/api/v1/write"
+          }
+        }
+        """;
+
     /// <returns>A hint; null for all but a component that Alloy has renamed.</returns>
     public static string? NewNameOf(string component) =>
         component == Exporter + "agent" ? "it was renamed to prometheus.exporter.self" : null;
@@ -25,8 +33,10 @@ internal static class AlloySubstitutes
     /// <summary>The block that takes the place of an exporter. Its job is the one that Alloy gives, which dashboards
     /// ask for.</summary>
     /// <param name="label">That of the exporter.</param>
+    /// <param name="forwardTo">The expression for <c>forward_to</c>. If it is null, the configuration has no
+    /// destination for samples, and the result includes one.</param>
     /// <returns>Null: it is no exporter with a program of its own.</returns>
-    public static string? ScrapeBlockOf(string component, string? label)
+    public static string? ScrapeBlockOf(string component, string? label, string? forwardTo)
     {
         if (ProgramOf(component) is not { } program) return null;
         var name = component[Exporter.Length..];
@@ -36,11 +46,13 @@ internal static class AlloySubstitutes
         ];
         if (program.Probe is var (path, parameters))
             arguments.AddRange([("metrics_path", $"\"{path}\""), ("params", parameters)]);
-        arguments.Add(("forward_to", "[prometheus.remote_write.default.receiver]"));
+        arguments.Add(("forward_to", forwardTo ?? "[prometheus.remote_write.default.receiver]"));
         var width = arguments.Max(argument => argument.Name.Length);
         var body = string.Concat(arguments.Select(one => $"  {one.Name.PadRight(width)} = {one.Value}\n"));
         // Exporters of several kinds often have the same label.
-        return $"prometheus.scrape \"{(label is null || label == name ? name : $"{name}_{label}")}\" {{\n{body}}}";
+        var scrapeLabel = label is null || label == name ? name : $"{name}_{label}";
+        var scrape = $"prometheus.scrape \"{scrapeLabel}\" {{\n{body}}}";
+        return forwardTo is null ? $"{scrape}\n{RemoteWriteBlock}" : scrape;
     }
 
     private static ExporterProgram? ProgramOf(string component) =>

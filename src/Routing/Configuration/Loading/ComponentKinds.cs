@@ -7,4 +7,13 @@ internal static class ComponentKinds
     public static bool IsSource(string name) => name.StartsWith("loki.source.", StringComparison.Ordinal)
         || name.StartsWith("prometheus.operator.", StringComparison.Ordinal)
         || name is "prometheus.scrape" or "prometheus.receive_http" or "otelcol.receiver.otlp";
+
+    /// <summary>Whether the component takes data from outside the node. Unlike <see cref="IsSource"/>, this includes
+    /// all receivers of OpenTelemetry and Faro, also those that Weir lacks.</summary>
+    public static bool IsInput(string name)
+    {
+        if (name is "otelcol.receiver.loki" or "otelcol.receiver.prometheus") return false; // bridges within the node
+        return IsSource(name) || name == "faro.receiver"
+            || name.StartsWith("otelcol.receiver.", StringComparison.Ordinal);
+    }
 }

@@ -139,7 +139,8 @@ internal sealed class LoadContext(
     }
 
     /// <summary>Says what is wrong with a block that is neither known nor declared.</summary>
-    public void Unsupported(BlockSyntax block)
+    /// <param name="module">The module that has the block.</param>
+    public void Unsupported(BlockSyntax block, ModuleDefinition module)
     {
         var name = block.Name;
         if (AlloyNames.ConfigurationBlocks.Contains(name))
@@ -149,7 +150,8 @@ internal sealed class LoadContext(
             found.Add(new Diagnostic(DiagnosticSeverity.Error, block.NamePlace,
                 $"component \"{name}\" is known, but not supported by Weir yet", AlloySubstitutes.Of(name) + Skipping)
             {
-                Code = UnsupportedCode, Example = AlloySubstitutes.ScrapeBlockOf(name, block.Label?.Text),
+                Code = UnsupportedCode,
+                Example = AlloySubstitutes.ScrapeBlockOf(name, block.Label?.Text, FindSampleReceivers(block, module)),
             });
         else if (AlloyNames.IsComponent(name)) // by its beginning alone: it may be of another version of Alloy
             found.Error(block.NamePlace, $"unrecognized component \"{name}\"",
@@ -160,6 +162,30 @@ internal sealed class LoadContext(
                 Suggestion.DidYouMean(name,
                     catalog.Names.Concat(AlloyNames.Components).Concat(AlloyNames.ConfigurationBlocks)));
     }
+
+    /// <summary>Finds where the samples of an exporter should go: to the receivers of the component that scrapes it,
+    /// or else to the first destination for samples.</summary>
+    /// <returns>An expression for <c>forward_to</c>; null if the module has neither.</returns>
+    private static string? FindSampleReceivers(BlockSyntax exporter, ModuleDefinition module)
+    {
+        var blocks = module.Blocks.Select(block => block.Syntax).ToList();
+        var scrape = blocks.Find(block => block.Name == "prometheus.scrape"
+            && ListReferences(block, "targets").Contains($"{ConfiguredBlock.IdOf(exporter)}.targets"));
+        var receivers = scrape is null ? [] : ListReferences(scrape, "forward_to");
+        if (receivers.Count > 0 && receivers.TrueForAll(path => path.EndsWith(".receiver", StringComparison.Ordinal)))
+            return $"[{string.Join(", ", receivers)}]";
+
+        var destination = blocks.Find(
+            block => block.Name is "prometheus.remote_write" or "otelcol.receiver.prometheus");
+        return destination is null ? null : $"[{ConfiguredBlock.IdOf(destination)}.receiver]";
+    }
+
+    private static List<string> ListReferences(BlockSyntax block, string argument) =>
+    [
+        .. block.Body.Attributes.Where(attribute => attribute.Name == argument)
+            .SelectMany(attribute => References.In(attribute.Value))
+            .Select(reference => string.Join('.', reference.Path)),
+    ];
 
     /// <summary>Compares the last parts: by their long beginning, all exporters would be similar.</summary>
     private static string? SimilarInFamily(string name)

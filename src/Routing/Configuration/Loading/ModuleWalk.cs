@@ -62,7 +62,7 @@ internal sealed class ModuleWalk(LoadContext load)
     {
         if (block.Name == ModuleBlocks.ImportString) Check(module, typeof(ImportStringOptions), block);
         else if (load.Catalog.TryFind(block.Name, out var description)) Add(module, description, block);
-        else load.Unsupported(block);
+        else load.Unsupported(block, module.Definition);
         if (module.Namespace(name) is { } imported) Walk(imported);
     }
 
@@ -77,7 +77,7 @@ internal sealed class ModuleWalk(LoadContext load)
     {
         if (!module.Declares(call.Name))
         {
-            load.Unsupported(call);
+            load.Unsupported(call, module.Definition);
             return;
         }
 

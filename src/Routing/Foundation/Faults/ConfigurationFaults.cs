@@ -29,6 +29,15 @@ internal static class ConfigurationFaults
         Runbook = "WeirConfigurationRefused",
     };
 
+    public static readonly FaultKind SourcesSkipped = new("config.sources_skipped", FaultLevel.Note)
+    {
+        Meaning = "With `--skip-unsupported`, sources are disabled because Weir does not implement them, or a "
+            + "component that they depend on.",
+        Cause = "these sources collect nothing, because of a skipped component: {subject}",
+        Remedy = "`weir validate` names the unsupported components; replace them, or remove the sources",
+        Runbook = "WeirConfigurationRefused",
+    };
+
     public static readonly FaultKind NeedsRestart = new("config.needs_restart", FaultLevel.Error)
     {
         Meaning = "The `cluster` block changed, and a reload cannot apply it.",
