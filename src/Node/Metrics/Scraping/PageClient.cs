@@ -30,6 +30,9 @@ internal enum ScrapeFailure
 
     /// <summary>No metrics, or some that cannot be taken: malformed, cut, above a limit.</summary>
     Page,
+
+    /// <summary>A built-in exporter threw an exception.</summary>
+    Exporter,
 }
 
 /// <summary>What came of asking a target.</summary>
@@ -90,7 +93,17 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
     {
         var query = PageQuery.Parse(target.Url.Query, target.Timeout, isForeign: false);
-        var problem = await exporters.WriteAsync(ExporterPages.IdOf(target.Path), query, page, cancel);
+        string problem;
+        try
+        {
+            problem = await exporters.WriteAsync(ExporterPages.IdOf(target.Path), query, page, cancel);
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            // This supervises the exporter: its failure must not restart the scrapes of the other targets.
+            return PageAnswer.Failed(ScrapeFailure.Exporter, $"{failure.GetType().Name}: {failure.Message}");
+        }
+
         if (problem.Length > 0) return PageAnswer.Failed(ScrapeFailure.Connection, problem);
         return options.BodySizeLimit.Bytes is > 0 and var limit && page.Written.Length > limit
             ? TooLarge(limit) : new PageAnswer(ExpositionFormat.Text, ScrapeFailure.None, "");

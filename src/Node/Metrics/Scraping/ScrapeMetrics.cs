@@ -90,6 +90,7 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
             ScrapeFailure.BodySizeLimit => "body_size_limit",
             ScrapeFailure.TargetLimit => "target_limit",
             ScrapeFailure.SampleLimit => "sample_limit",
+            ScrapeFailure.Exporter => "exporter",
             _ => "page",
         }).Increment();
     }

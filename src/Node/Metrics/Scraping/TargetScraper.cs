@@ -277,6 +277,7 @@ internal sealed class TargetScraper(
             ScrapeFailure.Page => ScrapeFaults.InvalidResponse,
             ScrapeFailure.BodySizeLimit or ScrapeFailure.SampleLimit => ScrapeFaults.TooLarge,
             ScrapeFailure.TargetLimit => ScrapeFaults.TooManyTargets,
+            ScrapeFailure.Exporter => ScrapeFaults.ExporterFailed,
             _ => ScrapeFaults.Unreachable,
         };
         return kind?.Create(target.Shown.ToString()).With("error", error);

@@ -45,6 +45,14 @@ internal static class ScrapeFaults
         Remedy = "raise {own_target_limit}, or drop targets with {own_target_rules}",
     };
 
+    public static readonly FaultKind ExporterFailed = new("scrape.exporter_failed", FaultLevel.Warning)
+    {
+        Meaning = "A built-in exporter fails with an unexpected error. Its `up` series is 0, and the other targets "
+            + "are still scraped.",
+        Cause = "a built-in exporter fails: {subject}: {error}",
+        Remedy = "if this lasts, report it as a bug, with the archive that `weir support` writes",
+    };
+
     public static readonly FaultKind Hung = new("scrape.hung", FaultLevel.Error)
     {
         Meaning = "A scrape continues long after its timeout, because a built-in exporter is stuck in a system call.",

@@ -36,6 +36,30 @@ public sealed class ScrapeProgressTests
     }
 
     [Fact]
+    [Provokes("scrape.exporter_failed")]
+    public async Task An_exporter_that_throws_fails_only_its_own_scrape_until_it_works_again()
+    {
+        await using var rig = await ScrapeRig.StartAsync("", options => options with
+        {
+            Targets = [ExporterPages.TargetOf("broken", "broken"), ExporterPages.TargetOf("sound", "sound")],
+        });
+        var broken = new OneGauge { Throws = true };
+        using var first = rig.Exporters.Add("broken", broken);
+        using var second = rig.Exporters.Add("sound", new OneGauge());
+
+        await rig.ScrapeAsync(targets: 2);
+        var during = rig.Status.Targets.ToDictionary(target => target.Job, target => (target.Health, target.Samples));
+        await rig.Host.UntilCodesAsync("scrape.exporter_failed");
+        broken.Throws = false;
+        await rig.ScrapeAsync(targets: 2);
+
+        Assert.Equal(("down", 0), during["broken"]);
+        Assert.Equal(("up", 1), during["sound"]);
+        Assert.All(rig.Status.Targets, target => Assert.Equal("up", target.Health));
+        await rig.Host.UntilCodesAsync();
+    }
+
+    [Fact]
     public async Task A_pipeline_that_stays_slower_than_the_interval_is_reported_between_sends_too()
     {
         await using var rig = await ScrapeRig.StartAsync("a 1\n", options => options with { ForwardTo = [_gate] });
@@ -111,6 +135,17 @@ public sealed class ScrapeProgressTests
 
         public void Dispose()
         {
+        }
+    }
+
+    private sealed class OneGauge : IMetricsExporter
+    {
+        public bool Throws { get; set; }
+
+        public ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
+        {
+            page.Sample("load", 2);
+            return Throws ? throw new InvalidOperationException("a bug") : ValueTask.CompletedTask;
         }
     }
 

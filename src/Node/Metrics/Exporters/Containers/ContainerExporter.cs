@@ -49,6 +49,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     public async ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
     {
         var containers = await ListAsync(cancel);
+        _families.Clear(); // a scrape that failed has left its samples
         // A host may do without an engine: that is no error.
         var isLost = _trouble is not null && _engine.Info.ServerVersion.Length > 0;
         _families.Add(ScrapeError, isLost ? 1 : 0);
