@@ -151,9 +151,23 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
     /// <summary>Runs until the container is gone, or finished as asked, or cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        await context.Host.Supervisor.CreateChild(name, "container", $"{_source.Component}/{id}")
-            .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
-        _progress.State = "ended";
+        var log = context.Host.Events.Log;
+        log.Write(LogSeverity.Debug, _source.Component, "container log reader started",
+            new("container", name), new("id", id), new("labels", _progress.Labels.Stdout ?? _progress.Labels.Stderr));
+        try
+        {
+            await context.Host.Supervisor.CreateChild(name, "container", $"{_source.Component}/{id}")
+                .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
+            _progress.State = "ended";
+        }
+        finally
+        {
+            var reason = IsGone ? "the container was removed"
+                : _finishing ? "the container has stopped"
+                : "the container is no longer a target, or the source is stopping";
+            log.Write(LogSeverity.Debug, _source.Component, "container log reader ended",
+                new("container", name), new("id", id), new("reason", reason));
+        }
     }
 
     private async Task RunOnceAsync(CancellationToken cancel)

@@ -5,6 +5,7 @@ using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
@@ -36,6 +37,7 @@ internal sealed class DiscoveryRun
     private readonly DiscoveredContainers _containers;
     private readonly Dictionary<string, IReadOnlyList<string>> _filters;
     private readonly Channel<ContainerChange> _changes = Channel.CreateBounded<ContainerChange>(ChangesMax);
+    private readonly TargetLog _targetLog;
     private readonly Lock _reporting = new();
     private readonly HashSet<string> _unchecked = []; // stopped containers whose start event may have been missed
     private IReadOnlyList<IReadOnlyDictionary<string, string>>? _exported;
@@ -47,6 +49,7 @@ internal sealed class DiscoveryRun
     public DiscoveryRun(IComponentHost host, DockerDiscoveryOptions options, DockerEngine engine, DiscoveryRun? before)
     {
         (_host, _options, _engine) = (host, options, engine);
+        _targetLog = new TargetLog(host.Events.Log, host.Id);
         // The same engine: its targets are still good.
         var same = before is not null && before._options.SameTargets(options);
         _containers = same ? before!._containers : new DiscoveredContainers();
@@ -185,6 +188,7 @@ internal sealed class DiscoveryRun
 
     private void Export()
     {
+        _targetLog.NoteFound(_containers.Targets.Select(TargetLog.GetName));
         if (ReferenceEquals(_exported, _containers.Targets)) return;
         if (_exported is null && _listFault is not null) return; // not listed yet, which is not empty
         _exported = _containers.Targets;

@@ -2,6 +2,7 @@ using Weir.Node.ContainerLogs;
 using Weir.Node.Sources;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Docker;
 
@@ -24,6 +25,7 @@ public sealed class DockerSource(
     private readonly RunningArguments<Arguments> _arguments = new();
     private readonly OptionalEngine _optional = new(host, positions);
     private readonly LegacyAccess _legacy = new(host, positions);
+    private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
     private volatile SourceRun? _run;
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -71,6 +73,8 @@ public sealed class DockerSource(
     protected override async ValueTask ApplyAsync(DockerSourceOptions options, CancellationToken cancel)
     {
         var targets = TailTargets.Of(options, Labels, out var nameless);
+        var kept = targets.Values.Where(target => (target.Labels.Stdout ?? target.Labels.Stderr) is not null);
+        _targetLog.NoteRelabeled(kept.Select(target => target.Name), targets.Values.Select(target => target.Name));
         Alloy.Label(Id, () => TailTargets.LabelsOf(options));
         if (nameless > 0)
         {

@@ -71,6 +71,7 @@ internal sealed class LiveConfiguration(
             if (errors.Count > 0) return errors;
             _disabled = [.. next.Disabled.Select(StateOf)];
             state.Taken(next);
+            LogComponents();
             node.Cluster.Participation.Presence.Changed();
             return errors;
         }
@@ -96,6 +97,18 @@ internal sealed class LiveConfiguration(
         catch (TimeoutException)
         {
             return _failed?.Error ?? "";
+        }
+    }
+
+    /// <summary>A reload that turns the debug level on leaves unchanged components alone, so they log nothing.
+    /// </summary>
+    private void LogComponents()
+    {
+        if (!node.Log.IsEnabled(LogSeverity.Debug)) return;
+        foreach (var component in ListAll())
+        {
+            node.Log.Write(LogSeverity.Debug, component.Id, "component state",
+                new("health", component.Health.State), new("message", component.Health.Message));
         }
     }
 

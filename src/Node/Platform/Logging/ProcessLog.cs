@@ -24,6 +24,9 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
     /// <summary>Lines of one kind that a window lets through.</summary>
     public const int BurstMax = 10;
 
+    /// <summary>The same for debug lines, of which there is one for each target of a host.</summary>
+    internal const int DebugBurstMax = 1000;
+
     /// <summary>Kinds of lines that are told apart; past that all share one budget.</summary>
     public const int KindsMax = 4096;
 
@@ -63,7 +66,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
     public void Write(
         LogSeverity severity, string component, string message, params ReadOnlySpan<LogField> fields)
     {
-        if (!IsEnabled(severity) || !Admit(component, message, out var suppressed)) return;
+        if (!IsEnabled(severity) || !Admit(severity, component, message, out var suppressed)) return;
         lock (_gate)
         {
             var line = Output(severity, component, message, fields, suppressed);
@@ -102,7 +105,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         return line;
     }
 
-    private bool Admit(string component, string message, out int suppressed)
+    private bool Admit(LogSeverity severity, string component, string message, out int suppressed)
     {
         if (!_budgets.TryGetValue((component, message), out var budget))
         {
@@ -110,7 +113,8 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
             budget = _budgets.GetOrAdd(kind, static _ => new Budget());
         }
 
-        return budget.Take(time.GetTimestamp(), time, out suppressed);
+        var burstMax = severity == LogSeverity.Debug ? DebugBurstMax : BurstMax;
+        return budget.Take(burstMax, time.GetTimestamp(), time, out suppressed);
     }
 
     private void RenderLogfmt(
@@ -171,7 +175,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         private int _written;
         private int _suppressed;
 
-        public bool Take(long now, TimeProvider time, out int suppressed)
+        public bool Take(int burstMax, long now, TimeProvider time, out int suppressed)
         {
             lock (_gate)
             {
@@ -185,7 +189,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
                     return true;
                 }
 
-                if (_written++ < BurstMax) return true;
+                if (_written++ < burstMax) return true;
                 _suppressed++;
                 return false;
             }

@@ -1,6 +1,7 @@
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Routing.Pipeline.Relabeling;
 
@@ -32,12 +33,22 @@ public sealed record DiscoveryRelabelExports
 /// <summary>Component <c>discovery.relabel</c>: works when its arguments change, and has nothing to run.</summary>
 public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<DiscoveryRelabelOptions>(host)
 {
+    private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
+
     protected override ValueTask ApplyAsync(DiscoveryRelabelOptions options, CancellationToken cancel)
     {
         var rules = new RelabelRules(options.Rules);
         var output = new List<IReadOnlyDictionary<string, string>>(options.Targets.Count);
+        var kept = new List<IReadOnlyDictionary<string, string>>(options.Targets.Count);
         foreach (var target in options.Targets)
-            if (rules.Apply(target) is { } relabelled) output.Add(relabelled);
+        {
+            var relabelled = rules.Apply(target);
+            if (relabelled is null) continue;
+            output.Add(relabelled);
+            kept.Add(target);
+        }
+
+        _targetLog.NoteRelabeled(kept.Select(TargetLog.GetName), options.Targets.Select(TargetLog.GetName));
         Host.Export(new DiscoveryRelabelExports { Output = output, Rules = rules });
         var dropsAll = output.Count == 0 && options.Targets.Count > 0;
         Host.Report(

@@ -170,8 +170,17 @@ internal sealed class RequestSender(BackendContext lane, IBackend backend, IPush
         _sizeLimit.Note(answer, body.Facts.UncompressedLength, elapsed);
         _answeredAt = answer.Status is > 0 and < 500 ? lane.Time.GetTimestamp() : null;
         if (_answeredAt is not null) Latency += (elapsed - Latency) * LatencyWeight;
+        if (answer.Status is < 200 or >= 300 && !body.IsTest) LogFailure(body, answer);
         return backend.Review(body, answer);
     }
+
+    /// <summary>The usual log has a line only when a lane's state changes. This one is for each failed request.
+    /// </summary>
+    /// <remarks>Successes are not logged: a node that collects its own log would never become idle.</remarks>
+    private void LogFailure(PushBody body, PushAnswer answer) =>
+        lane.Writer.Events.Log.Write(LogSeverity.Debug, lane.Lane.Destination, "push failed",
+            new("endpoint", lane.Lane.Endpoint), new("tenant", lane.Tenant), new("entries", body.Facts.Entries),
+            new("status", answer.Status), new("error", answer.Detail));
 
     private sealed record Exchange(PushAnswer Answer, TimeSpan Elapsed);
 }
