@@ -13,35 +13,26 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>Keeps a writer in the cluster of writers. It joins those that it remembers, or founds a cluster when none
-/// answers. When it is downed, cannot join, meets a larger cluster, gets a new key or needs another address family, it
-/// begins again with a new actor system.</summary>
+/// <summary>Keeps a writer in the cluster of writers: asks the other writers, and carries out the steps of
+/// <see cref="ClusterJoin"/>. A new key or another address family also takes a new actor system.</summary>
 /// <param name="remembered">Addresses at which writers have been.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
     ClusterSettings settings, ShardedSlots slots, Decisions decisions, JournalHealth journal, WriterCalls calls,
     Func<IEnumerable<string>> remembered, NodeEvents events, TimeProvider time)
 {
-    private static readonly Backoff LookPause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>A writer that has not joined after so long is shown.</summary>
-    private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(30);
-
-    /// <summary>How long one actor system tries to join. If the welcome of a cluster is lost, that cluster removes the
-    /// new member and quarantines its actor system, which can then never join.</summary>
-    private static readonly Backoff JoinPatience = new(JoinWithin, TimeSpan.FromMinutes(5));
-
     private readonly Signal _changed = new();
+    private readonly ClusterJoin _join = new();
+    private readonly SplitWatch _watch = new(settings.Address.ActorPort, time);
     private readonly ulong _incarnation = (ulong)Random.Shared.NextInt64() | 1;
     private volatile IReadOnlyList<WriterMember> _members = [];
     private volatile string _actorAddress = "";
     private volatile IActorRef? _journal;
     private volatile ActorSystem? _system;
-    private volatile Outside? _outside = new(time.GetUtcNow(), "");
     private AddressFamily _nameFamily = settings.NameFamily;
-    private int _failedJoins; // in a row
 
     /// <summary>A new actor system is about to join the cluster.</summary>
     public event Action<ActorSystem>? Starting;
@@ -66,12 +57,10 @@ internal sealed class WriterCluster(
         Key = new() { Stage = settings.Keys.Authority.Stage, Fingerprint = settings.Keys.Authority.Trust.Fingerprint },
     };
 
-    /// <summary>Null while it is a member of a cluster.</summary>
-    public Fault? Trouble =>
-        _outside is { } outside && time.GetUtcNow() - outside.Since >= JoinWithin
-            ? FleetFaults.WriterIsolated.Create(outside.Target).With("port", settings.Address.ActorPort)
-                with { Since = outside.Since }
-            : null;
+    /// <inheritdoc cref="SplitWatch.FindFault"/>
+    public Fault? Trouble => _watch.FindFault();
+
+    private TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>The Akka cluster's current state; it has no members between two actor systems.</summary>
     public WriterMembership ReadMembership() => _actorAddress.Length > 0 && _system is { } system
@@ -80,10 +69,11 @@ internal sealed class WriterCluster(
     /// <summary>Another writer has introduced itself.</summary>
     public void Meet(Introduction other)
     {
-        Copies.Compare(Self, other);
+        var self = Self;
+        Copies.Compare(self, other);
         if (other.Id == settings.Id) return;
         Note(other);
-        if (_members.Count > 0 && ClusterChoice.Choose(Self, [other]) is not null) _changed.Set();
+        if (self.Members.Count > 0 && ClusterChoice.Outranks(other, self)) _changed.Set();
     }
 
     /// <summary>Of the two writers, the one with the older cluster key then fetches the newer one.</summary>
@@ -132,11 +122,13 @@ internal sealed class WriterCluster(
         await FollowNamesAsync([settings.Address.Advertised], cancel);
         while (true)
         {
-            // Akka checks a certificate only when a connection opens, and cannot replace its own.
+            // Akka checks a certificate only when a connection opens, and cannot close its connections on request.
+            // Only a new actor system ends those that were opened with the old key.
             var superseded = settings.Keys.Superseded;
             await using var waking = superseded.Register(_changed.Set);
             var current = settings with { NameFamily = _nameFamily };
             var system = await Task.Run(() => current.CreateSystem(events.Log, time), cancel);
+            var gate = new ShutdownGate(system);
             try
             {
                 Start(system);
@@ -144,7 +136,7 @@ internal sealed class WriterCluster(
             }
             finally
             {
-                await EndAsync(system);
+                await EndAsync(system, gate);
             }
         }
     }
@@ -157,7 +149,11 @@ internal sealed class WriterCluster(
         system.ActorOf(Props.Create(() => new DecisionGossip(decisions)), "gossip");
         Starting?.Invoke(system);
         var region = slots.Start(system);
-        Action<IReadOnlyList<WriterMember>> changed = members => NoteMembers(members, region);
+        Action<IReadOnlyList<WriterMember>> changed = members =>
+        {
+            // An actor system that was slow to end must not speak for its successor.
+            if (_system == system) NoteMembers(members, region);
+        };
         Action<string> lost = id => Lost?.Invoke(id);
         system.ActorOf(Props.Create(() => new MemberWatcher(changed, lost, events.Log)), "members");
         system.RegisterOnTermination(_changed.Set);
@@ -167,46 +163,57 @@ internal sealed class WriterCluster(
     /// <summary>Returns when the writer has to begin again.</summary>
     private async Task FollowAsync(ActorSystem system, CancellationToken superseded, CancellationToken cancel)
     {
-        var (cluster, wasMember) = (Akka.Cluster.Cluster.Get(system), false);
-        var (lastMembers, began) = (_members, time.GetTimestamp());
-        for (var looks = 1; !cluster.IsTerminated && !(wasMember && _members.Count == 0); looks++)
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        var lastMembers = _members;
+        _join.OnStarted(Now);
+        while (!superseded.IsCancellationRequested)
         {
             if (_members is { Count: > 0 } members) lastMembers = members;
-            string[] strangers =
-                [.. remembered().Except(_members.Select(one => one.Address).Append(settings.Address.Advertised))];
-            var others = (await Task.WhenAll(strangers.Select(one => IntroduceAsync(one, cancel))))
-                .OfType<Introduction>().Where(other => other.ActorAddress.Length > 0).ToList();
-            var peers = _members.Select(one => one.Address).Union(others.Select(one => one.Address));
+            var asked = ListAddressesToAsk();
+            var replies = await Task.WhenAll(asked.Select(address => IntroduceAsync(address, cancel)));
+            var answers = replies.OfType<Introduction>().ToList();
+            var peers = _members.Select(member => member.Address).Union(answers.Select(answer => answer.Address));
             if (await FollowNamesAsync(peers.Except([settings.Address.Advertised]), cancel)) return;
+
             var self = Self;
-            wasMember |= self.Members.Count > 0;
-            if (wasMember) _failedJoins = 0;
-            else if (time.GetElapsedTime(began) >= JoinPatience.Delay(_failedJoins + 1))
+            switch (_join.Next(new JoinFacts(self, ReadStatus(cluster, self), answers, asked.Count), Now))
             {
-                _failedJoins++;
-                events.Log.Write(LogSeverity.Warn, "cluster",
-                    "this writer could not join the other writers: trying again, and still serving hosts");
-                return;
+                case JoinStep.Join join:
+                    _watch.NoteJoin(join.Seeds);
+                    cluster.JoinSeedNodes(join.Seeds.Select(Address.Parse));
+                    break;
+                case JoinStep.Found:
+                    cluster.Join(cluster.SelfAddress);
+                    break;
+                case JoinStep.Wait wait:
+                    await _changed.WaitAsync(wait.Duration, time, cancel);
+                    break;
+                case JoinStep.Restart restart:
+                    // A downed writer is not told whom it has lost, and pings would need 40 s to find the dead links.
+                    foreach (var member in lastMembers.Except(_members)) Lost?.Invoke(member.Id);
+                    events.Log.Write(LogSeverity.Warn, "cluster", Describe(restart.Reason));
+                    return;
             }
-
-            if (ClusterChoice.Choose(self, others) is { } chosen)
-            {
-                if (wasMember) break;
-                if (_outside is { } outside) _outside = outside with { Target = chosen.ActorAddress };
-                cluster.Join(Address.Parse(chosen.ActorAddress));
-            }
-
-            var pause = strangers.Length == 0 && wasMember ? Timeout.InfiniteTimeSpan
-                : LookPause.Delay(wasMember ? looks : Math.Min(looks, 4));
-            if (await _changed.WaitAsync(pause, time, cancel)) looks = 0;
-            if (superseded.IsCancellationRequested) return;
         }
-
-        // A downed writer is not told whom it has lost, and pings would need 40 s to find the dead links.
-        foreach (var member in lastMembers.Except(_members)) Lost?.Invoke(member.Id);
-        events.Log.Write(LogSeverity.Warn, "cluster",
-            "this writer was cut off from other writers: rejoining, and still serving hosts");
     }
+
+    /// <summary>Akka watches the members, so they are asked only until their membership has lasted.</summary>
+    private List<string> ListAddressesToAsk() =>
+    [
+        .. remembered().Except(_members.Select(member => member.Address)).Union(_watch.ListUnsettled())
+            .Except([settings.Address.Advertised]),
+    ];
+
+    private static SystemStatus ReadStatus(Akka.Cluster.Cluster cluster, Introduction self)
+    {
+        if (cluster.IsTerminated) return SystemStatus.Ended;
+        if (self.Members.Count == 0) return SystemStatus.Outside;
+        return cluster.SelfMember.Status == Akka.Cluster.MemberStatus.Up ? SystemStatus.Up : SystemStatus.Admitted;
+    }
+
+    private static string Describe(RestartReason reason) => reason == RestartReason.JoinTimedOut
+        ? "this writer could not join the other writers: trying again, and still serving hosts"
+        : "this writer was cut off from other writers: rejoining, and still serving hosts";
 
     /// <returns>Whether these writers need another address family than the one in use.</returns>
     private async Task<bool> FollowNamesAsync(IEnumerable<string> addresses, CancellationToken cancel)
@@ -219,6 +226,7 @@ internal sealed class WriterCluster(
     private void Note(Introduction other)
     {
         Met?.Invoke(new WriterMember(other.Id, other.Address));
+        if (_watch.NoteIntroduction(Self, other)) _changed.Set();
         if (other.Key?.Stage > settings.Keys.Authority.Stage) _ = settings.Keys.FetchAsync(other.Address);
     }
 
@@ -226,22 +234,19 @@ internal sealed class WriterCluster(
     {
         if (members.SequenceEqual(_members)) return;
         _members = members;
-        _outside = members.Count > 0 ? null : _outside ?? new Outside(time.GetUtcNow(), "");
+        _watch.NoteMembers(members.Count);
         slots.Use(members.Count > 0 ? region : null);
         MembersChanged?.Invoke(members);
         _changed.Set();
     }
 
-    private async Task EndAsync(ActorSystem system)
+    private async Task EndAsync(ActorSystem system, ShutdownGate gate)
     {
         _actorAddress = "";
         slots.Use(null);
         // A writer alone has nobody to hand over to.
         if (_members.Count > 1)
-        {
-            Task leaving = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
-            await leaving.WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+            await gate.LeaveAsync().WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         else if (journal.Tried.IsCompleted && journal.Trouble is null && !system.WhenTerminated.IsCompleted)
             await FlushAsync();
 
@@ -249,7 +254,4 @@ internal sealed class WriterCluster(
         await system.WhenTerminated.WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         NoteMembers([], null);
     }
-
-    /// <param name="Target">The actor address that it tries to join.</param>
-    private sealed record Outside(DateTimeOffset Since, string Target);
 }

@@ -12,7 +12,7 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
     // Timers take no more than 49 days.
     private static readonly TimeSpan StepMax = TimeSpan.FromDays(30);
 
-    private volatile bool _isDisposed;
+    private readonly CancellationTokenSource _disposed = new();
 
     /// <summary>Akka makes its scheduler by name, so the clock comes afterwards.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
@@ -23,8 +23,9 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
 
     protected override DateTimeOffset TimeNow => Time.GetUtcNow();
 
-    /// <summary>Ends what repeats. What is due once still runs: dispatchers end their threads that way.</summary>
-    public void Dispose() => _isDisposed = true;
+    /// <summary>Ends what repeats. What is due once still runs, because dispatchers end their threads that way, unless
+    /// it would keep the ended actor system in memory for more than a month.</summary>
+    public void Dispose() => _disposed.Cancel();
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
@@ -52,14 +53,14 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
     /// <param name="interval">Null: once.</param>
     private async Task RunAsync(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
     {
-        var cancel = cancelable?.Token ?? CancellationToken.None;
+        var cancel = cancelable?.Token ?? (delay > StepMax ? _disposed.Token : CancellationToken.None);
         for (var left = delay; ;)
         {
             // Timers count whole milliseconds, and nothing may come early. Yielding leaves the caller's actor.
             var step = TimeSpan.FromMilliseconds(Math.Ceiling((left < StepMax ? left : StepMax).TotalMilliseconds));
             await Task.Delay(step, Time, cancel)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            if (cancel.IsCancellationRequested || (_isDisposed && interval is not null)) return;
+            if (cancel.IsCancellationRequested || (_disposed.IsCancellationRequested && interval is not null)) return;
             if ((left -= step) > TimeSpan.Zero) continue;
             try
             {

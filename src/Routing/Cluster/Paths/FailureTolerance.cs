@@ -178,6 +178,13 @@ internal sealed class FailureTolerance
                     + "Its alerts get out only through another writer that can.";
             }
 
+            foreach (var path in List(writer, PathKind.Actor).Where(path => path.State == PathState.Failing))
+            {
+                if (_writers.Find(other => other.Writer!.ActorAddress == path.Address) is not { } peer) continue;
+                yield return $"{writer.Name} cannot connect to the actor port of {peer.Name}, {path.Address} "
+                    + $"({path.Cause}). The two may not stay in one cluster.";
+            }
+
             var unverified = ListWorking(writer, PathKind.Endpoint).Where(path => path.Cause.Length > 0);
             foreach (var path in unverified.DistinctBy(path => path.Endpoint))
                 yield return $"{writer.Name} cannot verify delivery to {path.Endpoint}: {path.Cause}.";

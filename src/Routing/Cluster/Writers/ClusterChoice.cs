@@ -2,23 +2,31 @@ using Weir.Protocol.Cluster;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Which cluster a writer is to be a member of, given the writers that it can reach. Writers that see each
-/// other end in one cluster: the largest, and of equal ones that whose oldest member has the lowest id.</summary>
+/// <summary>Ranks clusters, so that writers that see each other agree on which one remains: the largest, and of equal
+/// ones that whose oldest member has the lowest id.</summary>
 internal static class ClusterChoice
 {
-    /// <returns>Whose cluster to join: this writer itself where it is to found one; null where it is to stay as it
-    /// is.</returns>
-    public static Introduction? Choose(Introduction self, IEnumerable<Introduction> others)
-    {
-        var strangers = others.Where(other => other.Id != self.Id && !self.Members.Contains(other.Id)).ToList();
-        // A cluster that still counts this member has yet to notice that they are apart.
-        var best = strangers.Where(other => other.Members.Count > 0)
-            .Where(other => self.Members.Count == 0 || !other.Members.Contains(self.Id))
-            .Order(Comparer<Introduction>.Create(Compare)).FirstOrDefault();
-        if (self.Members.Count > 0) return best is not null && Compare(best, self) < 0 ? best : null;
-        return best ?? (strangers.Exists(other => string.CompareOrdinal(other.Id, self.Id) < 0) ? null : self);
-    }
+    /// <returns>A member of the best cluster; null if none of these writers is in a cluster.</returns>
+    public static Introduction? FindBest(IEnumerable<Introduction> writers) =>
+        writers.Where(IsMember).Order(Comparer<Introduction>.Create(Compare)).FirstOrDefault();
 
-    private static int Compare(Introduction one, Introduction other) => one.Members.Count != other.Members.Count
-        ? other.Members.Count - one.Members.Count : string.CompareOrdinal(one.Members[0], other.Members[0]);
+    /// <summary>A writer that is ending its actor system still lists its members, but has no actor address.</summary>
+    public static bool IsMember(Introduction writer) => writer.Members.Count > 0 && writer.ActorAddress.Length > 0;
+
+    /// <summary>Each of the two counts the other as a member.</summary>
+    public static bool AreTogether(Introduction one, Introduction other) =>
+        one.Members.Contains(other.Id) && other.Members.Contains(one.Id);
+
+    /// <summary>The two have a member in common, so they may be views of one cluster at different times.</summary>
+    public static bool Overlap(Introduction one, Introduction other) => one.Members.Any(other.Members.Contains);
+
+    /// <summary>The other writer is in a better cluster, to which this one has to move.</summary>
+    public static bool Outranks(Introduction other, Introduction self) =>
+        IsMember(other) && !AreTogether(other, self) && Compare(other, self) < 0;
+
+    private static int Compare(Introduction one, Introduction other)
+    {
+        if (one.Members.Count != other.Members.Count) return other.Members.Count - one.Members.Count;
+        return one.Members.Zip(other.Members, string.CompareOrdinal).FirstOrDefault(order => order != 0);
+    }
 }

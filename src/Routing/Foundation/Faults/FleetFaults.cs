@@ -141,6 +141,17 @@ internal static class FleetFaults
         Runbook = "WeirWritersSplit",
     };
 
+    public static readonly FaultKind WritersSplit = new("fleet.writers_split", FaultLevel.Error)
+    {
+        Meaning = "Two writers have answered each other for two minutes without staying in one cluster for a minute. "
+            + "Delivery continues, but alerts may be late or sent twice.",
+        Cause = "this writer reaches {subject}, but they do not stay in one cluster",
+        Remedy = "open the actor port between all writers, in both directions (this writer's is {port}); "
+            + "`weir cluster check` names the writers that cannot connect",
+        Runbook = "WeirWritersSplit",
+        Summary = "the writers do not form one cluster",
+    };
+
     public static readonly FaultKind WriterLeftOut = new("fleet.writer_left_out", FaultLevel.Error)
     {
         Meaning = "A writer was not confirmed in a key rotation.",

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using Akka.Actor;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Writers;
@@ -10,7 +11,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Cluster.Writers;
 
-/// <summary>A writer replaces an actor system that cannot join, such as one that the others have quarantined.</summary>
+/// <summary>A writer replaces an actor system that cannot join, and keeps one that works.</summary>
 [Trait("Kind", "Slow")]
 public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
 {
@@ -20,6 +21,7 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
     private volatile int _looks;
+    private volatile ActorSystem? _system;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -37,32 +39,57 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
     {
         var cluster = Start(stuckSystems: 2);
 
-        await AdvanceUntilAsync("the second actor system", () => _starts.Count >= 2);
-        Assert.Equal("fleet.writer_isolated", cluster.Trouble?.Code);
+        await AdvanceUntilAsync("the problem", () => cluster.Trouble?.Code == "fleet.writer_isolated");
         await AdvanceUntilAsync("the third actor system", () => _starts.Count >= 3);
         await Signals.PollAsync("the writer has joined", () => cluster.Members.Count == 1 && cluster.Trouble is null);
 
         var starts = _starts.ToArray();
-        Assert.True(starts[1] - starts[0] >= TimeSpan.FromSeconds(30));
-        Assert.True(starts[2] - starts[1] >= TimeSpan.FromSeconds(60));
+        Assert.True(starts[1] - starts[0] >= ClusterJoin.JoinWithin.Min);
+        Assert.True(starts[2] - starts[1] >= ClusterJoin.JoinWithin.Max);
     }
 
     [Fact]
     public async Task A_member_keeps_its_actor_system()
     {
         var cluster = Start(stuckSystems: 0);
-        await Signals.PollAsync("the writer has joined", () => cluster.Members.Count == 1);
+        await UpAsync(cluster);
 
         _time.Advance(TimeSpan.FromMinutes(10));
         var looks = _looks;
         await Signals.PollAsync("it has looked for other writers twice", () =>
         {
-            cluster.Meet(new Introduction { Id = "a", Members = { "a", "b" } });
+            // With the writer's own address, which it does not call.
+            cluster.Meet(new Introduction
+            {
+                Id = "a", Address = cluster.Self.Address, ActorAddress = "a", Members = { "a", "b" },
+            });
             return _looks >= looks + 2;
         });
 
         Assert.Single(_starts);
     }
+
+    [Fact]
+    public async Task A_failed_handshake_does_not_end_the_actor_system()
+    {
+        var cluster = Start(stuckSystems: 0);
+        await UpAsync(cluster);
+        using var forwarder = new TcpListener(IPAddress.Loopback, 0);
+        forwarder.Start();
+
+        _system!.ActorSelection($"akka.ssl.tcp://writers@{forwarder.LocalEndpoint}/user").Tell(new Identify(1));
+        (await forwarder.AcceptSocketAsync().WaitAsync(Signals.Patience)).Dispose();
+        var shutdown = CoordinatedShutdown.Get(_system);
+        await Signals.PollAsync("Akka has begun its shutdown", () => shutdown.ShutdownReason is not null);
+        var until = _time.GetUtcNow().AddMinutes(2);
+        await AdvanceUntilAsync("the timeouts of all its phases", () => _time.GetUtcNow() >= until);
+
+        Assert.Single(_starts);
+        Assert.Equal("up", Assert.Single(cluster.ReadMembership().Members).Status);
+    }
+
+    private static Task UpAsync(WriterCluster cluster) =>
+        Signals.PollAsync("the writer is up", () => cluster.ReadMembership().Members is [{ Status: "up" }]);
 
     /// <param name="stuckSystems">So many of its first actor systems ignore every request to join.</param>
     private WriterCluster Start(int stuckSystems)
@@ -82,6 +109,7 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
             new JournalHealth(database.Location, events, _time), null!, Remember, events, _time);
         cluster.Starting += system =>
         {
+            _system = system;
             _starts.Enqueue(_time.GetUtcNow());
             if (_starts.Count <= stuckSystems) SuspendClusterDaemon((ExtendedActorSystem)system);
         };

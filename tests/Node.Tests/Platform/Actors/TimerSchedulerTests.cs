@@ -27,6 +27,18 @@ public sealed class TimerSchedulerTests : TestKit
     }
 
     [Fact]
+    public async Task A_distant_action_leaves_no_timer_when_the_actor_system_ends()
+    {
+        using (var scheduler = Create())
+        {
+            ((IScheduler)scheduler).Advanced.ScheduleOnce(TimeSpan.FromDays(55), () => TestActor.Tell("due"));
+            Assert.NotNull(_time.NextDue);
+        }
+
+        await AwaitConditionAsync(() => Task.FromResult(_time.NextDue is null), Signals.Patience);
+    }
+
+    [Fact]
     [Trait("Kind", "Slow")]
     public async Task An_action_repeats_after_a_fault_and_leaves_no_timer_when_it_is_cancelled()
     {

@@ -36,25 +36,6 @@ public sealed class DecisionsTests
         Assert.Equal(2, Assert.Single(decisions.All).Tenant.RateBytes);
     }
 
-    [Theory]
-    [InlineData("b:", "", "b")] // nobody answers: it founds one
-    [InlineData("b:", "c:", "b")] // of two that start together, the lower id founds it
-    [InlineData("b:", "a:", null)]
-    [InlineData("a:", "b:b c:c,d", "c")] // the largest
-    [InlineData("a:", "b:a,b", "b")] // they still count its former life
-    [InlineData("a:a", "b:b,c", "b")]
-    [InlineData("b:b,c", "a:a", null)]
-    [InlineData("c:c,d", "a:a,b", "a")] // of equal halves exactly one gives way
-    [InlineData("a:a,b", "c:c,d", null)]
-    [InlineData("c:c", "a:a,b,c", null)] // they have yet to notice
-    [InlineData("a:a,b", "a:a,b b:a,b", null)] // a load balancer leads to itself or to a member
-    public void Writers_that_see_each_other_end_in_one_cluster(string self, string others, string? chosen) =>
-        Assert.Equal(chosen, ClusterChoice.Choose(Read(self), Split(others, ' ').Select(Read))?.Id);
-
-    private static Introduction Read(string text) => new() { Id = text[..1], Members = { Split(text[2..], ',') } };
-
-    private static string[] Split(string text, char by) => text.Split(by, StringSplitOptions.RemoveEmptyEntries);
-
     private static ClusterDecision Any(Random random) => random.Next(8) switch
     {
         0 => new() { AtMs = random.Next(3), Revoked = new() { Id = "h" } },

@@ -33,6 +33,26 @@ public sealed class FleetCheckTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_closed_actor_port_keeps_the_verdict_and_a_note_names_both_writers(bool isClosed)
+    {
+        List<CheckedNode> nodes =
+            [Writer("w1", "w2 loki"), Writer("w2", "w1 w3 loki"), Writer("w3", "w2 loki"), Host("w1 w2 w3", 0)];
+        nodes[2].Writer!.ActorAddress = "10.0.0.3:12348";
+        var actorPort = new PathResult
+        {
+            Kind = PathKind.Actor, Address = "10.0.0.3:12348", State = isClosed ? PathState.Failing : PathState.Working,
+        };
+        nodes[1] = nodes[1] with { Paths = [.. nodes[1].Paths!, actorPort] };
+
+        var report = Judge(nodes);
+
+        Assert.Equal(CheckVerdict.Survives, report.Verdict);
+        Assert.Equal(isClosed, report.Notes.Any(note => note.Contains("w2") && note.Contains("w3")));
+    }
+
+    [Theory]
     [InlineData("b c !loki", "")]
     [InlineData("b !c !loki", "b")]
     public void A_writer_that_cannot_deliver_needs_a_path_to_a_survivor(string a, string critical)

@@ -1,0 +1,36 @@
+using Akka;
+using Akka.Actor;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Keeps an actor system running after a failed TLS handshake. Akka takes every failed outbound handshake for
+/// a wrong certificate and starts its coordinated shutdown, with no setting against that. But a port forwarder in
+/// front of a crashed writer also fails it. So that shutdown waits in its first phase until the writer leaves.
+/// </summary>
+internal sealed class ShutdownGate
+{
+    /// <summary>Akka continues with the next phase after this timeout.</summary>
+    public const string Settings = $"akka.coordinated-shutdown.phases.{FirstPhase}.timeout = 3650d";
+
+    private const string FirstPhase = CoordinatedShutdown.PhaseBeforeServiceUnbind;
+
+    /// <summary>Identifies Akka's <c>TlsHandshakeFailureReason</c>, which is not public.</summary>
+    private const int TlsFailureExitCode = 79;
+
+    private readonly TaskCompletionSource<Done> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CoordinatedShutdown _shutdown;
+
+    public ShutdownGate(ActorSystem system)
+    {
+        _shutdown = CoordinatedShutdown.Get(system);
+        _shutdown.AddTask(FirstPhase, "outlast-tls-failure", () =>
+            _shutdown.ShutdownReason?.ExitCode == TlsFailureExitCode ? _opened.Task : Task.FromResult(Done.Instance));
+    }
+
+    /// <summary>Hands over shards and singletons, leaves the cluster and ends the actor system.</summary>
+    public Task LeaveAsync()
+    {
+        _opened.TrySetResult(Done.Instance);
+        return _shutdown.Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
+    }
+}

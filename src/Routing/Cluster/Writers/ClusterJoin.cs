@@ -1,0 +1,165 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>What Akka says of the writer's current actor system.</summary>
+internal enum SystemStatus
+{
+    /// <summary>In no cluster.</summary>
+    Outside,
+
+    /// <summary>Counted as a member, but not yet by all members: Akka's Joining or WeaklyUp.</summary>
+    Admitted,
+    Up,
+    Ended,
+}
+
+/// <summary>Everything that a writer knows after it has asked the other writers once.</summary>
+/// <param name="Answers">Of the writers that have answered. A load balancer can add this writer's own.</param>
+/// <param name="Asked">The number of addresses that were asked.</param>
+internal sealed record JoinFacts(
+    Introduction Self, SystemStatus Status, IReadOnlyList<Introduction> Answers, int Asked);
+
+internal enum JoinState
+{
+    /// <summary>The actor system is new, and has tried no cluster.</summary>
+    Searching,
+
+    /// <summary>The actor system has asked to join a cluster or has founded one, and is not yet up.</summary>
+    Joining,
+    Member,
+
+    /// <summary>A member whose view contradicts a better one, while Akka has time to settle that.</summary>
+    Disputed,
+}
+
+/// <summary>Decides how a writer gets into the one cluster of writers, and stays there. No I/O; one caller.</summary>
+/// <remarks>An actor system tries only one cluster. It answers the heartbeats of every cluster that has ever admitted
+/// it, so a cluster whose welcome was lost would count it for ever, even after it had founded its own. Every state
+/// except <see cref="JoinState.Member"/> has a time limit.</remarks>
+/// <seealso href="docs/decisions/0060-fleet.md"/>
+internal sealed class ClusterJoin
+{
+    /// <summary>The longest pause between two rounds of questions.</summary>
+    public static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a writer leaves the founding of a cluster to one with a lower id.</summary>
+    public static readonly TimeSpan FoundWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>Akka needs about 17 s to detect and remove a member that has gone.</summary>
+    public static readonly TimeSpan DisputeWithin = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long one actor system tries to join. A cluster that has removed it quarantines it, so it can never
+    /// join. The second attempt is longer for slow machines, and still leaves time to recover within 90 s.</summary>
+    public static readonly Backoff JoinWithin = new(TimeSpan.FromSeconds(25), TimeSpan.FromSeconds(40));
+
+    private static readonly Backoff MemberPause = new(TimeSpan.FromMilliseconds(250), PauseMax);
+    private static readonly Backoff OutsidePause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(2));
+
+    private TimeSpan _enteredAt;
+    private Introduction? _target; // a member of the cluster that this actor system has asked to join
+    private int _timeouts; // of joins, in a row
+    private string[] _members = [];
+    private int _waits; // since the state or the members changed
+
+    public JoinState State { get; private set; }
+
+    /// <summary>A new actor system has started.</summary>
+    public void OnStarted(TimeSpan now)
+    {
+        _target = null;
+        Enter(JoinState.Searching, now);
+    }
+
+    /// <param name="now">Of a monotonic clock.</param>
+    public JoinStep Next(JoinFacts facts, TimeSpan now)
+    {
+        if (facts.Status == SystemStatus.Ended) return new JoinStep.Restart(RestartReason.Downed);
+        if (!_members.SequenceEqual(facts.Self.Members))
+        {
+            _members = [.. facts.Self.Members];
+            _waits = 0;
+        }
+
+        if (State == JoinState.Joining && facts.Status == SystemStatus.Up)
+        {
+            _timeouts = 0;
+            Enter(JoinState.Member, now);
+        }
+
+        var others = facts.Answers.Where(other => other.Id != facts.Self.Id).ToList();
+        return State switch
+        {
+            JoinState.Searching => Search(facts.Self, others, now),
+            JoinState.Joining => AwaitJoin(facts, others, now),
+            _ => Stay(facts, others, now),
+        };
+    }
+
+    private JoinStep Search(Introduction self, List<Introduction> others, TimeSpan now)
+    {
+        if (ClusterChoice.FindBest(others) is { } best)
+        {
+            _target = best;
+            Enter(JoinState.Joining, now);
+
+            // Any member can admit a writer, so one closed port does not keep it out.
+            var seeds = others.Where(ClusterChoice.IsMember)
+                .Where(other => other.Id == best.Id || ClusterChoice.AreTogether(other, best))
+                .Select(other => other.ActorAddress).Except([self.ActorAddress]).ToList();
+            return new JoinStep.Join(seeds);
+        }
+
+        // Of the writers that start together, the one with the lowest id founds the cluster.
+        var isFirst = others.TrueForAll(other => string.CompareOrdinal(self.Id, other.Id) < 0);
+        if (!isFirst && now - _enteredAt < FoundWithin) return Pause(OutsidePause);
+        Enter(JoinState.Joining, now);
+        return new JoinStep.Found();
+    }
+
+    private JoinStep AwaitJoin(JoinFacts facts, List<Introduction> others, TimeSpan now)
+    {
+        if (now - _enteredAt >= JoinWithin.Delay(_timeouts + 1))
+        {
+            _timeouts++;
+            return new JoinStep.Restart(RestartReason.JoinTimedOut);
+        }
+
+        if (facts.Status == SystemStatus.Outside && _target is not null && IsObsolete(_target, others))
+            return new JoinStep.Restart(RestartReason.OtherCluster);
+        return Pause(OutsidePause);
+    }
+
+    /// <summary>Silence alone is no reason to give up a cluster: its actor ports may still work.</summary>
+    private static bool IsObsolete(Introduction target, List<Introduction> others)
+    {
+        if (others.Exists(other => ClusterChoice.IsMember(other) && ClusterChoice.Overlap(other, target))) return false;
+        return others.Exists(other => ClusterChoice.IsMember(other) || other.Id == target.Id);
+    }
+
+    private JoinStep Stay(JoinFacts facts, List<Introduction> others, TimeSpan now)
+    {
+        if (facts.Status == SystemStatus.Outside) return new JoinStep.Restart(RestartReason.Downed);
+        var better = others.FindAll(other => ClusterChoice.Outranks(other, facts.Self));
+        if (better.Count == 0)
+        {
+            if (State == JoinState.Disputed) Enter(JoinState.Member, now);
+            return facts.Asked > 0 ? Pause(MemberPause) : new JoinStep.Wait(Timeout.InfiniteTimeSpan);
+        }
+
+        if (State == JoinState.Member) Enter(JoinState.Disputed, now);
+        var isSeparate = better.Exists(other => !ClusterChoice.Overlap(other, facts.Self));
+        if (isSeparate || now - _enteredAt >= DisputeWithin) return new JoinStep.Restart(RestartReason.OtherCluster);
+        return Pause(OutsidePause);
+    }
+
+    private JoinStep.Wait Pause(Backoff backoff) => new(backoff.Delay(++_waits));
+
+    private void Enter(JoinState state, TimeSpan now)
+    {
+        State = state;
+        _enteredAt = now;
+        _waits = 0;
+    }
+}

@@ -1,0 +1,125 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Judges membership by its outcome: reports a writer that is in no cluster, and writers that answer each
+/// other but do not stay in one cluster. It outlives actor systems. Any thread.</summary>
+/// <param name="actorPort">Of this writer.</param>
+internal sealed class SplitWatch(int actorPort, TimeProvider time)
+{
+    /// <summary>A writer that has been in no cluster for so long is isolated.</summary>
+    public static readonly TimeSpan IsolatedAfter = TimeSpan.FromSeconds(30);
+
+    /// <summary>Two writers that are still or again apart after so long are split.</summary>
+    public static readonly TimeSpan SplitAfter = TimeSpan.FromMinutes(2);
+
+    /// <summary>Common membership for so long ends the count.</summary>
+    public static readonly TimeSpan SettledAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>Silence for so long is a partition or a stop, and also ends the count. One lost answer is not.
+    /// </summary>
+    public static readonly TimeSpan BreakAfter = ClusterJoin.PauseMax * 3;
+
+    private readonly Lock _gate = new();
+    private readonly List<Peer> _peers = []; // the unsettled ones
+    private long? _outsideSince = time.GetTimestamp();
+    private DateTimeOffset _leftAt = time.GetUtcNow();
+    private string _target = "";
+
+    /// <summary>Null while this writer is in a cluster with all writers that answer it, or has had too little time.
+    /// </summary>
+    public Fault? FindFault()
+    {
+        lock (_gate)
+        {
+            if (HasLasted(_outsideSince, IsolatedAfter))
+                return FleetFaults.WriterIsolated.Create(_target).With("port", actorPort) with { Since = _leftAt };
+
+            // An isolated writer reports that itself.
+            var split = _peers.Where(peer => peer.IsSplit && !IsSilent(peer))
+                .Where(peer => !HasLasted(peer.OutsideSince, IsolatedAfter)).ToList();
+            if (split.Count == 0) return null;
+            var fault = FleetFaults.WritersSplit.Create(string.Join(", ", split.Select(peer => peer.Address)));
+            return fault.With("port", actorPort) with { Since = split.Min(peer => peer.ApartAt) };
+        }
+    }
+
+    /// <returns>The addresses of the writers that have to be asked regularly, even if they are members.</returns>
+    public List<string> ListUnsettled()
+    {
+        lock (_gate) return [.. _peers.Where(peer => !IsSilent(peer)).Select(peer => peer.Address)];
+    }
+
+    /// <param name="count">Of this writer's cluster; 0 if it is in none.</param>
+    public void NoteMembers(int count)
+    {
+        lock (_gate)
+        {
+            if (count > 0)
+            {
+                _outsideSince = null;
+                _target = "";
+            }
+            else if (_outsideSince is null)
+            {
+                _outsideSince = time.GetTimestamp();
+                _leftAt = time.GetUtcNow();
+            }
+        }
+    }
+
+    /// <param name="seeds">The actor addresses at which this writer tries to join.</param>
+    public void NoteJoin(IEnumerable<string> seeds)
+    {
+        lock (_gate) _target = string.Join(", ", seeds);
+    }
+
+    /// <summary>Takes an introduction, whichever of the two has called.</summary>
+    /// <returns>True if the count for the other writer begins with it.</returns>
+    public bool NoteIntroduction(Introduction self, Introduction other)
+    {
+        if (other.Id == self.Id) return false;
+        var now = time.GetTimestamp();
+        var areTogether = ClusterChoice.AreTogether(self, other);
+        lock (_gate)
+        {
+            _peers.RemoveAll(IsSilent);
+            var peer = _peers.Find(known => known.Id == other.Id && known.Incarnation == other.Incarnation);
+            var isNew = peer is null;
+            if (peer is null)
+            {
+                if (areTogether) return false;
+                peer = new Peer(other.Id, other.Incarnation, now, time.GetUtcNow());
+                _peers.Add(peer);
+            }
+
+            peer.Address = other.Address;
+            peer.HeardAt = now;
+            peer.TogetherSince = areTogether ? peer.TogetherSince ?? now : null;
+            peer.OutsideSince = other.Members.Count == 0 ? peer.OutsideSince ?? now : null;
+            if (!areTogether && HasLasted(peer.ApartSince, SplitAfter)) peer.IsSplit = true;
+            if (HasLasted(peer.TogetherSince, SettledAfter)) _peers.Remove(peer);
+            return isNew;
+        }
+    }
+
+    private bool IsSilent(Peer peer) => HasLasted(peer.HeardAt, BreakAfter);
+
+    private bool HasLasted(long? since, TimeSpan duration) =>
+        since is not null && time.GetElapsedTime(since.Value) >= duration;
+
+    /// <summary>One process of another writer, from the first introduction in which the two were apart.</summary>
+    private sealed record Peer(string Id, ulong Incarnation, long ApartSince, DateTimeOffset ApartAt)
+    {
+        public string Address { get; set; } = "";
+
+        public long HeardAt { get; set; }
+
+        public long? TogetherSince { get; set; }
+
+        public long? OutsideSince { get; set; }
+
+        public bool IsSplit { get; set; }
+    }
+}
