@@ -37,6 +37,7 @@ internal sealed class WriterFleet : IFleet
     private readonly Decisions _decisions;
     private readonly HostInventory _hosts;
     private readonly JournalHealth _journal;
+    private readonly JournalDatabase _database;
     private readonly ShardedSlots _slots;
     private readonly WriterCluster _cluster;
     private readonly KnownWriters _known;
@@ -71,13 +72,13 @@ internal sealed class WriterFleet : IFleet
         _address = WriterAddress.Of(member.Stored);
         member.Change(stored => stored.Journal = stored.Journal.Length > 0 ? stored.Journal : _address.Advertised);
         _keys = new WriterKeys(member, _side.Calls, events.Log, time);
-        var database = JournalDatabase.Of(settings.Database, member);
+        _database = JournalDatabase.Of(settings.Database, member);
         _decisions = new Decisions(time);
         _hosts = new HostInventory(_decisions, time) { FindCopy = () => _cluster!.Copies.Address };
-        _journal = new JournalHealth(database.Location, events, time);
+        _journal = new JournalHealth(_database.Location, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(
-            new ClusterSettings(member.Id, _address, database, _keys, Refusals),
+            new ClusterSettings(member.Id, _address, _database, _keys, Refusals),
             _slots, _decisions, _journal, _side.Calls, () => member.Addresses, events, time);
         _known = new KnownWriters(
             new KnownWriter
@@ -96,7 +97,7 @@ internal sealed class WriterFleet : IFleet
         _rotation = new KeyRotation(_keys, _cluster, _known, _hosts, actions, _sync, time);
         _access = new TokenAccess(_keys, _tokens, _door, _history, _sync.Ready, Refusals, time);
         _revisions = new WriterRevisions(
-            member.Folder, _decisions, _sync, _known, _cluster, _side.Calls, events.Log, time);
+            member.Folder, _decisions, _sync, _journal, _known, _cluster, _side.Calls, events.Log, time);
         _check = new CheckRoutes(_known, _side.Calls.ProbeAsync, time);
         _peerWatch = new PeerWatch(_known, _side.Calls.ProbeAsync, time);
         _gates = new TenantGates(
@@ -129,7 +130,7 @@ internal sealed class WriterFleet : IFleet
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
             Routes =
             [
-                new DecisionRoutes(_decisions, _known, _hosts, _sync.PublishAsync, _cluster.FlushAsync),
+                new DecisionRoutes(_decisions, _known, _hosts, _sync.PublishAsync),
                 new TokenRoutes(_tokens, _sync), _history, _revisions.CreateRoutes(directories), _check,
             ],
             PathTests = new PathTests(TestPathsAsync, _time, _attached.Loops.Stopping),
@@ -210,6 +211,7 @@ internal sealed class WriterFleet : IFleet
     {
         _attached!.Router.StopReading();
         await _attached.Intake.StopAsync();
+        if (!_leave.IsCancellationRequested) await _sync.StoreAtStopAsync(_database);
         await _leave.CancelAsync();
     }
 

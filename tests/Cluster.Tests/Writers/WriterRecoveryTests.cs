@@ -83,7 +83,9 @@ public sealed class WriterRecoveryTests(ITestOutputHelper output)
         await Task.WhenAll(TrialFleet.UnitedAsync(one), TrialFleet.UnitedAsync(other));
         await fleet.Lines.FlowAsync(fleet.Hosts[0]);
         await fleet.Lines.ArrivedOnceAsync();
-        (await other.AskAsync("cluster", "revoke", "h0")).Expect(0);
+        var revoked = await other.AskAsync("cluster", "revoke", "h0");
+        revoked.Expect(0);
+        Assert.Contains($" {one.Name} ", revoked.Errors, StringComparison.Ordinal);
         await fleet.HealAsync();
         var healed = Stopwatch.GetTimestamp();
 

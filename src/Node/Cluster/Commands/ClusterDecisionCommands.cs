@@ -14,6 +14,19 @@ internal static class ClusterDecisionCommands
     public static string DescribeNotStored(Screen screen) =>
         $"weir: the change is in effect, but not in the writer's database yet: see {screen.Suggest("weir status")}";
 
+    /// <summary>Says on standard error where a change has not arrived yet.</summary>
+    /// <param name="effect">What an unreached writer still does, such as "accepts the host".</param>
+    public static void WarnIfIncomplete(
+        AdminClient client, bool isStored, IEnumerable<string>? unreached, string effect)
+    {
+        if (!isStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
+        foreach (var writer in unreached ?? [])
+        {
+            client.Errors.WriteLine(Readable.Line(
+                $"weir: the writer {writer} is unreachable, and {effect} until it reaches another one"));
+        }
+    }
+
     public static Command CreateHistory()
     {
         var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
@@ -39,7 +52,7 @@ internal static class ClusterDecisionCommands
                 var revoked = await client.PostAsync<HostRevoked>(
                     $"/api/v1/hosts/{Uri.EscapeDataString(parsed.GetValue(host)!)}/revoke", null, cancel);
                 client.Output.WriteLine(Readable.Line($"host {revoked.Name} ({revoked.Id}) is revoked"));
-                if (!revoked.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
+                WarnIfIncomplete(client, revoked.IsStored, revoked.UnreachedWriters, "accepts the host");
                 return ExitCodes.Done;
             });
     }
@@ -77,13 +90,7 @@ internal static class ClusterDecisionCommands
             var revoked = await client.PostAsync<TokenRevoked>(
                 $"{Path}/{Uri.EscapeDataString(parsed.GetValue(name)!)}/revoke", null, cancel);
             client.Output.WriteLine(Readable.Line($"token {revoked.Name} is revoked"));
-            if (!revoked.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
-            foreach (var writer in revoked.UnreachedWriters)
-            {
-                client.Errors.WriteLine(Readable.Line(
-                    $"weir: the writer {writer} is unreachable, and accepts the token until it reaches another one"));
-            }
-
+            WarnIfIncomplete(client, revoked.IsStored, revoked.UnreachedWriters, "accepts the token");
             return ExitCodes.Done;
         }, stop));
         return list;
@@ -109,7 +116,7 @@ internal static class ClusterDecisionCommands
                 client.Output.WriteLine(Readable.Line(limited.RateBytes > 0
                     ? $"tenant {limited.Tenant} is limited to {Readable.Bytes(limited.RateBytes)} per second"
                     : $"tenant {limited.Tenant} uses the configured limits"));
-                if (!limited.IsStored) client.Errors.WriteLine(DescribeNotStored(client.Screen));
+                WarnIfIncomplete(client, limited.IsStored, limited.UnreachedWriters, "keeps the former limit");
                 return ExitCodes.Done;
             });
     }

@@ -100,19 +100,21 @@ internal static class ForgetCommand
     {
         List<EnrolledHost> forgotten = [];
         var isStored = true;
+        HashSet<string> unreached = [];
         foreach (var part in hosts.Chunk(IdsMax))
         {
             var query = string.Join('&', part.Select(host => $"id={Uri.EscapeDataString(host.Id)}"));
             var answer = await client.PostAsync<HostsForgotten>($"{HostsCommand.Path}/forget?{query}", null, cancel);
             forgotten.AddRange(answer.Hosts);
             isStored &= answer.IsStored;
+            unreached.UnionWith(answer.UnreachedWriters ?? []);
         }
 
         client.Output.WriteLine($"{Amount.Of(forgotten.Count, "host is", "hosts are")} forgotten");
         if (DescribeLoss(forgotten) is { } loss) client.Output.WriteLine($"lost unless the hosts return: {loss}");
         foreach (var host in hosts.ExceptBy(forgotten.Select(host => host.Id), host => host.Id))
             client.Errors.WriteLine(Readable.Line($"weir: {host.Name} is left out: it has just returned or retired"));
-        if (!isStored) client.Errors.WriteLine(ClusterDecisionCommands.DescribeNotStored(client.Screen));
+        ClusterDecisionCommands.WarnIfIncomplete(client, isStored, unreached, "expects the hosts");
         return ExitCodes.Done;
     }
 
@@ -137,7 +139,8 @@ internal static class ForgetCommand
                 + $"{Readable.Bytes(forgotten.BacklogBytes)} at its last report, and any lines read since");
         }
 
-        if (!forgotten.IsStored) client.Errors.WriteLine(ClusterDecisionCommands.DescribeNotStored(client.Screen));
+        ClusterDecisionCommands.WarnIfIncomplete(
+            client, forgotten.IsStored, forgotten.UnreachedWriters, "expects the node");
         return ExitCodes.Done;
     }
 }

@@ -26,19 +26,28 @@ internal sealed record EnrolledHost(
 internal sealed record HostPage(IReadOnlyList<EnrolledHost> Hosts, int Offset, int Matched);
 
 /// <param name="IsStored">False: it is in force, and the writer's database has not taken it yet.</param>
-internal sealed record HostRevoked(string Id, string Name, bool IsStored);
+/// <param name="UnreachedWriters">The names of those that have not confirmed the change. Null from a writer of release
+/// 0.11.0 or earlier.</param>
+internal sealed record HostRevoked(
+    string Id, string Name, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="BacklogBytes">Of a host: what it had not delivered at its last report.</param>
-internal sealed record NodeForgotten(string Id, string Name, bool IsStored, long BacklogBytes = 0);
+/// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
+internal sealed record NodeForgotten(
+    string Id, string Name, bool IsStored, long BacklogBytes = 0, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <param name="Hosts">As they were before. Hosts that are running or retired are left out.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
-internal sealed record HostsForgotten(IReadOnlyList<EnrolledHost> Hosts, bool IsStored);
+/// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
+internal sealed record HostsForgotten(
+    IReadOnlyList<EnrolledHost> Hosts, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <param name="RateBytes">Of lines, a second; 0: as the configuration says.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
-internal sealed record TenantLimited(string Tenant, long RateBytes, long BurstBytes, bool IsStored);
+/// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
+internal sealed record TenantLimited(
+    string Tenant, long RateBytes, long BurstBytes, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <param name="Actor">The name of the token; "" for the writer's own admin endpoint.</param>
 /// <param name="Writer">The name of the writer that served the request.</param>

@@ -90,8 +90,6 @@ internal sealed record ClusterSettings(
             maximum-frame-size = 16MiB
           }
         }
-        akka.persistence.journal.sql { recovery-event-timeout = 15s, initialization-retry-delay = 3s }
-        akka.persistence.snapshot-store.sql.initialization-retry-delay = 3s
         """;
 
     /// <summary>The family to which the names of other writers are resolved.</summary>
@@ -150,6 +148,12 @@ internal sealed record ClusterSettings(
           snapshot-store.plugin = "akka.persistence.snapshot-store.sql"
           snapshot-store.sql.provider-name = {{Quote(Database.Provider)}}
           snapshot-store.sql.connection-string = {{Quote(Database.Connection.Reveal())}}
+          journal.sql {
+            {{JournalDatabase.PluginTuning}}
+          }
+          snapshot-store.sql {
+            {{JournalDatabase.PluginTuning}}
+          }
         }
         """;
 

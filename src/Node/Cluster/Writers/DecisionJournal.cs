@@ -9,8 +9,9 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The persistent actor of a writer. It journals each decision that comes in force, this writer's own and
 /// those of others, and brings them back at a start.</summary>
 /// <remarks>Decisions are in force without it. When its database fails it stops, is started again, and stores what it
-/// has missed.</remarks>
-internal sealed class DecisionJournal(string id, Decisions decisions, JournalHealth health)
+/// has missed. A database can also lose confirmed writes in a failover, so the actor counts its rows from time to time,
+/// and replaces missing ones with a snapshot.</remarks>
+internal sealed class DecisionJournal(JournalDatabase database, Decisions decisions, JournalHealth health)
     : UntypedPersistentActor, IWithTimers
 {
     /// <summary>Decisions between two snapshots, and so about the most that a start replays.</summary>
@@ -20,7 +21,8 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     private const int DecisionBytes = 1024;
 
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan VerifyEvery = TimeSpan.FromMinutes(1);
 
     /// <summary>The backlog reports of one round arrive one by one.</summary>
     private static readonly TimeSpan GatherFor = TimeSpan.FromSeconds(1);
@@ -31,49 +33,64 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     private long _extraSinceSnapshot; // what events count for beyond their sequence numbers
     private long _snapshotAt; // the sequence number of the last attempt
     private long _keptAt; // and of the last snapshot that is stored
+    private long _gaps; // sequence numbers after that snapshot that had no event at the recovery
+    private long _replayed;
     private int _pending; // events that are being written
+    private volatile bool _isRecovered;
 
-    /// <summary>Is answered with itself when all that is in force by now is stored.</summary>
+    /// <summary>Those who wait for the snapshot that replaces lost rows; null unless it is being saved.</summary>
+    private List<IActorRef>? _repair;
+
+    /// <summary>Is answered with itself when the database has all that is in force by now.</summary>
     public sealed record Flush : INoSerializationVerificationNeeded;
 
     private sealed record Queued(Flush Flush) : INoSerializationVerificationNeeded;
 
     private sealed record StoreReports : INoSerializationVerificationNeeded;
 
+    private sealed record Verify : INoSerializationVerificationNeeded;
+
+    /// <param name="Asker">Has sent a <see cref="Flush"/>.</param>
+    private sealed record Verified(long LostRows, IActorRef? Asker) : INoSerializationVerificationNeeded;
+
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public override string PersistenceId => id;
+    public override string PersistenceId => database.Id;
 
-    public static Props CreateSupervisedProps(string id, Decisions decisions, JournalHealth health) =>
+    public static Props CreateSupervisedProps(JournalDatabase database, Decisions decisions, JournalHealth health) =>
         BackoffSupervisor.Props(Backoff.OnStop(
-            Props.Create(() => new DecisionJournal(id, decisions, health)), "events", RestartMin, RestartMax,
+            Props.Create(() => new DecisionJournal(database, decisions, health)), "events", RestartMin, RestartMax,
             randomFactor: 0.2, maxNrOfRetries: -1));
+
+    protected override void PreStart()
+    {
+        health.NoteRecoveryStarted();
+        if (!health.HasRecovered) _ = Task.Run(database.PingAsync).ContinueWith(NotePing, TaskScheduler.Default);
+    }
 
     protected override void OnRecover(object message)
     {
+        health.NoteProgress();
         switch (message)
         {
+            case SnapshotOffer { Snapshot: ClusterDecisions snapshot } offer:
+                _keptAt = _snapshotAt = offer.Metadata.SequenceNr;
+                foreach (var decision in snapshot.Decisions) Replay(decision);
+                return;
+            case RecoveryCompleted:
+                CompleteRecovery();
+                return;
             case ClusterDecision decision:
                 _extraSinceSnapshot += decision.CalculateSize() / DecisionBytes;
-                _stored.TryAdd(decision);
+                Replay(decision);
                 break;
             case ClusterDecisions reports:
                 _extraSinceSnapshot += reports.Decisions.Count;
-                foreach (var decision in reports.Decisions) _stored.TryAdd(decision);
-                break;
-            case SnapshotOffer { Snapshot: ClusterDecisions snapshot } offer:
-                _keptAt = _snapshotAt = offer.Metadata.SequenceNr;
-                foreach (var decision in snapshot.Decisions) _stored.TryAdd(decision);
-                break;
-            case RecoveryCompleted:
-                _stored.MergeInto(decisions);
-                decisions.Changed += Post;
-                var missed = decisions.All.Where(_stored.IsNews).ToList();
-                foreach (var decision in missed) Post(decision);
-                health.NoteRecovered(isComplete: missed.Count == 0);
-                SnapshotIfDue();
+                foreach (var decision in reports.Decisions) Replay(decision);
                 break;
         }
+
+        _replayed++;
     }
 
     protected override void OnCommand(object message)
@@ -87,8 +104,22 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
                 WriteReports();
                 break;
             case SaveSnapshotSuccess saved:
-                DeleteUpTo(_keptAt);
-                _keptAt = saved.Metadata.SequenceNr;
+                NoteSnapshot(saved.Metadata.SequenceNr);
+                break;
+            case Verify:
+                StartVerifying(asker: null);
+                break;
+            case Verified { LostRows: <= 0 } verified:
+                verified.Asker?.Tell(new Flush());
+                break;
+            case Verified verified:
+                Repair(verified);
+                break;
+            case Status.Failure unverified:
+                Fail(unverified.Cause);
+                break;
+            case SaveSnapshotFailure unrepaired when _repair is not null:
+                Fail(unrepaired.Cause);
                 break;
             // Akka logs a failed snapshot or deletion. The events are still there, and the next one tries again.
             case ClusterDecision or DeleteMessagesSuccess or DeleteSnapshotsSuccess: break;
@@ -98,7 +129,7 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
             case Queued(var flush):
                 var asker = Sender;
                 WriteReports();
-                DeferAsync(flush, _ => asker.Tell(flush));
+                DeferAsync(flush, _ => StartVerifying(asker));
                 break;
             default: Unhandled(message); break;
         }
@@ -106,23 +137,84 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        _stored.MergeInto(decisions); // the revocations before a damaged event still count
-        health.NoteFailure(reason);
+        // The decisions before a damaged event still count. After a timeout, the next attempt can read the rest.
+        if (!JournalDatabase.IsTimeout(reason)) _stored.MergeInto(decisions);
+        health.NoteRecoveryFailure(reason);
     }
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
         health.NoteFailure(cause);
 
-    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
-    {
-        health.NoteFailure(cause);
-        Context.Stop(Self);
-    }
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => Fail(cause);
 
     protected override void PostStop()
     {
         decisions.Changed -= Post;
         base.PostStop();
+    }
+
+    /// <summary>Akka's plugins report nothing while they cannot connect at their start: they only try again.</summary>
+    private void NotePing(Task ping)
+    {
+        if (ping.Exception?.InnerException is { } failure && !_isRecovered) health.NoteRecoveryFailure(failure);
+    }
+
+    /// <summary>No later event undoes a revocation, so it need not wait for a recovery that may stall.</summary>
+    private void Replay(ClusterDecision decision)
+    {
+        if (_stored.TryAdd(decision) && Decisions.IsRevocation(decision)) decisions.Merge(decision);
+    }
+
+    private void CompleteRecovery()
+    {
+        _isRecovered = true;
+        _gaps = LastSequenceNr - _keptAt - _replayed;
+        _stored.MergeInto(decisions);
+        decisions.Changed += Post;
+        var missed = decisions.All.Where(_stored.IsNews).ToList();
+        foreach (var decision in missed) Post(decision);
+        health.NoteRecovered(isComplete: missed.Count == 0);
+        SnapshotIfDue();
+        Timers.StartPeriodicTimer(nameof(Verify), new Verify(), VerifyEvery);
+    }
+
+    private void StartVerifying(IActorRef? asker)
+    {
+        var snapshot = _keptAt;
+        var lastEvent = LastSequenceNr;
+        var expected = lastEvent - snapshot - _gaps + (snapshot > 0 ? 1 : 0);
+        Task.Run(() => database.CountRowsAsync(snapshot, lastEvent))
+            .PipeTo(Self, success: rows => new Verified(expected - rows, asker));
+    }
+
+    private void Repair(Verified verified)
+    {
+        if (_repair is null)
+        {
+            _repair = [];
+            health.NoteLoss(verified.LostRows);
+            database.CloseIdleConnections();
+            SaveAll();
+        }
+
+        if (verified.Asker is not null) _repair.Add(verified.Asker);
+    }
+
+    private void NoteSnapshot(long sequenceNr)
+    {
+        if (sequenceNr > _keptAt) DeleteUpTo(_keptAt);
+        _keptAt = Math.Max(_keptAt, sequenceNr);
+        _gaps = 0;
+        if (_repair is null || sequenceNr != _snapshotAt) return;
+        foreach (var asker in _repair) asker.Tell(new Flush());
+        _repair = null;
+    }
+
+    /// <summary>The next life of the actor compares the journal with the decisions in force.</summary>
+    private void Fail(Exception cause)
+    {
+        health.NoteFailure(cause);
+        Context.Stop(Self);
     }
 
     private void Store(ClusterDecision decision)
@@ -166,7 +258,11 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
 
     private void SnapshotIfDue()
     {
-        if (LastSequenceNr - _snapshotAt + _extraSinceSnapshot < SnapshotEvery) return;
+        if (LastSequenceNr - _snapshotAt + _extraSinceSnapshot >= SnapshotEvery) SaveAll();
+    }
+
+    private void SaveAll()
+    {
         _extraSinceSnapshot = 0;
         _snapshotAt = LastSequenceNr;
         SaveSnapshot(_stored.CreateSnapshot());

@@ -11,11 +11,9 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary><c>/api/v1/hosts</c> and the limits of tenants: what operators decide for the whole cluster.</summary>
 /// <param name="publish">As <see cref="DecisionSync.PublishAsync"/>.</param>
-/// <param name="flush">Returns whether all decisions are stored.</param>
 internal sealed class DecisionRoutes(
     Decisions decisions, KnownWriters writers, HostInventory inventory,
-    Func<List<ClusterDecision>, Task<(bool IsStored, string[] Unreached)>> publish, Func<Task<bool>> flush)
-    : IAdminRoutes
+    Func<List<ClusterDecision>, Task<(bool IsStored, string[] Unreached)>> publish) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -88,7 +86,8 @@ internal sealed class DecisionRoutes(
 
         var host = named[^1];
         if (!host.IsRevoked) inventory.Revoke(host.Id, host.Name);
-        await AdminServer.JsonAsync(context, new HostRevoked(host.Id, host.Name, await flush()));
+        var (isStored, unreached) = await publish([decisions.Find($"host/{host.Id}")!]);
+        await AdminServer.JsonAsync(context, new HostRevoked(host.Id, host.Name, isStored, unreached));
     }
 
     private async Task ForgetAsync(HttpContext context)
@@ -102,7 +101,9 @@ internal sealed class DecisionRoutes(
         if (named.FindAll(one => !writers.IsRunning(one.Id)) is [var first, ..] stopped)
         {
             stopped.ForEach(writers.Forget);
-            await AdminServer.JsonAsync(context, new NodeForgotten(first.Id, first.Name, await flush()));
+            var (isStored, unreached) = await publish(
+                [.. decisions.All.Where(decision => stopped.Exists(writer => writer.Id == decision.Writer?.Id))]);
+            await AdminServer.JsonAsync(context, new NodeForgotten(first.Id, first.Name, isStored, 0, unreached));
         }
         else await ForgetHostAsync(context, wanted, isRunningWriter: named.Count > 0);
     }
@@ -128,10 +129,10 @@ internal sealed class DecisionRoutes(
         }
         else
         {
-            var isStored = await RetireAsync(gone);
+            var (isStored, unreached) = await RetireAsync(gone);
             var host = gone.FirstOrDefault(named[^1]);
             await AdminServer.JsonAsync(
-                context, new NodeForgotten(host.Id, host.Name, isStored, gone.Sum(one => one.BacklogBytes)));
+                context, new NodeForgotten(host.Id, host.Name, isStored, gone.Sum(one => one.BacklogBytes), unreached));
         }
     }
 
@@ -147,19 +148,15 @@ internal sealed class DecisionRoutes(
 
         var records = ids.Distinct().Select(id => decisions.Find($"host/{id}")).OfType<ClusterDecision>();
         var gone = DescribeInOrder(records).FindAll(CanForget);
-        await AdminServer.JsonAsync(context, new HostsForgotten(gone, await RetireAsync(gone)));
+        var (isStored, unreached) = await RetireAsync(gone);
+        await AdminServer.JsonAsync(context, new HostsForgotten(gone, isStored, unreached));
     }
 
     private bool CanForget(EnrolledHost host) => host.Status != HostInventory.GetName(HostStatus.Alive)
         && (host.Status != HostInventory.GetName(HostStatus.Retired) || inventory.Watchers.Contains(host.Id));
 
-    /// <returns>Whether the decisions are stored.</returns>
-    private async Task<bool> RetireAsync(List<EnrolledHost> hosts)
-    {
-        var retired = hosts.Select(host => inventory.Forget(host.Id)).OfType<ClusterDecision>().ToList();
-        var (isStored, _) = await publish(retired);
-        return isStored;
-    }
+    private Task<(bool IsStored, string[] Unreached)> RetireAsync(List<EnrolledHost> hosts) =>
+        publish([.. hosts.Select(host => inventory.Forget(host.Id)).OfType<ClusterDecision>()]);
 
     private async Task LimitAsync(HttpContext context)
     {
@@ -172,9 +169,10 @@ internal sealed class DecisionRoutes(
             return;
         }
 
-        decisions.Decide(
+        var decided = decisions.Decide(
             new ClusterDecision { Tenant = new() { Name = tenant, RateBytes = rate, BurstBytes = burst } });
-        await AdminServer.JsonAsync(context, new TenantLimited(tenant, rate, burst, await flush()));
+        var (isStored, unreached) = await publish([decided]);
+        await AdminServer.JsonAsync(context, new TenantLimited(tenant, rate, burst, isStored, unreached));
     }
 
     private static long? NumberOf(HttpContext context, string name) =>

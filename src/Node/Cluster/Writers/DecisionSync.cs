@@ -20,6 +20,10 @@ internal sealed class DecisionSync(
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
+
+    /// <summary>Long enough for a restart of the journal after a write on a broken connection.</summary>
+    private static readonly TimeSpan StoreAtStopWithin = TimeSpan.FromSeconds(8);
+
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(2));
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,6 +77,23 @@ internal sealed class DecisionSync(
         while (journal.Trouble is null && !await cluster.FlushAsync()) cancel.ThrowIfCancellationRequested();
         if (start != FirstStart.Done) side.Store(stored => stored.FirstStart = FirstStart.Done);
         _ready.TrySetResult();
+    }
+
+    /// <summary>Makes sure that the next start finds the decisions, unless the database is down.</summary>
+    public async Task StoreAtStopAsync(JournalDatabase database)
+    {
+        var began = time.GetTimestamp();
+        while (journal.HasRecovered && time.GetElapsedTime(began) < StoreAtStopWithin)
+        {
+            if (journal.Trouble is not null)
+            {
+                var ping = Task.Run(database.PingAsync).WaitAsync(Pause.Max, time);
+                await ping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!ping.IsCompletedSuccessfully) return;
+            }
+
+            if (await cluster.FlushAsync()) return;
+        }
     }
 
     /// <summary>Stores decisions that are in force here, and sends them to every known writer.</summary>

@@ -1,3 +1,6 @@
+using System.Data.Common;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
 using Npgsql;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Routing.Configuration.Values;
@@ -11,6 +14,23 @@ namespace Weir.Node.Cluster.Writers;
 /// <param name="Location">The path or the server, without credentials.</param>
 internal sealed record JournalDatabase(string Provider, Secret Connection, string Id, Fact Location)
 {
+    /// <summary>The settings of both of Akka's plugins that differ from their defaults, which are in parentheses.
+    /// </summary>
+    public const string PluginTuning = """
+        # (30s) With the next one: a slow database gets as long as JournalHealth gives a recovery.
+        recovery-event-timeout = 60s
+        # (10s for events, 20s for snapshots)
+        circuit-breaker.call-timeout = 60s
+        # (30s, 60s) An open breaker prolongs an outage. It has one caller, whose restarts already back off.
+        circuit-breaker.reset-timeout = 1s
+        # (1s) Fewer attempts while the database is down at a start.
+        initialization-retry-delay = 3s
+        """;
+
+    private const string Sqlite = "SQLite.MS";
+    private const int SqliteBusy = 5;
+    private const int AnswerWithinSeconds = 60;
+
     /// <param name="postgres">A URL or a connection string; null: a file beside the membership.</param>
     /// <exception cref="EnrolmentException">It is neither.</exception>
     public static JournalDatabase Of(Secret? postgres, Membership member)
@@ -18,8 +38,8 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         if (postgres is null)
         {
             var path = Path.GetFullPath(Path.Combine(member.Folder, "decisions.db"));
-            var file = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = path };
-            return new("SQLite.MS", new Secret(file.ToString()), "decisions", new Fact("path", path));
+            var file = new SqliteConnectionStringBuilder { DataSource = path };
+            return new(Sqlite, new Secret(file.ToString()), "decisions", new Fact("path", path));
         }
 
         var server = Parse(postgres.Reveal());
@@ -28,6 +48,61 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         return new(
             "PostgreSQL", new Secret(server.ConnectionString), $"decisions-{cluster}-{member.Stored.Journal}",
             new Fact("server", $"{server.Host}:{server.Port}"));
+    }
+
+    /// <summary>Whether the database was too slow, as opposed to having refused.</summary>
+    public static bool IsTimeout(Exception? failure) => failure is not null
+        && (failure is TimeoutException or OperationCanceledException or Akka.Persistence.RecoveryTimedOutException
+            || failure is SqliteException { SqliteErrorCode: SqliteBusy } || IsTimeout(failure.InnerException));
+
+    /// <summary>Fails if the database refuses connections. It need not have its tables yet.</summary>
+    public Task PingAsync() => QueryAsync(Provider == Sqlite ? "select count(*) from sqlite_master" : "select 1");
+
+    /// <summary>Counts in the index what a recovery needs. The highest sequence number would not show a loss once a
+    /// later event has been stored, and Akka has no other query short of a replay.</summary>
+    /// <returns>The events after the snapshot up to the last one, and 1 for the snapshot itself.</returns>
+    public Task<long> CountRowsAsync(long snapshot, long lastEvent) => QueryAsync(
+        """
+        select (select count(*) from snapshot where persistence_id = @id and sequence_number = @snapshot)
+            + (select count(*) from journal
+                where persistence_id = @id and sequence_number > @snapshot and sequence_number <= @last)
+        """,
+        ("id", Id), ("snapshot", snapshot), ("last", lastEvent));
+
+    /// <summary>After a failover, the next write would fail on a connection to the former server.</summary>
+    public void CloseIdleConnections()
+    {
+        if (Provider == Sqlite) return;
+        using var pooled = new NpgsqlConnection(Connection.Reveal());
+        NpgsqlConnection.ClearPool(pooled);
+    }
+
+    private async Task<long> QueryAsync(string text, params (string Name, object Value)[] parameters)
+    {
+        await using var connection = CreateConnection();
+        await connection.OpenAsync();
+        await using var command = connection.CreateCommand();
+        command.CommandText = text;
+        command.CommandTimeout = AnswerWithinSeconds;
+        foreach (var (name, value) in parameters)
+        {
+            var parameter = command.CreateParameter();
+            parameter.ParameterName = name;
+            parameter.Value = value;
+            command.Parameters.Add(parameter);
+        }
+
+        return Convert.ToInt64(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Without a pool, it reaches the server that a restarted writer would read.</summary>
+    private DbConnection CreateConnection()
+    {
+        var text = Connection.Reveal();
+        if (Provider == Sqlite)
+            return new SqliteConnection(new SqliteConnectionStringBuilder(text) { Pooling = false }.ToString());
+        var server = new NpgsqlConnectionStringBuilder(text) { Pooling = false, Timeout = AnswerWithinSeconds };
+        return new NpgsqlConnection(server.ConnectionString);
     }
 
     private static NpgsqlConnectionStringBuilder Parse(string text)

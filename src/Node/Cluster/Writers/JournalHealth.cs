@@ -8,15 +8,23 @@ namespace Weir.Node.Cluster.Writers;
 /// <param name="location">The path or the server, for the remedy.</param>
 internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvider time)
 {
+    /// <summary>A recovery that reads nothing for so long has failed, even if it is still trying.</summary>
+    public static readonly TimeSpan StallMax = TimeSpan.FromMinutes(1);
+
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Fault? _trouble;
+    private ITimer? _stall; // while a recovery runs
+    private volatile bool _hasRecovered;
 
     private readonly Metric _failures = events.Metrics.Counter(
         "weir_fleet_database_failures_total", "Failures to read or store the decisions of the cluster.").With();
 
     /// <summary>Ends when the first recovery has, however it did.</summary>
     public Task Tried => _tried.Task;
+
+    /// <summary>Whether the whole journal has been read since the writer started.</summary>
+    public bool HasRecovered => _hasRecovered;
 
     /// <summary>Null while it works.</summary>
     public Fault? Trouble
@@ -27,11 +35,36 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
         }
     }
 
+    /// <summary>The whole journal has been read.</summary>
+    public event Action? Recovered;
+
+    /// <summary>An attempt that follows a timeout does not count as progress.</summary>
+    public void NoteRecoveryStarted()
+    {
+        lock (_gate) _stall ??= time.CreateTimer(_ => NoteStall(), null, StallMax, Timeout.InfiniteTimeSpan);
+    }
+
+    public void NoteProgress()
+    {
+        lock (_gate) _stall?.Change(StallMax, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The database has refused a recovery, or has been too slow for one attempt.</summary>
+    public void NoteRecoveryFailure(Exception failure)
+    {
+        if (JournalDatabase.IsTimeout(failure)) return;
+        EndStallWatch();
+        NoteFailure(failure);
+    }
+
     /// <param name="isComplete">Nothing waits to be stored. A full disk can still be read.</param>
     public void NoteRecovered(bool isComplete)
     {
+        EndStallWatch();
+        _hasRecovered = true;
         if (isComplete) NoteStored();
         _tried.TrySetResult();
+        Recovered?.Invoke();
     }
 
     public void NoteStored()
@@ -47,7 +80,7 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
 
     public void NoteFailure(Exception failure)
     {
-        var cause = failure is Akka.Persistence.RecoveryTimedOutException or Akka.Pattern.OpenCircuitException
+        var cause = JournalDatabase.IsTimeout(failure) || failure is Akka.Pattern.OpenCircuitException
             ? "no response" : failure.GetBaseException().Message.TrimEnd('.');
         var fault = FleetFaults.DatabaseFailing.Create().With("error", cause).With(location.Name, location.Value);
         bool isNews;
@@ -56,5 +89,28 @@ internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvid
         _failures.Increment();
         if (isNews) events.Log.Write(LogSeverity.Error, "cluster", fault.Message);
         _tried.TrySetResult();
+    }
+
+    /// <summary>The database has lost writes that it had confirmed. They are stored again, so this is no fault.
+    /// </summary>
+    public void NoteLoss(long rows) => events.Log.Write(LogSeverity.Warn, "cluster",
+        "the database has lost its latest changes, as after a failover: storing the decisions again",
+        new LogField("lost_rows", rows));
+
+    private void NoteStall()
+    {
+        if (EndStallWatch()) NoteFailure(new TimeoutException());
+    }
+
+    /// <returns>Whether a recovery was running.</returns>
+    private bool EndStallWatch()
+    {
+        lock (_gate)
+        {
+            var wasRunning = _stall is not null;
+            _stall?.Dispose();
+            _stall = null;
+            return wasRunning;
+        }
     }
 }

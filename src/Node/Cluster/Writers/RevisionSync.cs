@@ -9,7 +9,8 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Copies revisions between writers, so that each has all those of the history.</summary>
 internal sealed class RevisionSync(
-    RevisionStore store, RolloutLog log, KnownWriters writers, WriterCalls calls, TimeProvider time)
+    RevisionStore store, RolloutLog log, JournalHealth journal, KnownWriters writers, WriterCalls calls,
+    TimeProvider time)
 {
     /// <summary>After so many attempts, a writer becomes ready without the files: they may be lost.</summary>
     private const int StartAttemptsMax = 4;
@@ -61,13 +62,14 @@ internal sealed class RevisionSync(
     {
         for (var failures = 0; ;)
         {
+            var isWhole = journal.HasRecovered; // a part of the history does not show which files are unused
             var used = log.RevisionIds;
             var missing = used.FindAll(id => store.Find(id) is null);
             foreach (var writer in Others.OrderByDescending(one => writers.IsRunning(one.Id)))
                 await FetchAsync(writer.Address, missing, cancel);
             (_missing, failures) = (missing, missing.Count == 0 ? 0 : failures + 1);
             _isReady |= failures is 0 or >= StartAttemptsMax;
-            store.Prune(used);
+            if (isWhole) store.Prune(used);
             await _changed.WaitAsync(failures == 0 ? Timeout.InfiniteTimeSpan : Pause.Delay(failures), time, cancel);
         }
     }

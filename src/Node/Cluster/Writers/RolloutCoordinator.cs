@@ -11,10 +11,11 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Starts rollouts, advances their waves and sends hosts their files, while this writer has the
 /// <see cref="RolloutSingleton"/>. At rest, it sleeps until a managed host or a decision changes.</summary>
+/// <remarks>It waits for the whole journal: in a part of it, a finished rollout can still be running.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A call may come until the listener closes; nothing is held.")]
 internal sealed class RolloutCoordinator(
-    RolloutLog history, DecisionSync sync, RevisionStore store, RevisionSync revisions, IProcessLog log,
-    TimeProvider time)
+    RolloutLog history, DecisionSync sync, JournalHealth journal, RevisionStore store, RevisionSync revisions,
+    IProcessLog log, TimeProvider time)
 {
     private const int OrdersAtOnce = 128;
 
@@ -50,14 +51,32 @@ internal sealed class RolloutCoordinator(
     public async Task<ChangeAnswer?> ChangeAsync(ChangeRequest request, CancellationToken cancel)
     {
         if (!IsActive || _members is not { } members) return null;
+        if (!journal.HasRecovered)
+        {
+            return new ChangeAnswer
+            {
+                Problem = "the coordinating writer has not read the earlier rollouts from its database: repair the "
+                    + $"database or stop that writer, then try again; see {CommandCatalogue.Status}",
+            };
+        }
+
         await _deciding.WaitAsync(cancel);
         try
         {
             var answer = request.HasPause ? new() { Rollout = history.DraftPause(request.Pause, request.Author) }
                 : request.Apply is null ? DraftRollback(request) : await DraftApplyAsync(request, members);
             if (!request.HasPause) _startedHere = answer.Rollout.Id;
-            if (!answer.Rollout.Equals(history.Latest) && !await DecideAsync(answer.Rollout))
+            if (answer.Rollout.Equals(history.Latest)) return answer;
+            var (isStored, unreached) = await DecideAsync(answer.Rollout);
+            if (!isStored)
                 answer.Warnings.Add($"the change is not in the writer's database yet; see {CommandCatalogue.Status}");
+            foreach (var writer in unreached)
+            {
+                answer.Warnings.Remove(DescribeMissingFiles(writer));
+                answer.Warnings.Add($"the writer {writer} is unreachable, and its hosts do not get the change until it "
+                    + "reaches another one");
+            }
+
             return answer;
         }
         catch (InvalidDataException rejected)
@@ -75,11 +94,14 @@ internal sealed class RolloutCoordinator(
         _members = cluster.Members;
         while (true)
         {
-            var isBusy = IsActive && await StepAsync(cluster, cancel);
+            var isBusy = IsActive && journal.HasRecovered && await StepAsync(cluster, cancel);
             await Task.Delay(StepGapMin, time, cancel);
             await _changed.WaitAsync(isBusy ? RetryAfter : Timeout.InfiniteTimeSpan, time, cancel);
         }
     }
+
+    private static string DescribeMissingFiles(string writer) =>
+        $"the writer {writer} has not stored the revision yet; it will fetch it from the others";
 
     private ChangeAnswer DraftRollback(ChangeRequest request)
     {
@@ -98,8 +120,7 @@ internal sealed class RolloutCoordinator(
         var revision = new Revision(request.Apply.Files);
         var answer = new ChangeAnswer { Rollout = history.DraftApply(revision.Id, request.Author, request.TrialMs) };
         (answer.Rollout.ConsentMs, answer.Rollout.Controls) = (request.ConsentMs, request.Controls);
-        answer.Warnings.Add((await revisions.DistributeAsync(revision))
-            .Select(name => $"the writer {name} has not stored the revision yet; it will fetch it from the others"));
+        answer.Warnings.Add((await revisions.DistributeAsync(revision)).Select(DescribeMissingFiles));
         // A CI job may apply the same folder after every commit.
         if (history.Latest is { State: RolloutState.Complete } latest && latest.Revision == revision.Id
             && HostAhead is null && !members.All.Any(host => host.State.Managed?.Failure.Length > 0
@@ -154,8 +175,8 @@ internal sealed class RolloutCoordinator(
         return orders.Count > 0 || record.State == RolloutState.Running;
     }
 
-    /// <returns>Whether the record is in the journal.</returns>
-    private async Task<bool> DecideAsync(RolloutRecord record)
+    /// <inheritdoc cref="DecisionSync.PublishAsync"/>
+    private async Task<(bool IsStored, string[] Unreached)> DecideAsync(RolloutRecord record)
     {
         if (history.Latest is not { } before || (before.Id, before.State) != (record.Id, record.State))
         {
@@ -169,6 +190,6 @@ internal sealed class RolloutCoordinator(
                 new("rollout", record.Number), new("revision", Revision.Shorten(record.Revision)));
         }
 
-        return (await sync.PublishAsync([history.Decide(record)])).IsStored;
+        return await sync.PublishAsync([history.Decide(record)]);
     }
 }

@@ -145,7 +145,7 @@ internal sealed class WriterCluster(
     {
         _system = system;
         _journal = system.ActorOf(
-            DecisionJournal.CreateSupervisedProps(settings.Database.Id, decisions, journal), "journal");
+            DecisionJournal.CreateSupervisedProps(settings.Database, decisions, journal), "journal");
         system.ActorOf(Props.Create(() => new DecisionGossip(decisions)), "gossip");
         Starting?.Invoke(system);
         var region = slots.Start(system);

@@ -27,19 +27,20 @@ internal sealed class WriterRevisions
 
     /// <param name="folder">The folder of the writer's membership.</param>
     public WriterRevisions(
-        string folder, Decisions decisions, DecisionSync sync, KnownWriters writers, WriterCluster cluster,
-        WriterCalls calls, IProcessLog log, TimeProvider time)
+        string folder, Decisions decisions, DecisionSync sync, JournalHealth journal, KnownWriters writers,
+        WriterCluster cluster, WriterCalls calls, IProcessLog log, TimeProvider time)
     {
         (_cluster, _ready, _time, _startedAt) = (cluster, sync.Ready, time, time.GetUtcNow());
         _log = new RolloutLog(decisions, time);
         _store = new RevisionStore(Path.Combine(folder, "revisions"), time);
-        _sync = new RevisionSync(_store, _log, writers, calls, time);
-        _coordinator = new RolloutCoordinator(_log, sync, _store, _sync, log, time);
+        _sync = new RevisionSync(_store, _log, journal, writers, calls, time);
+        _coordinator = new RolloutCoordinator(_log, sync, journal, _store, _sync, log, time);
         cluster.Starting += system =>
             system.ActorOf(RolloutSingleton.CreateManagerProps(system, _coordinator), RolloutSingleton.Role);
         writers.Changed += _sync.Wake;
         _log.Changed += _sync.Wake;
         _log.Changed += _coordinator.Wake;
+        journal.Recovered += _coordinator.Wake;
     }
 
     /// <summary>An operator may remove the other writers as soon as this one is ready.</summary>

@@ -144,6 +144,6 @@ internal sealed class Decisions(TimeProvider time)
         }
     }
 
-    private static bool IsRevocation(ClusterDecision decision) =>
+    internal static bool IsRevocation(ClusterDecision decision) =>
         decision is { Revoked: not null } or { Token.IsRevoked: true };
 }

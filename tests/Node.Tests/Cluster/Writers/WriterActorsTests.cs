@@ -58,7 +58,8 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         await first.Journal.GracefulStop(Signals.Patience);
         first.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
         var health = HealthOf(new RecordingLog());
-        var again = first.System.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", first.Decisions, health));
+        var again = first.System.ActorOf(
+            DecisionJournal.CreateSupervisedProps(first.Database, first.Decisions, health));
         await RecoveredAsync(health);
         await again.Ask(new DecisionJournal.Flush(), Signals.Patience);
 
@@ -73,15 +74,63 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     [Fact]
     public async Task A_flush_that_comes_during_the_recovery_waits_for_what_the_journal_has_missed()
     {
-        var (system, decisions) = (Start("one").System, new Decisions(TimeProvider.System));
+        var (writer, decisions) = (Start("one"), new Decisions(TimeProvider.System));
+        var database = writer.Database with { Id = "other" };
         var health = HealthOf(new RecordingLog());
         health.NoteFailure(new IOException("it was away")); // stays until something is stored
         decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
 
-        await system.ActorOf(Props.Create(() => new DecisionJournal("other", decisions, health)))
+        await writer.System.ActorOf(Props.Create(() => new DecisionJournal(database, decisions, health)))
             .Ask(new DecisionJournal.Flush(), Signals.Patience);
 
         Assert.Null(health.Trouble);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Writes_that_the_database_has_lost_are_stored_again(bool hasLaterWrite)
+    {
+        var writer = Start("one");
+        await RecoveredAsync(writer.Health);
+        await RevokeAsync("first");
+        await RevokeAsync("second");
+        Assert.Equal(0, Query("count(*) from snapshot"));
+
+        Execute("delete from journal where sequence_number = 2");
+        await RevokeAsync(hasLaterWrite ? "third" : null);
+        Execute("delete from snapshot"); // the repair is lost too
+        await RevokeAsync(null);
+
+        var before = writer.Decisions.All.Count;
+        writer = Start("one");
+        await RecoveredAsync(writer.Health);
+        await RevokeAsync("after the restart");
+        writer = Start("one");
+        await RecoveredAsync(writer.Health);
+        Assert.True(writer.Decisions.IsRevoked("second"));
+        Assert.Equal(before + 1, writer.Decisions.All.Count);
+        Assert.Equal(1, Query("count(*) from snapshot"));
+
+        Task RevokeAsync(string? host)
+        {
+            if (host is not null) writer.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = host } });
+            return writer.Journal.Ask(new DecisionJournal.Flush(), Signals.Patience);
+        }
+    }
+
+    [Fact]
+    public async Task A_database_that_refuses_is_reported_without_waiting_for_a_stall()
+    {
+        Directory.CreateDirectory($"{_folder}/one/cluster/decisions.db");
+        var health = new JournalHealth(new("path", "decisions.db"), new(new RecordingLog(), new()), new ManualTime());
+        var writer = Start("one");
+
+        writer.System.ActorOf(DecisionJournal.CreateSupervisedProps(writer.Database, writer.Decisions, health));
+
+        await health.Tried.WaitAsync(Signals.Patience);
+        Assert.NotNull(health.Trouble);
+        Assert.False(health.HasRecovered);
     }
 
     [Fact]
@@ -146,7 +195,7 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         List<HostStatus> seen = [];
         replayed.Changed += decision => seen.Add(decision.Enrolled.Status);
 
-        first.System.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", replayed, health));
+        first.System.ActorOf(DecisionJournal.CreateSupervisedProps(first.Database, replayed, health));
         await RecoveredAsync(health);
 
         Assert.Equal([HostStatus.Retired], seen);
@@ -178,20 +227,20 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     private static JournalHealth HealthOf(RecordingLog log) =>
         new(new("path", "decisions.db"), new(log, new()), TimeProvider.System);
 
-    /// <summary>On a busy machine, the first recovery can time out while the database's driver is being compiled.
-    /// </summary>
-    private async Task RecoveredAsync(JournalHealth health)
+    private static async Task RecoveredAsync(JournalHealth health)
     {
         await health.Tried.WaitAsync(Signals.Patience);
-        await AwaitAssertAsync(() => Assert.Null(health.Trouble), Signals.Patience);
+        Assert.Null(health.Trouble);
     }
 
-    private long Query(string selection)
+    private long Query(string selection) => (long)Execute($"select {selection}")!;
+
+    private object? Execute(string statement)
     {
         using var database = new SqliteConnection($"Data Source={_folder}/one/cluster/decisions.db");
         database.Open();
-        using var command = new SqliteCommand($"select {selection}", database);
-        return (long)command.ExecuteScalar()!;
+        using var command = new SqliteCommand(statement, database);
+        return command.ExecuteScalar();
     }
 
     private Writer Start(string name)
@@ -203,8 +252,9 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
             (_authority.Key, _authority.Issue(member.PublicKey, new Caller { IsWriter = true }, time.GetUtcNow())));
         var address = new WriterAddress(new IPEndPoint(IPAddress.Loopback, 1), "127.0.0.1", 1, LoopbackPort.Pick());
         var events = new NodeEvents(log, new MetricRegistry());
+        var database = JournalDatabase.Of(null, member);
         var system = new ClusterSettings(
-            member.Id, address, JournalDatabase.Of(null, member), new WriterKeys(member, null!, log, time),
+            member.Id, address, database, new WriterKeys(member, null!, log, time),
             new(events, time)).CreateSystem(log, time);
         _systems.Add(system);
         Intake? intake = null;
@@ -218,10 +268,10 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         system.ActorOf(Props.Create(() => new DecisionGossip(decisions)));
         return new Writer(
             system, slots.Start(system), intake, decisions, health,
-            system.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", decisions, health)));
+            system.ActorOf(DecisionJournal.CreateSupervisedProps(database, decisions, health)), database);
     }
 
     private sealed record Writer(
         ActorSystem System, IActorRef Region, Intake Intake, Decisions Decisions, JournalHealth Health,
-        IActorRef Journal);
+        IActorRef Journal, JournalDatabase Database);
 }

@@ -148,7 +148,7 @@ internal sealed class RosterFleet : INodeMessages, IAdminRoutes, IAsyncDisposabl
         var check = new CheckRoutes(_known, (_, _) => Task.FromResult(new PathResult()), Time);
         _ = check.RunAsync(_writer.Part.Participation, Task.CompletedTask, _stop.Token);
         var hosts = new DecisionRoutes(
-            _decisions, _known, _inventory, _ => Task.FromResult<(bool, string[])>((true, [])), null!);
+            _decisions, _known, _inventory, _ => Task.FromResult<(bool, string[])>((true, [])));
         var config = new ConfigRoutes(new(_decisions, Time), null!, null!, null!, null!, () => Members, Time);
         Api = await AdminRig.StartAsync([.. _writer.Part.Routes, check, hosts, config, this]);
     }
