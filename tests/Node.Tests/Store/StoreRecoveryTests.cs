@@ -241,9 +241,32 @@ public sealed class StoreRecoveryTests : StoreTrial
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_backup_that_is_older_than_the_damage_reports_the_lines_since(bool wasReplacedBefore)
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public void A_recovered_store_that_is_copied_stays_as_complete_as_it_was(bool isUnreadable, bool hasFingerprint)
+    {
+        Fill();
+        ZeroRoot("streams");
+        if (isUnreadable) ZeroPage(1);
+        Fill();
+        var loss = Store.Recovery.Loss with { Generation = 0 };
+        Close();
+        if (!hasFingerprint) Execute("DELETE FROM marks WHERE name = 'replaced_file'");
+        Clock.Advance(TimeSpan.FromHours(2));
+
+        File.SetLastWriteTimeUtc(DamagedPath, Clock.GetUtcNow().UtcDateTime);
+
+        Assert.Equal(loss, Store.Recovery.Loss with { Generation = 0 });
+        Assert.Equal(isUnreadable, IsPartial(from: 0));
+        Assert.Equal(FaultLevel.Note, Note.Level);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_backup_that_is_older_than_the_damage_reports_the_lines_since(bool wasReplacedBefore, bool hasOldTime)
     {
         Fill();
         if (wasReplacedBefore) ZeroRoot("streams");
@@ -258,6 +281,7 @@ public sealed class StoreRecoveryTests : StoreTrial
 
         Array.ForEach(Directory.GetFiles(Folder, "store.db-???"), File.Delete);
         File.Move(backup, StorePath, overwrite: true);
+        if (hasOldTime) File.SetLastWriteTimeUtc(DamagedPath, DateTime.UnixEpoch);
 
         Assert.NotEmpty(Note["period"]);
         Assert.True(IsPartial(from: Model.Lines[^1].Time));
@@ -265,6 +289,7 @@ public sealed class StoreRecoveryTests : StoreTrial
         Assert.True(loss.From > Model.Lines[0].Time);
         Close();
         Clock.Advance(TimeSpan.FromMinutes(1));
+        File.SetLastWriteTimeUtc(DamagedPath, Clock.GetUtcNow().UtcDateTime);
         Assert.Equal(loss, Store.Recovery.Loss);
     }
 

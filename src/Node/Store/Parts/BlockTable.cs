@@ -97,13 +97,17 @@ internal sealed class BlockTable(SqliteDatabase database)
     public void WriteEvictedUntil(long time) => WriteMark("evicted_until", time);
 
     public StoreLoss ReadLoss() =>
-        new(ReadMark("lost_from"), ReadMark("lost_to"), ReadMark("replaced_at"), ReadMark("recovers_before"));
+        new(ReadMark("lost_from"), ReadMark("lost_to"), ReadMark("replaced_at"), ReadMark("recovers_before"))
+        {
+            ReplacedFile = ReadMark("replaced_file"),
+        };
 
     public void WriteLoss(StoreLoss loss)
     {
         WriteMark("lost_from", loss.From);
         WriteMark("lost_to", loss.To);
         WriteMark("replaced_at", loss.ReplacedAt);
+        WriteMark("replaced_file", loss.ReplacedFile);
         WriteMark("recovers_before", loss.RecoversBefore);
     }
 

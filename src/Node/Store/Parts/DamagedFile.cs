@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Store.Parts;
@@ -6,6 +7,9 @@ namespace Weir.Node.Store.Parts;
 /// <summary>The place for one damaged <c>store.db</c>, with its log.</summary>
 internal sealed class DamagedFile(string storePath)
 {
+    /// <summary>Covers the first pages of the tables, and the random salts in the header of the log.</summary>
+    private const int FingerprintBytes = 64 << 10;
+
     public string Path { get; } = storePath + "-damaged";
 
     /// <returns>The disk space with its log, and when it was set aside. Null if there is no such file.</returns>
@@ -17,6 +21,36 @@ internal sealed class DamagedFile(string storePath)
         return new DamagedFileState(
             file.Length + (log.Exists ? log.Length : 0), UnixNanoseconds.Of(file.LastWriteTimeUtc));
     }
+
+    /// <summary>Identifies the file and its log by their content, which a copy preserves.</summary>
+    /// <returns>0 if they cannot be read.</returns>
+    /// <seealso href="docs/formats/store-blocks.md"/>
+    public long ReadFingerprint()
+    {
+        var head = new byte[FingerprintBytes];
+        var checksum = 0u;
+        var bytes = 0L;
+        try
+        {
+            foreach (var path in (string[])[Path, Path + "-wal"])
+            {
+                if (!File.Exists(path)) continue;
+                using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
+                checksum = Crc32C.Append(checksum, head.AsSpan(0, RandomAccess.Read(file, head, 0)));
+                bytes += RandomAccess.GetLength(file);
+            }
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+
+        return ((bytes % int.MaxValue + 1) << 32) | checksum;
+    }
+
+    /// <returns>The id of its last push; 0 if that cannot be read.</returns>
+    public long FindLastPush() =>
+        Math.Max(StoreCheck.FindLastPush(Path, readsLog: true), StoreCheck.FindLastPush(Path, readsLog: false));
 
     /// <summary>Moves the closed store here, in the place of an earlier one.</summary>
     /// <param name="now">ns since the epoch.</param>
@@ -43,5 +77,5 @@ internal sealed class DamagedFile(string storePath)
     }
 }
 
-/// <param name="SetAsideAt">ns since the epoch.</param>
+/// <param name="SetAsideAt">ns since the epoch. It is the modification time, so a copy can have a later one.</param>
 internal sealed record DamagedFileState(long Bytes, long SetAsideAt);

@@ -10,6 +10,10 @@ namespace Weir.Node.Store.Parts;
 /// <param name="RecoversBefore">Pushes with lower ids are still being recovered; 0 if none are.</param>
 internal sealed record StoreLoss(long From, long To, long ReplacedAt, long RecoversBefore)
 {
+    /// <summary>The <see cref="DamagedFile.ReadFingerprint"/> of the damaged file that this loss accounts for; 0 if
+    /// it is unknown.</summary>
+    public long ReplacedFile { get; init; }
+
     public bool IsClosed { get; init; }
 
     /// <summary>Counts how often this process has closed the file.</summary>

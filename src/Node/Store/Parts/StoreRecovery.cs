@@ -112,8 +112,9 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         _salvage = null;
     }
 
-    /// <summary>A file that a user has renamed can be older than its successor.</summary>
-    private long GetReplacedAt(DamagedFileState file) => Math.Max(file.SetAsideAt, _loss.ReplacedAt);
+    /// <summary>The file's own time is earlier if a user has renamed it, and later if it was copied.</summary>
+    private long GetReplacedAt(DamagedFileState file) =>
+        _loss.IsClosed ? Math.Max(file.SetAsideAt, _loss.ReplacedAt) : _loss.ReplacedAt;
 
     /// <returns>False if the file is damaged.</returns>
     private bool TryLoad()
@@ -137,8 +138,9 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         {
             if (file.ReadLastPush() == 0 && File.Exists(_damaged.Path)) file.BeginRecovery(CreateLoss());
             var loss = file.Blocks.ReadLoss() with { Generation = _loss.Generation };
+            var lastPush = file.ReadLastPush();
             catalog.Load(file);
-            loss = AddLossOfRestore(loss);
+            loss = AccountForDamagedFile(loss, lastPush);
             IsNew = file.IsNew && !loss.IsRecovering;
             _loss = loss;
         }
@@ -151,16 +153,50 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
         }
     }
 
-    /// <summary>A store that is older than the damaged file is a restored backup. It never got that file's lines.
+    /// <summary>A store that does not know the damaged file is a restored backup. It never got that file's lines.
     /// </summary>
-    private StoreLoss AddLossOfRestore(StoreLoss loss)
+    private StoreLoss AccountForDamagedFile(StoreLoss loss, long lastPush)
     {
         var damaged = _damaged.Measure();
-        if (damaged is null || damaged.SetAsideAt <= loss.ReplacedAt) return loss;
+        if (damaged is null) return loss;
+        var fingerprint = _damaged.ReadFingerprint();
+        if (fingerprint != 0 && fingerprint == loss.ReplacedFile) return loss;
+
+        // Release 0.11.0 stored no fingerprint. A later time proves nothing, because a copy has one too.
+        var canCompare = fingerprint != 0 && loss.ReplacedFile != 0;
+        var isKnown = (!canCompare && damaged.SetAsideAt <= loss.ReplacedAt) || IsSuccessor(loss, lastPush);
+        if (isKnown) return fingerprint == 0 ? loss : StoreFingerprint(loss with { ReplacedFile = fingerprint });
+
         var now = getNow();
         var newest = catalog.List().Select(part => part.Newest).Where(time => time < now).DefaultIfEmpty().Max();
-        loss = loss.Add(newest, now) with { ReplacedAt = damaged.SetAsideAt };
+        loss = loss.Add(newest, now) with
+        {
+            ReplacedAt = Math.Max(damaged.SetAsideAt, loss.ReplacedAt), ReplacedFile = fingerprint,
+        };
         catalog.Restore(null, loss, 0);
+        return loss;
+    }
+
+    /// <summary>Whether the ids show that the store was begun after the damaged file's last push. The damaged file of
+    /// a backup has continued the backup's ids.</summary>
+    private bool IsSuccessor(StoreLoss loss, long lastPush)
+    {
+        var firstId = loss.ReplacedAt / UnixNanoseconds.PerMillisecond;
+        var damagedPush = _damaged.FindLastPush();
+        return damagedPush > 0 && damagedPush < firstId && firstId <= lastPush;
+    }
+
+    private StoreLoss StoreFingerprint(StoreLoss loss)
+    {
+        try
+        {
+            catalog.Restore(null, loss, 0);
+        }
+        catch (DatabaseException failure) when (!failure.IsDamage)
+        {
+            // A full disk must not close the store. The next start tries again.
+        }
+
         return loss;
     }
 
@@ -169,10 +205,8 @@ internal sealed class StoreRecovery(PartCatalog catalog, Func<long> getNow) : ID
     private StoreLoss CreateLoss()
     {
         var now = getNow();
-        var lastPush = Math.Max(
-            StoreCheck.FindLastPush(_damaged.Path, readsLog: true),
-            StoreCheck.FindLastPush(_damaged.Path, readsLog: false));
-        var milliseconds = now / (UnixNanoseconds.PerSecond / 1000);
-        return new StoreLoss(0, 0, now, Math.Max(milliseconds, lastPush < StoreLimits.IdMax ? lastPush + 1 : 1));
+        var lastPush = _damaged.FindLastPush();
+        var firstId = Math.Max(now / UnixNanoseconds.PerMillisecond, lastPush < StoreLimits.IdMax ? lastPush + 1 : 1);
+        return new StoreLoss(0, 0, now, firstId) { ReplacedFile = _damaged.ReadFingerprint() };
     }
 }
