@@ -15,13 +15,6 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
 
     public static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(1);
 
-    // A folder that names appear in all the time must not keep a node busy with looking.
-    private static readonly TimeSpan GapMin = TimeSpan.FromMilliseconds(100);
-    private const int GapFactor = 20;
-
-    // A scan that hung for an hour must not suspend discovery for twenty.
-    private static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
-
     /// <summary>Scans that have not returned, or whose gap has not passed since.</summary>
     private readonly Dictionary<WatchedGlob, Stall> _stalls = [];
 
@@ -54,16 +47,13 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
         }
 
         // A stalled glob has a gap of its own.
-        var ticks = globs.Where(glob => !_stalls.ContainsKey(glob)).Sum(glob => glob.Duration.Ticks);
-        return GetGap(TimeSpan.FromTicks(ticks));
+        var ticks = globs.Where(glob => !_stalls.ContainsKey(glob)).Sum(glob => glob.Pause.Ticks);
+        return ScanPause.Limit(TimeSpan.FromTicks(ticks));
     }
-
-    private static TimeSpan GetGap(TimeSpan duration) =>
-        TimeSpan.FromTicks(Math.Clamp(duration.Ticks * GapFactor, GapMin.Ticks, GapMax.Ticks));
 
     private TimeSpan GetRest(Stall stall)
     {
-        var rest = GetGap(stall.Glob.Duration) - time.GetElapsedTime(stall.Glob.ScannedAt);
+        var rest = ScanPause.Limit(stall.Glob.Pause) - time.GetElapsedTime(stall.Glob.ScannedAt);
         return rest > TimeSpan.Zero ? rest : TimeSpan.Zero;
     }
 

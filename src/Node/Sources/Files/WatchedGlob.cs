@@ -24,8 +24,8 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     /// <summary>The timestamp at which the last scan returned.</summary>
     public long ScannedAt => Volatile.Read(ref _scannedAt);
 
-    /// <summary>How long the last scan took, without the wait for a thread.</summary>
-    public TimeSpan Duration { get; private set; }
+    /// <summary>The pause that the last scan calls for, before <see cref="ScanPause.Limit"/>.</summary>
+    public TimeSpan Pause { get; private set; }
 
     public IReadOnlyList<Fault> FindFaults() => _hangs.FindFaults(Path);
 
@@ -45,7 +45,7 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     {
         if (!_isPostponed) _hangs.SetAccessing(true);
         _isPostponed = true;
-        Duration = TimeSpan.Zero;
+        Pause = TimeSpan.Zero;
     }
 
     /// <summary>Blocks for as long as the file system does.</summary>
@@ -53,16 +53,21 @@ internal sealed class WatchedGlob(GlobQuery query, FileWatches watches, TimeProv
     {
         _isPostponed = false;
         var started = time.GetTimestamp();
+        var usage = ThreadUsage.Read();
         var result = _hangs.Watch(() =>
         {
             var found = query.Find(youngerThan, fileSystem);
-            // Names may have appeared before their folder was watched.
-            return Watch(found.Folders) ? query.Find(youngerThan, fileSystem) : found;
+            if (!Watch(found.Folders)) return found;
+
+            // Names may have appeared before their folder was watched. If they are folders, the same holds for them.
+            found = query.Find(youngerThan, fileSystem);
+            if (Watch(found.Folders)) wake.Pulse();
+            return found;
         });
         // Equal names are reused, so that no scan leaves thousands of objects to the older generations.
         var before = _result?.Files ?? [];
         _result = before.SequenceEqual(result.Files) ? result with { Files = before } : result;
-        Duration = time.GetElapsedTime(started);
+        Pause = ScanPause.Calculate(time.GetElapsedTime(started), ThreadUsage.Read().Subtract(usage));
         Volatile.Write(ref _scannedAt, time.GetTimestamp());
     }
 

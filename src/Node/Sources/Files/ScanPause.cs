@@ -1,0 +1,42 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>Decides how long discovery pauses after a scan, so that a folder in which names appear all the time does
+/// not keep the node or a file server busy. Pure: no I/O, no clock.</summary>
+/// <remarks>Waiting for a CPU is no cost of a scan. A node that is short of CPU must find new files as early as it can,
+/// because the log of a deleted pod exists for only a few seconds.</remarks>
+internal static class ScanPause
+{
+    private const int CostFactor = 20;
+
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
+
+    // A scan that hung for an hour must not suspend discovery for another.
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>About one seek of a disk, or one request to a file server. A thread also sleeps while its process is
+    /// frozen or collects garbage, so a sleep counts for no more than this.</summary>
+    private static readonly TimeSpan SleepCostMax = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>A scan that sleeps longer in total pauses for the excess too, however few its sleeps were.</summary>
+    private static readonly TimeSpan HangMin = TimeSpan.FromSeconds(1);
+
+    /// <param name="elapsed">The wall time of the scan of one glob.</param>
+    /// <param name="usage">What its thread used meanwhile.</param>
+    public static TimeSpan Calculate(TimeSpan elapsed, ThreadUsage usage)
+    {
+        var forCpu = usage.Cpu * CostFactor;
+        if (usage.Sleeps == 0 || elapsed <= usage.Cpu) return forCpu;
+
+        // The kernel counts both kinds of waits, but does not time them.
+        var asleep = (elapsed - usage.Cpu) * usage.Sleeps / (usage.Sleeps + usage.Preemptions);
+        var requestsMax = SleepCostMax * usage.Sleeps;
+        var forRequests = (asleep < requestsMax ? asleep : requestsMax) * CostFactor;
+        var forHang = asleep > HangMin ? asleep - HangMin : TimeSpan.Zero;
+        return forCpu + forRequests + forHang;
+    }
+
+    public static TimeSpan Limit(TimeSpan pause) =>
+        TimeSpan.FromTicks(Math.Clamp(pause.Ticks, PauseMin.Ticks, PauseMax.Ticks));
+}
