@@ -19,6 +19,9 @@ internal sealed class CollectorException(FaultKind kind, string server, string e
 /// <summary>Speaks with a server of remote configurations, by the Connect protocol: each call is one POST.</summary>
 internal sealed class CollectorClient(TimeProvider time) : IDisposable
 {
+    /// <summary>Set by a <c>weir serve-config</c> that looks for a host's file under both forms of its name.</summary>
+    public const string HostNamesHeader = "X-Weir-Host-Names";
+
     private const string MediaType = "application/proto";
 
     // A server's page of errors is no message for an operator.
@@ -27,6 +30,15 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
     private readonly KeptHttpClient _client = new(time);
+
+    /// <summary>The last response had <see cref="HostNamesHeader"/>.</summary>
+    public bool ServerTriesShortName { get; private set; }
+
+    /// <summary>Reads a route of the server that is not part of the protocol.</summary>
+    /// <exception cref="CollectorException">There is no answer; says why, without credentials.</exception>
+    public Task<(HttpStatusCode Status, byte[] Body)> GetAsync(
+        RemotecfgOptions options, string route, CancellationToken cancel) =>
+        SendAsync(options, route, message: null, (answer, bytes) => (answer.StatusCode, bytes), cancel);
 
     /// <exception cref="CollectorException">It was not taken; says why, without credentials.</exception>
     public async Task RegisterAsync(
@@ -52,31 +64,46 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     public static string GetBaseUrl(RemotecfgOptions options) => HttpAddress.Parse(options.Url)
         .GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
 
-    private async Task<byte[]> CallAsync(
-        RemotecfgOptions options, string method, byte[] message, CancellationToken cancel)
+    private Task<byte[]> CallAsync(RemotecfgOptions options, string method, byte[] message, CancellationToken cancel)
+    {
+        return SendAsync(options, CollectorMessages.Service + method, message, Read, cancel);
+
+        byte[] Read(HttpResponseMessage answer, byte[] bytes)
+        {
+            ServerTriesShortName = answer.Headers.Contains(HostNamesHeader);
+            if (answer.StatusCode == HttpStatusCode.OK && answer.Content.Headers.ContentType?.MediaType == MediaType)
+                return bytes;
+            var (reason, hasNoFile) = ReadError(answer, bytes);
+            throw new CollectorException(
+                hasNoFile ? RolloutFaults.NoRemoteFile : RolloutFaults.ServerFails, Shown(options),
+                $"returned {(int)answer.StatusCode} {EchoedSecrets.Hide(reason, answer)}");
+        }
+    }
+
+    /// <param name="message">Null for a GET.</param>
+    private async Task<T> SendAsync<T>(
+        RemotecfgOptions options, string route, byte[]? message, Func<HttpResponseMessage, byte[], T> read,
+        CancellationToken cancel)
     {
         var (url, shown) = (HttpAddress.Parse(options.Url), Shown(options));
         using var timeout = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try
         {
-            var target = $"{GetBaseUrl(options)}{CollectorMessages.Service}{method}";
-            using var request = new HttpRequestMessage(HttpMethod.Post, target)
+            var method = message is null ? HttpMethod.Get : HttpMethod.Post;
+            using var request = new HttpRequestMessage(method, GetBaseUrl(options) + route)
             {
                 Version = HttpClients.VersionOf(options.Client),
                 VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
-                Content = new ByteArrayContent(message) { Headers = { ContentType = new(MediaType) } },
+                Content = message is null ? null
+                    : new ByteArrayContent(message) { Headers = { ContentType = new(MediaType) } },
                 Headers = { { "Connect-Protocol-Version", "1" } },
             };
             using var answer = await _client.Of(UserInfo.Into(options.Client, url))
                 .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
             var bytes = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
-            if (answer.StatusCode == HttpStatusCode.OK && answer.Content.Headers.ContentType?.MediaType == MediaType)
-                return bytes;
-            var (reason, hasNoFile) = ReadError(answer, bytes);
-            throw new CollectorException(hasNoFile ? RolloutFaults.NoRemoteFile : RolloutFaults.ServerFails, shown,
-                $"returned {(int)answer.StatusCode} {EchoedSecrets.Hide(reason, answer)}");
+            return read(answer, bytes);
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
         {

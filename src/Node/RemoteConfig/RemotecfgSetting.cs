@@ -4,6 +4,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Loading;
+using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -40,6 +41,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 
     // Of the loop alone.
     private (string Server, string Id) _asked;
+    private OlderServer _olderServer;
     private string? _inForce;
     private string _hash = "";
     private ConfigurationOutcome _outcome;
@@ -52,6 +54,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         _node = node;
         _client = new CollectorClient(host.Time);
+        _olderServer = new OlderServer(_client);
         _wake = new WakeSignal(host.Time);
         _metrics = new RemotecfgMetrics(host.Events.Metrics, host.Time);
     }
@@ -109,6 +112,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         {
             (_asked, _isRegistered) = ((server, id), false);
             (_hash, _outcome, _error, _refused) = ("", default, "", null);
+            _olderServer = new OlderServer(_client);
             if (_inForce is null) await RestoreAsync(copy, cancel);
         }
 
@@ -138,19 +142,21 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         var hostName = HostName.Read(_node.HostNameForm).Value;
         var attributes = new Dictionary<string, string>(options.Attributes, StringComparer.Ordinal)
         {
-            [RemotecfgOptions.Reserved + "hostname"] = hostName,
+            [FileSelection.HostAttribute] = hostName,
             [RemotecfgOptions.Reserved + "os"] = "linux",
             [RemotecfgOptions.Reserved + "version"] = NodeVersion.Number,
         };
         if (!_isRegistered)
         {
             var name = options.Name.Length > 0 ? options.Name : hostName;
+            _olderServer.CheckAgain();
             await _client.RegisterAsync(options, new CollectorRegistration(id, name, attributes), cancel);
             _isRegistered = true;
         }
 
+        var sent = await _olderServer.AdaptAsync(options, id, attributes, cancel);
         var answer = await _client.AskAsync(
-            options, new CollectorRequest(id, _hash, attributes)
+            options, new CollectorRequest(id, _hash, sent)
             {
                 Outcome = _outcome, Error = _error, Trouble = await _node.ReadTroubleAsync(cancel),
             },

@@ -94,7 +94,7 @@ internal sealed record NodeSettings(
 
     /// <summary>What the node runs now; null: the built-in configuration.</summary>
     /// <remarks>Looked up at each load, because a host's own file may come later.</remarks>
-    public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, HostName.Short);
+    public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, HostName.Full);
 
     /// <summary>Names the configuration for people.</summary>
     public string ConfigurationName =>

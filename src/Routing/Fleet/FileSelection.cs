@@ -7,22 +7,53 @@ public static class FileSelection
 {
     public const string Extension = ".alloy";
 
+    /// <summary>The attribute in which <c>remotecfg</c> sends the name of its host.</summary>
+    internal const string HostAttribute = "collector.hostname";
+
     private const string Default = "default" + Extension;
 
+    /// <summary>Finds the file by the names as they are, as servers up to 0.11.0 do.</summary>
     /// <param name="files">Names without folders.</param>
     /// <param name="names">What the node is called: its id, the name of its host.</param>
     /// <returns>Null: there is none for it.</returns>
     public static string? Find(
         IReadOnlyCollection<string> files, IReadOnlyCollection<string> names,
-        IReadOnlyDictionary<string, string> attributes)
+        IReadOnlyDictionary<string, string> attributes) =>
+        FindOwn(files, names) ?? FindShared(files, attributes, attributes);
+
+    /// <summary>Finds the file by the host's whole name, and then by the name up to the first dot. The same holds for
+    /// <see cref="HostAttribute"/>.</summary>
+    /// <returns>Null: there is none for it.</returns>
+    internal static string? FindForHost(
+        IReadOnlyCollection<string> files, string id, string host, IReadOnlyDictionary<string, string> attributes) =>
+        FindOwn(files, [id, host]) ?? FindOwn(files, [Shorten(host)])
+        ?? FindShared(files, attributes, ShortenHost(attributes));
+
+    /// <summary>Cuts <see cref="HostAttribute"/> at its first dot.</summary>
+    internal static IReadOnlyDictionary<string, string> ShortenHost(IReadOnlyDictionary<string, string> attributes) =>
+        attributes.TryGetValue(HostAttribute, out var host)
+            ? new Dictionary<string, string>(attributes, StringComparer.Ordinal) { [HostAttribute] = Shorten(host) }
+            : attributes;
+
+    internal static string Shorten(string host) => host.Split('.')[0];
+
+    private static string? FindOwn(IReadOnlyCollection<string> files, IReadOnlyCollection<string> names) =>
+        files.FirstOrDefault(file => names.Contains(StemOf(file)) && file != Default);
+
+    /// <param name="shortened">A file may match these instead, unless another file names the host in full.</param>
+    private static string? FindShared(
+        IReadOnlyCollection<string> files, IReadOnlyDictionary<string, string> attributes,
+        IReadOnlyDictionary<string, string> shortened)
     {
-        if (files.FirstOrDefault(file => names.Contains(StemOf(file)) && file != Default) is { } own) return own;
-        return files.Where(file => file.Contains('=', StringComparison.Ordinal))
-            .Select(file => (File: file, Wanted: StemOf(file).Split(',')))
-            .Where(one => one.Wanted.All(pair => IsMet(pair, attributes)))
-            .OrderByDescending(one => one.Wanted.Length).ThenBy(one => one.File, StringComparer.Ordinal)
-            .Select(one => one.File).FirstOrDefault() ?? (files.Contains(Default) ? Default : null);
+        var isNamedInFull = files.Any(file => Matches(file, attributes) && !Matches(file, shortened));
+        var best = files.Where(file => Matches(file, isNamedInFull ? attributes : shortened))
+            .OrderByDescending(file => file.Split(',').Length).ThenBy(file => file, StringComparer.Ordinal)
+            .FirstOrDefault();
+        return best ?? (files.Contains(Default) ? Default : null);
     }
+
+    private static bool Matches(string file, IReadOnlyDictionary<string, string> attributes) =>
+        file.Contains('=', StringComparison.Ordinal) && StemOf(file).Split(',').All(pair => IsMet(pair, attributes));
 
     private static string StemOf(string file) => file[..^Extension.Length];
 

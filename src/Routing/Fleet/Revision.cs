@@ -41,8 +41,15 @@ internal sealed class Revision
     public static string Shorten(string id) => id.Length == 0 ? "local" : id[..Math.Min(id.Length, ShortIdLength)];
 
     /// <returns>The name of the host's file; null if no file matches it, or the host is not managed.</returns>
-    public string? FindFile(Member host) => host.State.Managed is { } managed
-        ? FileSelection.Find(_names, [host.Id, host.State.Name], managed.Attributes) : null;
+    public string? FindFile(Member host)
+    {
+        var managed = host.State.Managed;
+        if (managed is null) return null;
+        // By default, a node is named after its host up to the first dot. Any other name was chosen to replace it.
+        var hasDefaultName = FileSelection.Shorten(managed.HostName) == host.State.Name;
+        var name = hasDefaultName ? managed.HostName : host.State.Name;
+        return FileSelection.FindForHost(_names, host.Id, name, managed.Attributes);
+    }
 
     public static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }

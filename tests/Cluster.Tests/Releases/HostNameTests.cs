@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.IO.Compression;
+using Microsoft.AspNetCore.Http;
 using Weir.Cluster.Tests.Prometheus;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
@@ -10,6 +12,9 @@ namespace Weir.Cluster.Tests.Releases;
 public sealed class HostNameTests : IAsyncLifetime
 {
     private const string Full = "web-1.prod.example.com";
+
+    /// <summary>The commit of 0.10.0.</summary>
+    private const string LastWithShortNames = "1f27cbc";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-host-name-").FullName;
     private readonly ConcurrentQueue<string> _remotecfgRequests = new();
@@ -29,6 +34,12 @@ public sealed class HostNameTests : IAsyncLifetime
                 return;
             }
 
+            if (!HttpMethods.IsPost(context.Request.Method))
+            {
+                context.Response.StatusCode = StatusCodes.Status404NotFound;
+                return;
+            }
+
             using var body = new StreamReader(context.Request.Body);
             _remotecfgRequests.Enqueue(await body.ReadToEndAsync());
             context.Response.ContentType = "application/proto";
@@ -43,10 +54,13 @@ public sealed class HostNameTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Needs(Need.FormerRelease)]
-    public async Task An_upgrade_changes_no_series_or_stream_also_after_a_rollback()
+    public async Task An_upgrade_changes_no_series_or_stream_also_after_a_rollback(bool beganWithShortNames)
     {
+        if (beganWithShortNames) await ExtractSpoolAsync(LastWithShortNames);
         var released = Environment.GetEnvironmentVariable("WEIR_OLD")!;
 
         foreach (var program in (string[])[released, WeirProcess.Binary, released, WeirProcess.Binary])
@@ -56,8 +70,54 @@ public sealed class HostNameTests : IAsyncLifetime
         }
 
         Assert.Equal(1, await _prometheus.NumberAsync("count(count without (run) (last_over_time(node_load1[1h])))"));
-        Assert.Single(_loki.Arrivals.Select(arrival => arrival.Stream).Distinct());
+        var runs = _loki.Arrivals.Where(arrival => arrival.Line.StartsWith("run-", StringComparison.Ordinal));
+        Assert.Single(runs.Select(arrival => arrival.Stream).Distinct());
         Assert.Single(_remotecfgRequests.Select(request => request.Contains(Full)).Distinct());
+        if (beganWithShortNames) await AssertNamesAsync("web-1", "web-1", runs: 4);
+        else await AssertNamesAsync(Full, "node-3", runs: 4);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Needs(Need.FormerRelease)]
+    public async Task A_server_gives_the_file_of_the_whole_name_and_else_that_of_the_short_one(bool isReleased)
+    {
+        var address = $"127.0.0.1:{LoopbackPort.Pick()}";
+        AddHostFile("default");
+        AddHostFile("web-1");
+        var program = isReleased ? Environment.GetEnvironmentVariable("WEIR_OLD")! : WeirProcess.Binary;
+        await using var server = WeirProcess.RunAs(program, _folder,
+        [
+            "serve-config", "hosts", $"--server.http.listen-addr={address}", "--storage.path=server",
+            "--rollout.settle-time=0s",
+        ]);
+        await server.SaidAsync("msg=listening");
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder, "config.alloy"), $$"""remotecfg { url = "http://{{address}}" }""");
+
+        await using var weir = Start([WeirProcess.Binary, "run", "config.alloy", "--storage.path=data"]);
+        await _loki.WaitAsync(lines => lines.Any(), Eventually.Patience, () => weir.Log);
+        AddHostFile(Full);
+        using var client = new HttpClient();
+        await Eventually.SeeAsync("the file of the whole name", async () =>
+        {
+            using var reload = await client.PostAsync(new Uri(await weir.AddressAsync(), "-/reload"), null);
+            return _loki.Arrivals.Last().Line;
+        }, line => line == Full);
+
+        Assert.Equal(["web-1", Full], _loki.Arrivals.Select(arrival => arrival.Line));
+    }
+
+    [Fact]
+    public async Task A_folder_of_hosts_gives_the_file_of_the_whole_name()
+    {
+        foreach (var name in (string[])["default", "web-1", Full]) AddHostFile(name);
+
+        await using var weir = Start([WeirProcess.Binary, "run", "--config.host-dir=hosts", "--storage.path=data"]);
+        await _loki.WaitAsync(lines => lines.Any(), Eventually.Patience, () => weir.Log);
+
+        Assert.Equal(Full, Assert.Single(_loki.Arrivals).Line);
     }
 
     [Fact]
@@ -74,7 +134,7 @@ public sealed class HostNameTests : IAsyncLifetime
     [Provokes("node.short_host_name")]
     public async Task Earlier_storage_keeps_the_short_name_with_a_note_until_the_flag_chooses()
     {
-        CreateEarlierSpool("data");
+        await ExtractSpoolAsync(LastWithShortNames);
         await using (var kept = await DeliverAsync(WeirProcess.Binary))
         {
             var address = (await kept.AddressAsync()).Authority;
@@ -109,6 +169,32 @@ public sealed class HostNameTests : IAsyncLifetime
         await _loki.WaitAsync(lines => lines.Any(), Eventually.Patience, () => weir.Log);
     }
 
+    /// <summary>Gives the node the spool that a release has left.</summary>
+    private async Task ExtractSpoolAsync(string release)
+    {
+        var extracted = Path.Combine(_folder, release);
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(LastRelease.Folder, "storage", $"{release}.zip"), extracted);
+        Directory.CreateDirectory(Path.Combine(_folder, "data"));
+        Directory.Move(Path.Combine(extracted, "data", "spool"), Path.Combine(_folder, "data", "spool"));
+    }
+
+    /// <summary>Adds a configuration that sends its own name as a line.</summary>
+    private void AddHostFile(string name)
+    {
+        var hosts = Directory.CreateDirectory(Path.Combine(_folder, "hosts")).FullName;
+        File.WriteAllText(Path.Combine(_folder, $"{name}.log"), $"{name}\n");
+        File.WriteAllText(Path.Combine(_folder, "new"), $$"""
+            loki.source.file "own" {
+              targets    = [{__path__ = "{{_folder}}/{{name}}.log"}]
+              forward_to = [loki.write.out.receiver]
+            }
+            loki.write "out" {
+              endpoint { url = "{{_loki.PushUrl}}" }
+            }
+            """);
+        File.Move(Path.Combine(_folder, "new"), Path.Combine(hosts, $"{name}.alloy"));
+    }
+
     private void CreateEarlierSpool(string storage)
     {
         var spool = Directory.CreateDirectory(Path.Combine(_folder, storage, "spool"));
@@ -119,7 +205,7 @@ public sealed class HostNameTests : IAsyncLifetime
     {
         var series = $"node_load1{{host='{host}', instance='{instance}'}}";
         Assert.Equal(runs, await _prometheus.NumberAsync($"count(last_over_time({series}[1h]))"));
-        Assert.Contains($"host=\"{host}\"", _loki.Arrivals.Last().Stream);
+        Assert.Contains($"host=\"{host}\"", _loki.Arrivals.Last(arrival => arrival.Line == $"run-{_runs}").Stream);
         var registration = _remotecfgRequests.First(request => request.Contains($"run-{_runs}"));
         Assert.Equal(host == Full, registration.Contains(Full));
     }

@@ -1,3 +1,4 @@
+using Weir.Node.Platform;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Configuration.Diagnostics;
@@ -99,6 +100,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
                 Failure = FaultText.Cut(fault?.Cause ?? "", MembershipLimits.ErrorLengthMax),
                 Fault = fault is null ? null : FaultMessages.Write(fault),
                 HasDeclined = fault is not null && Refusals.Contains(fault.Kind),
+                HostName = HostName.Full,
             };
         }
     }

@@ -25,6 +25,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
 
     private static async Task AnswerAsync(HttpContext context, Func<byte[], byte[]?> answer)
     {
+        context.Response.Headers[CollectorClient.HostNamesHeader] = "full, short";
         var message = await ReadAsync(context);
         if (message is null)
         {

@@ -21,8 +21,6 @@ internal sealed record RolloutView(
 /// <summary>Gives each node its configuration. All that it decides is on disk before a node learns of it.</summary>
 internal sealed class FleetService(Rollout rollout, VersionFolder versions, TimeProvider time)
 {
-    private const string HostName = RemotecfgOptions.Reserved + "hostname";
-
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string> _mistakes = new(StringComparer.Ordinal);
     private long _kept = rollout.Decisions;
@@ -82,8 +80,8 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
         var version = "";
         Change(() =>
         {
-            string[] names = [request.Id, request.Attributes.GetValueOrDefault(HostName, request.Id)];
-            var file = FileSelection.Find(rollout.Files, names, request.Attributes)
+            var host = request.Attributes.GetValueOrDefault(FileSelection.HostAttribute, request.Id);
+            var file = FileSelection.FindForHost(rollout.Files, request.Id, host, request.Attributes)
                 ?? throw new NoConfigurationException(
                     "the server has no valid file for this node; create default.alloy there, which applies to all "
                     + "nodes, and see `weir rollout`");

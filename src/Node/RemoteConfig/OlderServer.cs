@@ -1,0 +1,77 @@
+using System.Net;
+using System.Text.Json;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.RemoteConfig;
+
+/// <summary>Gets a host with a dotted name its own file from a <c>weir serve-config</c> up to 0.11.0. Such a server
+/// tries only the name that it is sent, but it lists its files, so the node sends the name that has one.</summary>
+/// <remarks>For one loop, and one server.</remarks>
+internal sealed class OlderServer(CollectorClient client)
+{
+    private const string ListRoute = "/api/v1/rollout";
+
+    private List<string>? _files;
+    private bool _hasNoList;
+
+    /// <summary>Another kind of server may have taken over the address. Call it before a registration.</summary>
+    public void CheckAgain() => _hasNoList = false;
+
+    /// <summary>Call it after the registration, whose response tells a newer server from others.</summary>
+    /// <returns>The attributes to send.</returns>
+    /// <exception cref="CollectorException">The server is too busy to list its files.</exception>
+    public async Task<IReadOnlyDictionary<string, string>> AdaptAsync(
+        RemotecfgOptions options, string id, IReadOnlyDictionary<string, string> attributes, CancellationToken cancel)
+    {
+        var host = attributes[FileSelection.HostAttribute];
+        if (client.ServerTriesShortName || _hasNoList || FileSelection.Shorten(host) == host) return attributes;
+        await ReadListAsync(options, cancel);
+        if (_files is null) return attributes;
+        var wanted = FileSelection.FindForHost(_files, id, host, attributes);
+        var given = FileSelection.Find(_files, [id, host], attributes);
+        return given == wanted ? attributes : FileSelection.ShortenHost(attributes);
+    }
+
+    /// <summary>Keeps the last list after a failure. A server of another vendor may fail on this route for ever, so
+    /// that does not stop the poll.</summary>
+    private async Task ReadListAsync(RemotecfgOptions options, CancellationToken cancel)
+    {
+        (HttpStatusCode Status, byte[] Body) answer;
+        try
+        {
+            answer = await client.GetAsync(options, ListRoute, cancel);
+        }
+        catch (CollectorException)
+        {
+            return;
+        }
+
+        // Weir limits the rate of this route, which a fleet can exceed when it starts.
+        if (answer.Status == HttpStatusCode.TooManyRequests && _files is null)
+            throw new CollectorException(RolloutFaults.ServerFails, CollectorClient.Shown(options), "returned 429");
+        if (answer.Status is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError) return;
+        _files = answer.Status == HttpStatusCode.OK ? ParseFiles(answer.Body) : null;
+        _hasNoList = _files is null;
+    }
+
+    /// <returns>The files that are served; null if the body is not such a list.</returns>
+    private static List<string>? ParseFiles(byte[] body)
+    {
+        try
+        {
+            using var view = JsonDocument.Parse(body);
+            return
+            [
+                .. view.RootElement.GetProperty("files").EnumerateArray()
+                    .Where(file => !file.GetProperty("version").ValueEquals(""))
+                    .Select(file => file.GetProperty("name").ToString())
+                    .Where(name => name.EndsWith(FileSelection.Extension, StringComparison.Ordinal)),
+            ];
+        }
+        catch (Exception other) when (other is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+}
