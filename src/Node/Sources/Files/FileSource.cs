@@ -38,6 +38,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private readonly Dictionary<(string Path, int Slot), FileTail> _tails = [];
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
+    private volatile Exclusions _exclusions = Exclusions.None;
     private FileSourceOptions? _applied;
     private TailAssignment? _assigned;
     private VanishedFiles? _vanished;
@@ -149,6 +150,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
     protected override ValueTask ApplyAsync(FileSourceOptions options, CancellationToken cancel)
     {
+        _exclusions = new Exclusions(options.Targets);
         Volatile.Write(ref _options, options);
         _wake.Pulse();
         return ValueTask.CompletedTask;
@@ -318,6 +320,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         FileSystem = FileSystem,
         OpenInlet = () => new FanOut(() => Volatile.Read(ref _options).ForwardTo) { Source = Host },
         Targets = _targets,
+        FindExclusion = FindExclusion,
         ProblemChanged = _wake,
         Format = TextFormat.Find(options.Encoding)
             ?? throw new ComponentException($"encoding \"{options.Encoding}\" is unknown; use an IANA name"),
@@ -326,6 +329,16 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         Decompression = options.Decompression is { Enabled: true } compressed ? compressed : null,
         ArchiveTurns = _archiveTurns,
     };
+
+    /// <inheritdoc cref="FileTailSetting.FindExclusion"/>
+    private Predicate<string> FindExclusion(string log)
+    {
+        var options = Volatile.Read(ref _options);
+        var globs = _exclusions.Find(log).ToList();
+        foreach (var other in Host.ListConfigured() ?? [])
+            if (other.Component is LocalFileMatch match) globs.AddRange(match.Exclusions.Find(log));
+        return path => globs.Exists(glob => glob.Matches(path)) || options.IsExcluded?.Invoke(path) == true;
+    }
 
     private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {

@@ -44,6 +44,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
     private readonly FileDiscovery _discovery;
     private readonly GlobHealth _health;
     private LocalFileMatchOptions _options = new();
+    private volatile Exclusions _exclusions = Exclusions.None;
     private LocalFileMatchOptions? _scanned;
     private FileMatches? _exported;
 
@@ -65,6 +66,9 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
 
     /// <summary>The exported targets, with their globs.</summary>
     internal FileMatches? Matches => Volatile.Read(ref _exported);
+
+    /// <summary>The exported targets do not carry them, so a source asks for them here.</summary>
+    internal Exclusions Exclusions => _exclusions;
 
     SourceProgress IProgressSource.ReadProgress() => new([], null) { Faults = _discovery.FindFaults() };
 
@@ -91,6 +95,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
 
     protected override ValueTask ApplyAsync(LocalFileMatchOptions options, CancellationToken cancel)
     {
+        _exclusions = new Exclusions(options.PathTargets);
         Volatile.Write(ref _options, options);
         // Until the first scan there is nothing: what refers to the targets can be evaluated at once.
         if (Volatile.Read(ref _exported) is null) Host.Export(new LocalFileMatchExports());

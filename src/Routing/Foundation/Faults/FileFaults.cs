@@ -236,6 +236,15 @@ internal static class FileFaults
             + "the time in its first line",
     };
 
+    public static readonly FaultKind RotatedExcluded = new("file.rotated_excluded", FaultLevel.Note)
+    {
+        Meaning = "An excluded file may be a rotated file of a log, but its name or its times leave doubt, so it is "
+            + "not read. The note lasts an hour.",
+        Cause = "[[{subject}: ]]{rotated} may be a rotated file with unread lines, but is excluded and not read",
+        Remedy = "if it is a rotated file, add an uncompressed copy to the targets, and name future ones like "
+            + "app.log.1 or stop excluding them",
+    };
+
     public static readonly FaultKind RotatedUnreadable = new("file.rotated_unreadable", FaultLevel.Warning)
     {
         Meaning = "A file that was rotated before Weir could read it cannot be opened or decompressed. The warning "

@@ -132,6 +132,7 @@ internal sealed class FileLogRig(TimeProvider? time = null, bool inotify = true)
         var graph = new ConfiguredGraph(time);
         graph.Makers["otelcol.receiver.filelog"] = host => new FileLogSource(host, _positions, _watches);
         graph.Makers["loki.source.file"] = host => new FileSource(host, _positions, _watches);
+        graph.Makers["local.file_match"] = host => new LocalFileMatch(host, _watches);
         graph.Makers["otelcol.exporter.debug"] = host => new Kept(host, Output);
         return graph;
     }

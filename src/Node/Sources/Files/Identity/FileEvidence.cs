@@ -51,4 +51,7 @@ internal readonly record struct FileEvidence(Sibling File, FileFacts Current)
 
     /// <summary>The component reads it as another target.</summary>
     public bool IsOtherTarget { get; init; }
+
+    /// <summary>Null unless the configuration excludes it.</summary>
+    public ExclusionEvidence? Exclusion { get; init; }
 }

@@ -37,6 +37,10 @@ internal enum FileVerdict : byte
     /// <summary>It may have unread lines of the path, or be another log. It is reported and not read.</summary>
     Doubtful,
 
+    /// <summary>It may have unread lines of the path, but the configuration excludes it, and too little shows that it
+    /// is a rotated file. It is noted and not read.</summary>
+    Excluded,
+
     /// <summary>It probably has unread lines of the path, and cannot be read.</summary>
     Unreadable,
 }
@@ -85,7 +89,7 @@ internal static class IdentityRules
             ContentMatch.Prefix => FileVerdict.Duplicate,
             // Compressors preserve the modification time, so nothing was written after the last read.
             _ when file.IsCompressed && IsSameTime(file.Facts.Modified, sought.Modified) => FileVerdict.Duplicate,
-            _ => FileVerdict.Unreadable,
+            _ => IsExcludedByName(evidence) ? FileVerdict.Unrelated : FileVerdict.Unreadable,
         };
     }
 
@@ -94,14 +98,28 @@ internal static class IdentityRules
     private static bool IsCopy(in FileEvidence evidence, in FilePlace sought)
     {
         var (file, facts) = (evidence.File, evidence.File.Facts);
-        if (IsNamedAsCopy(evidence) || evidence.IsKnownInode) return true;
+        if (evidence.IsKnownInode) return true;
+        if (IsExcludedByName(evidence) && file.Kinship != Kinship.None)
+        {
+            var isOnTime = facts.Born == 0 || (facts.Born >= sought.Modified
+                && (file.IsCompressed || IsWrittenAsCopy(facts, evidence.Current)));
+            return isOnTime || (IsNamedAsCopy(evidence) && sought.Head.Length == FilePlace.HeadBytesMax);
+        }
+
+        if (IsNamedAsCopy(evidence)) return true;
         if (facts.Born <= sought.Modified) return false;
         if (file.Kinship != Kinship.None) return true;
         if (sought.Head.Length < FilePlace.MarkBytes) return false;
-        return file.IsCompressed
-            || (IsInodeOf(sought, evidence.Current) && facts.Modified <= evidence.Current.Modified
-                && facts.Modified - facts.Born <= CopyDurationMin + (facts.Size * CopyDurationPerByte));
+        return file.IsCompressed || (IsInodeOf(sought, evidence.Current) && IsWrittenAsCopy(facts, evidence.Current));
     }
+
+    /// <summary>Whether a file was written in one go, and before the last change of the current file.</summary>
+    public static bool IsWrittenAsCopy(in FileFacts file, in FileFacts current) => file.Modified <= current.Modified
+        && file.Modified - file.Born <= CopyDurationMin + (file.Size * CopyDurationPerByte);
+
+    /// <summary>Whether it is excluded, and its name does not show that it is a generation.</summary>
+    private static bool IsExcludedByName(in FileEvidence evidence) =>
+        evidence.Exclusion is { HasGenerationName: false };
 
     private static FileVerdict DecideUnseen(in FileEvidence evidence)
     {
@@ -109,12 +127,17 @@ internal static class IdentityRules
         if (file.Facts.Size == 0 || evidence.IsOtherTarget || !IsRecent(evidence)) return FileVerdict.Unrelated;
         if (!isCertain && (file.Kinship != Kinship.Backup || file.Facts.Modified > evidence.Current.Modified))
             return FileVerdict.Unrelated;
+        var exclusion = evidence.IsKnownInode ? null : evidence.Exclusion;
+        if (exclusion is { HasGenerationName: false, IsContemporary: true }) return FileVerdict.Unrelated;
+        var isWithheld = exclusion is { HasGenerationName: false } or { IsContemporary: true };
         return evidence.Content switch
         {
             ContentMatch.NotCompared => FileVerdict.NeedsContent,
+            ContentMatch.Different when isWithheld => FileVerdict.Excluded,
             ContentMatch.Different => isCertain ? FileVerdict.Unseen : FileVerdict.Doubtful,
             ContentMatch.Shredded => FileVerdict.Unrelated,
-            ContentMatch.Unreadable when file.Facts.Modified > evidence.History.LastRead => FileVerdict.Unreadable,
+            ContentMatch.Unreadable when file.Facts.Modified > evidence.History.LastRead =>
+                isWithheld ? FileVerdict.Excluded : FileVerdict.Unreadable,
             _ => FileVerdict.Duplicate,
         };
     }

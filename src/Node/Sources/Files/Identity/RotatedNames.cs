@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 
 namespace Weir.Node.Sources.Files.Identity;
 
@@ -33,14 +34,51 @@ internal static class RotatedNames
     private static readonly SearchValues<char> Dates = SearchValues.Create("0123456789.-_:TZ");
     private static readonly SearchValues<char> Separators = SearchValues.Create("0123456789.-_:~ ");
 
-    private static readonly HashSet<string> BackupWords = new(
-        ("old bak backup prev previous copy orig save saved last yesterday archive "
-            + "mon tue wed thu fri sat sun monday tuesday wednesday thursday friday saturday sunday "
+    private static readonly HashSet<string> DateWords = new(
+        ("mon tue wed thu fri sat sun monday tuesday wednesday thursday friday saturday sunday "
             + "jan feb mar apr may jun jul aug sep oct nov dec").Split(' '),
+        StringComparer.OrdinalIgnoreCase);
+
+    private static readonly HashSet<string> BackupWords = new(
+        [.. "old bak backup prev previous copy orig save saved last yesterday archive".Split(' '), .. DateWords],
         StringComparer.OrdinalIgnoreCase);
 
     public static bool IsCompressed(ReadOnlySpan<char> name) =>
         Path.GetExtension(name) is ".gz" or ".bz2" or ".xz" or ".zst" or ".zip" or ".lz4" or ".z" or ".Z";
+
+    public static ReadOnlySpan<char> TrimCompression(ReadOnlySpan<char> name) =>
+        IsCompressed(name) ? name[..name.LastIndexOf('.')] : name;
+
+    /// <summary>Whether a name is the log's whole name plus a number or date, apart from compression.</summary>
+    public static bool ExtendsName(ReadOnlySpan<char> name, ReadOnlySpan<char> original)
+    {
+        name = TrimCompression(name);
+        return name.StartsWith(original, StringComparison.Ordinal) && IsNumber(name[original.Length..]);
+    }
+
+    /// <summary>Whether a name has enough digits for a date, besides those of the log's name.</summary>
+    public static bool AddsDate(ReadOnlySpan<char> name, ReadOnlySpan<char> original) =>
+        CountDigits(name) - CountDigits(original) >= DateDigitsMin;
+
+    /// <summary>Replaces each number, weekday and month in a file's name with a slash, and removes the extension of a
+    /// compressor. The files of one rotation have the same scheme.</summary>
+    public static string GetScheme(string path)
+    {
+        var scheme = new StringBuilder();
+        var rest = TrimCompression(Path.GetFileName(path.AsSpan()));
+        while (!rest.IsEmpty)
+        {
+            var isNumber = char.IsAsciiDigit(rest[0]);
+            var length = 0;
+            while (length < rest.Length && (isNumber ? char.IsAsciiDigit(rest[length]) : char.IsLetter(rest[length])))
+                length++;
+            var part = rest[..Math.Max(1, length)];
+            scheme.Append(isNumber || DateWords.Contains(part.ToString()) ? "/" : part);
+            rest = rest[part.Length..];
+        }
+
+        return scheme.ToString();
+    }
 
     public static Kinship Classify(ReadOnlySpan<char> name, ReadOnlySpan<char> original)
     {
@@ -74,10 +112,15 @@ internal static class RotatedNames
     private static Kinship ClassifyInfix(ReadOnlySpan<char> added)
     {
         if (!IsNumber(added)) return IsBackup(added) ? Kinship.Backup : Kinship.None;
+        return CountDigits(added) < DateDigitsMin ? Kinship.Numbered : Kinship.Rotated;
+    }
+
+    private static int CountDigits(ReadOnlySpan<char> name)
+    {
         var digits = 0;
-        foreach (var character in added)
+        foreach (var character in name)
             if (char.IsAsciiDigit(character)) digits++;
-        return digits < DateDigitsMin ? Kinship.Numbered : Kinship.Rotated;
+        return digits;
     }
 
     private static bool IsNumber(ReadOnlySpan<char> added) =>

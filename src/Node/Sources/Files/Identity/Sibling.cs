@@ -8,6 +8,12 @@ namespace Weir.Node.Sources.Files.Identity;
 internal readonly record struct Sibling(
     string Path, FileFacts Facts, Kinship Kinship = Kinship.None, bool IsCompressed = false)
 {
+    /// <inheritdoc cref="RotatedNames.ExtendsName"/>
+    public bool ExtendsName { get; init; }
+
+    /// <inheritdoc cref="RotatedNames.AddsDate"/>
+    public bool AddsDate { get; init; }
+
     /// <summary>Null if it is not compressed, or if its format is not supported.</summary>
     public CompressionFormat? Format => !IsCompressed ? null : System.IO.Path.GetExtension(Path.AsSpan()) switch
     {

@@ -74,6 +74,8 @@ internal sealed class FileTail : IAsyncDisposable
         var faults = _path.Hangs.FindFaults(Path);
         var deleted = _path.DeletedBytes;
         if (deleted > 0) faults = [.. faults, FileFaults.DeletedUnread.Create(Path).With("bytes", deleted)];
+        var excluded = _path.ExclusionNote;
+        if (excluded is not null) faults = [.. faults, excluded];
         var skip = _path.SkipNote;
         return skip is null ? faults : [.. faults, skip];
     }

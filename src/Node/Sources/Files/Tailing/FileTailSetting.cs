@@ -30,6 +30,10 @@ internal sealed record FileTailSetting
 
     public required TargetPaths Targets { get; init; }
 
+    /// <summary>Gets the path of a log, and returns a test for the files that the configuration excludes from its
+    /// globs. Any thread.</summary>
+    public required Func<string, Predicate<string>> FindExclusion { get; init; }
+
     /// <summary>Pulsed when a tail's problem came, changed or went.</summary>
     public required WakeSignal ProblemChanged { get; init; }
 

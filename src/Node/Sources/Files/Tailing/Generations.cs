@@ -20,6 +20,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     private SourcePosition? _handedOver;
     private long _sequence;
     private long _started;
+    private long _recoveredUntil; // the last write that a position from before this start had seen
 
     public FinishedFiles Finished { get; } = new(path.Setting.Positions, new FormerFiles(path));
 
@@ -98,6 +99,20 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         return new PathHistory(since, lastRead, compressedAfter, facts.Identity != named && facts.Changed < since);
     }
 
+    /// <param name="named">The file that the path names now.</param>
+    public FollowedFile FindFollowed(List<Sibling> siblings, FileIdentity named)
+    {
+        // A survey comes before each read, and opens all generations that exist by then.
+        var seenUntil = Finished.All.Select(one => one.Read.Place.Modified)
+            .Concat(_files.Where(file => !file.IsGone && file.Identity == named).Select(file => file.Born))
+            .Append(_recoveredUntil).Max();
+        var followed = _files.FindLast(file => !file.IsGone && (file.IsBegun || file.Identity != named));
+        if (followed is null) return new FollowedFile(default, seenUntil);
+        var listed = siblings.Find(file => file.Facts.Identity == followed.Identity);
+        return new FollowedFile(
+            listed with { Facts = followed.File.Peek(), IsCompressed = followed.File.IsCompressed }, seenUntil);
+    }
+
     /// <summary>Whether a file holds nothing but the first bytes of a generation in another file.</summary>
     public bool HasOpenOriginalOf(OpenedFile copy) =>
         _files.Exists(one => !one.IsGone && one.Identity != copy.Identity && copy.IsCopyOf(one.File));
@@ -120,6 +135,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         _recovered.Add((place.Identity, place.Born));
         _sequence = Math.Max(_sequence, sequence);
         _started = Math.Max(_started, place.Started);
+        _recoveredUntil = Math.Max(_recoveredUntil, place.Modified);
     }
 
     public void Add(Generation file) => _files.Add(file);

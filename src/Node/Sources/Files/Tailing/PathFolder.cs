@@ -166,28 +166,16 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         };
     }
 
-    /// <summary>Pairs each file of a listing with the evidence that needs no I/O.</summary>
-    public List<FileEvidence> Describe(List<Sibling> siblings)
-    {
-        var current = siblings.Find(file => file.Path == path.Name).Facts;
-        var schemes = siblings.Where(file => files.HasHeld(file.Facts)).Select(file => file.Kinship).ToHashSet();
-        var history = files.GetHistory(current.Identity);
-        return siblings.ConvertAll(file => new FileEvidence(file, current)
-        {
-            History = history,
-            IsKnownInode = files.HasHeld(file.Facts),
-            IsKnownScheme = schemes.Contains(file.Kinship),
-            IsOtherTarget = file.Path != path.Name && !file.IsCompressed && _setting.Targets.Contains(file.Path),
-        });
-    }
+    /// <inheritdoc cref="ListingEvidence.Describe"/>
+    public List<FileEvidence> Describe(List<Sibling> siblings) => ListingEvidence.Describe(path, files, siblings, []);
 
     /// <summary>As <see cref="Describe"/>, but the archive of an open file shows the naming scheme too: after a
     /// compression, no known inode is left to show that <c>app.1.log.gz</c> is a rotated file.</summary>
     public List<FileEvidence> DescribeWithArchives(List<Sibling> siblings)
     {
         var all = Describe(siblings);
-        var schemes = all.FindAll(IsArchiveInUnknownScheme).ConvertAll(one => one.File.Kinship);
-        return all.ConvertAll(one => schemes.Contains(one.File.Kinship) ? one with { IsKnownScheme = true } : one);
+        var archives = all.FindAll(IsArchiveInUnknownScheme).ConvertAll(one => one.File);
+        return archives.Count == 0 ? all : ListingEvidence.Describe(path, files, siblings, archives);
     }
 
     /// <summary>Decides what a file is, and compares its bytes if the rules ask for that.</summary>
@@ -295,8 +283,9 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     private bool IsArchiveInUnknownScheme(FileEvidence evidence)
     {
         var archive = evidence.File;
-        if (evidence.IsKnownScheme || archive.Kinship is not (Kinship.Numbered or Kinship.Backup)) return false;
-        if (!archive.IsCompressed || archive.Format is null) return false;
+        var needsProof = evidence.Exclusion is { HasGenerationName: false }
+            || (!evidence.IsKnownScheme && archive.Kinship is Kinship.Numbered or Kinship.Backup);
+        if (!needsProof || !archive.IsCompressed || archive.Format is null) return false;
         foreach (var file in files)
         {
             if (file.IsGone || file.File.Peek().Links > 0 || !IsWrittenSince(archive, file.Read.Place.Modified))

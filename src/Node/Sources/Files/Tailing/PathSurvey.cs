@@ -18,6 +18,7 @@ internal sealed class PathSurvey(
     TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies, MatchedCopy matched)
 {
     private Fault? _doubt;
+    private string? _excluded;
     private Unopened? _unopened;
 
     /// <param name="emptied">A file that was emptied unnoticed: its copy is no file of its own.</param>
@@ -25,6 +26,7 @@ internal sealed class PathSurvey(
     public SurveyResult? TryTake(bool isFirst, out Generation? emptied)
     {
         (emptied, _doubt) = (null, null);
+        _excluded = null;
         folder.BeginSearch();
         var siblings = folder.List();
         if (files.Newest is { IsGone: false } last
@@ -48,6 +50,7 @@ internal sealed class PathSurvey(
             if (emptied is not null || !Siblings.AreSame(siblings, folder.List()) || folder.Failure is not null)
                 return null;
             folder.EndSurvey();
+            if (_excluded is not null) path.ReportExcluded(_excluded);
             TrackUnopened(siblings, found, isUnopened: error != 0);
             result = new SurveyResult(named, found, error, _doubt);
             return result;
@@ -134,6 +137,7 @@ internal sealed class PathSurvey(
             {
                 case FileVerdict.NeedsContent: return false;
                 case FileVerdict.Unseen: found.Add(opened!); break;
+                case FileVerdict.Excluded: _excluded = file.Path; break;
                 case FileVerdict.Unreadable:
                     _doubt = FileFaults.RotatedUnreadable.Create().With("rotated", file.Path);
                     break;

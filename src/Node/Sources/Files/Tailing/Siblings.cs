@@ -82,7 +82,13 @@ internal static class Siblings
             var isCompressed = RotatedNames.IsCompressed(file) && !RotatedNames.IsCompressed(path);
             if (isCompressed && !file.StartsWith(stem, StringComparison.Ordinal)) return;
             if (!folders.FileSystem.TryStat(file, out var facts, out var error)) failed(error);
-            else if (facts.Kind == FileKind.Regular) siblings.Add(new Sibling(file, facts, kinship, isCompressed));
+            else if (facts.Kind == FileKind.Regular)
+            {
+                siblings.Add(new Sibling(file, facts, kinship, isCompressed)
+                {
+                    ExtendsName = RotatedNames.ExtendsName(file, path), AddsDate = RotatedNames.AddsDate(file, path),
+                });
+            }
         }
     }
 

@@ -90,10 +90,22 @@ internal sealed class StartPoint(
     private bool TryResumeRotated(List<Sibling> rotated, long offset, long savedAt)
     {
         // A rename sets the change time, so a file with an earlier one had already been rotated.
-        var former = rotated.Where(file => file.Kinship == Kinship.Rotated && !file.IsCompressed)
-            .Where(file => !IsCreatedAfter(file.Facts, savedAt) && file.Facts.Changed >= savedAt)
-            .OrderBy(file => file.Facts.Modified).LastOrDefault();
+        var candidates = rotated.FindAll(file => file.Kinship == Kinship.Rotated && !file.IsCompressed
+            && !IsCreatedAfter(file.Facts, savedAt) && file.Facts.Changed >= savedAt);
+        // An excluded file is the last choice, unless it was renamed after its last write.
+        var excluded = ListingEvidence.FindExcluded(path, candidates);
+        var former = candidates
+            .OrderBy(file => !excluded.Contains(file.Path)
+                || (file.ExtendsName && file.Facts.Changed > file.Facts.Modified))
+            .ThenBy(file => file.ExtendsName || !excluded.Contains(file.Path))
+            .ThenBy(file => file.Facts.Modified).LastOrDefault();
         if (former.Path is null || path.IsArchive || path.Setting.Targets.Contains(former.Path)) return false;
+        if (excluded.Contains(former.Path) && !former.ExtendsName)
+        {
+            path.ReportExcluded(former.Path);
+            return false;
+        }
+
         var opened = folder.TryOpen(former, out _);
         if (opened is null) return false;
 

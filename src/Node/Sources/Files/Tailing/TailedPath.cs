@@ -24,6 +24,7 @@ internal sealed class TailedPath
     private Fault? _readError;
     private (Fault Fault, long At)? _doubt;
     private volatile Skip? _skip;
+    private volatile Withheld? _withheld;
     private long _passed, _unread, _deleted;
     private ClosedFile? _reopen;
 
@@ -88,6 +89,17 @@ internal sealed class TailedPath
             var skip = _skip;
             if (skip is null || IsOver(Setting.Timings.DoubtHint, skip.At)) return null;
             return FileFaults.CopyAssumed.Create(Name).With("bytes", skip.Bytes);
+        }
+    }
+
+    /// <summary>Names an excluded file that was recently left unread. Null if there is none. Any thread.</summary>
+    public Fault? ExclusionNote
+    {
+        get
+        {
+            var withheld = _withheld;
+            if (withheld is null || IsOver(Setting.Timings.DoubtHint, withheld.At)) return null;
+            return FileFaults.RotatedExcluded.Create(Name).With("rotated", withheld.Path);
         }
     }
 
@@ -227,6 +239,16 @@ internal sealed class TailedPath
         _skip = new Skip(bytes, Setting.Time.GetTimestamp());
     }
 
+    /// <param name="file">Gets <see cref="FileVerdict.Excluded"/>.</param>
+    public void ReportExcluded(string file)
+    {
+        if (_withheld?.Path == file) return;
+        _withheld = new Withheld(file, Setting.Time.GetTimestamp());
+        Setting.Events.Log.Write(LogSeverity.Info, Setting.Component,
+            "an excluded file may be a rotated file of a log; it is not read",
+            new LogField("path", Name), new LogField("excluded", file));
+    }
+
     /// <summary>Reports what <see cref="LossRules"/> decides about a file that cannot be read on.</summary>
     /// <param name="read">Null if nothing was read from it.</param>
     public LossVerdict Review(in LossEvidence evidence, ReadPart? read = null)
@@ -267,6 +289,8 @@ internal sealed class TailedPath
         LogSeverity.Warn, Setting.Component, text, [new LogField("path", Name), .. fields]);
 
     private sealed record Skip(long Bytes, long At);
+
+    private sealed record Withheld(string Path, long At);
 }
 
 /// <summary>Where an operator wants a file read on.</summary>

@@ -1,0 +1,34 @@
+using Weir.Node.Sources.Files.Globbing;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>The exclusions of some targets, each with the glob that it belongs to. Safe from any thread.</summary>
+internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns)
+{
+    private readonly Lazy<List<(GlobPattern Glob, GlobPattern Excluded)>> _parsed = new(() => Parse(patterns));
+
+    public static Exclusions None { get; } = new([]);
+
+    /// <summary>Finds the exclusions of the globs that match a log.</summary>
+    public IEnumerable<GlobPattern> Find(string log) =>
+        _parsed.Value.Where(pair => pair.Glob.Matches(log)).Select(pair => pair.Excluded);
+
+    private static List<(GlobPattern, GlobPattern)> Parse(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns)
+    {
+        var parsed = new List<(GlobPattern, GlobPattern)>();
+        foreach (var query in patterns.Select(GlobQuery.Of).Distinct())
+        {
+            if (query.Path.Length == 0 || query.Exclude.Length == 0) continue;
+            try
+            {
+                parsed.Add((GlobPattern.Parse(query.Path), GlobPattern.ParseExclusion(query.Exclude)));
+            }
+            catch (GlobException)
+            {
+                // Its scan reports the error, and finds no files.
+            }
+        }
+
+        return parsed;
+    }
+}

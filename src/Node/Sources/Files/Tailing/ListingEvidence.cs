@@ -1,0 +1,43 @@
+using Weir.Node.Sources.Files.Identity;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Joins a listing with what a tail and its configuration say about the files.</summary>
+internal static class ListingEvidence
+{
+    /// <summary>Pairs each file of a listing with the evidence that needs none of its content.</summary>
+    /// <param name="archives">Files that are known to be compressed generations.</param>
+    public static List<FileEvidence> Describe(
+        TailedPath path, Generations files, List<Sibling> siblings, List<Sibling> archives)
+    {
+        var current = siblings.Find(file => file.Path == path.Name).Facts;
+        List<Sibling> proven = [.. siblings.Where(file => files.HasHeld(file.Facts)), .. archives];
+        var history = files.GetHistory(current.Identity);
+        var excluded = FindExcluded(path, siblings);
+        var followed = excluded.Count == 0 ? default : files.FindFollowed(siblings, current.Identity);
+        return siblings.ConvertAll(file => new FileEvidence(file, current)
+        {
+            History = history,
+            IsKnownInode = files.HasHeld(file.Facts),
+            IsKnownScheme = proven.Exists(other => other.Kinship == file.Kinship),
+            IsOtherTarget = file.Path != path.Name && !file.IsCompressed && path.Setting.Targets.Contains(file.Path),
+            Exclusion = excluded.Contains(file.Path) ? ExclusionRules.Weigh(file, current, followed, proven) : null,
+        });
+    }
+
+    /// <summary>Finds the paths of the excluded files. A file stays excluded when it is compressed.</summary>
+    public static HashSet<string> FindExcluded(TailedPath path, List<Sibling> siblings)
+    {
+        var excluded = new HashSet<string>(StringComparer.Ordinal);
+        Predicate<string>? isExcluded = null;
+        foreach (var file in siblings)
+        {
+            if (file.Path == path.Name) continue;
+            isExcluded ??= path.Setting.FindExclusion(path.Name);
+            if (isExcluded(file.Path) || (file.IsCompressed && isExcluded(Path.ChangeExtension(file.Path, null))))
+                excluded.Add(file.Path);
+        }
+
+        return excluded;
+    }
+}
