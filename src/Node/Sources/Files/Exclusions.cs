@@ -9,9 +9,16 @@ internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, strin
 
     public static Exclusions None { get; } = new([]);
 
-    /// <summary>Finds the exclusions of the globs that match a log.</summary>
-    public IEnumerable<GlobPattern> Find(string log) =>
-        _parsed.Value.Where(pair => pair.Glob.Matches(log)).Select(pair => pair.Excluded);
+    /// <summary>Finds the exclusions of the globs that select a log.</summary>
+    public IEnumerable<GlobPattern> Find(string log) => _parsed.Value
+        .Where(pair => pair.Glob.Matches(log) && !pair.Excluded.Matches(log)).Select(pair => pair.Excluded);
+
+    /// <summary>Whether a glob matches the path, and excludes it.</summary>
+    public bool Rejects(string path) =>
+        _parsed.Value.Exists(pair => pair.Glob.Matches(path) && pair.Excluded.Matches(path));
+
+    /// <summary>Whether a glob matches the path, and does not exclude it. It parses all globs.</summary>
+    public bool Selects(string path) => patterns.Any(pattern => GlobQuery.Of(pattern).Filter([path]).Files.Count > 0);
 
     private static List<(GlobPattern, GlobPattern)> Parse(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns)
     {

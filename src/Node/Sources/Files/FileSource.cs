@@ -35,10 +35,10 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private readonly SourceGaps _gaps;
     private readonly GlobHealth _globHealth;
     private readonly LegacyAccess _legacyAccess;
+    private readonly SourceExclusions _exclusions;
     private readonly Dictionary<(string Path, int Slot), FileTail> _tails = [];
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
-    private volatile Exclusions _exclusions = Exclusions.None;
     private FileSourceOptions? _applied;
     private TailAssignment? _assigned;
     private VanishedFiles? _vanished;
@@ -62,6 +62,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         _gaps = new SourceGaps(Id, positions, Time);
         _globHealth = new GlobHealth(Time, _timings.MissingPatience);
         _legacyAccess = new LegacyAccess(host, positions);
+        _exclusions = new SourceExclusions(host);
     }
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -119,7 +120,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 var options = Volatile.Read(ref _options);
                 var matches = await SyncAsync(options, cancel);
                 var hasTargets = _tails.Count > 0 || options.FileMatch.Enabled || !_horizon.AwaitsTargets;
-                _vanished ??= new VanishedFiles(Id, _positions, FileSystem, _wake);
+                _vanished ??= new VanishedFiles(Id, _positions, FileSystem, _exclusions.IsExcluded, _wake);
                 StartFormer(
                     hasTargets ? [.. _vanished.Take(_assigned!.Paths), .. DeletedPods.TakeUnfinished()] : [], options);
                 _shown = [.. _tails.Values];
@@ -150,7 +151,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
     protected override ValueTask ApplyAsync(FileSourceOptions options, CancellationToken cancel)
     {
-        _exclusions = new Exclusions(options.Targets);
+        _exclusions.Apply(options);
         Volatile.Write(ref _options, options);
         _wake.Pulse();
         return ValueTask.CompletedTask;
@@ -320,7 +321,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         FileSystem = FileSystem,
         OpenInlet = () => new FanOut(() => Volatile.Read(ref _options).ForwardTo) { Source = Host },
         Targets = _targets,
-        FindExclusion = FindExclusion,
+        FindExclusion = _exclusions.Find,
         ProblemChanged = _wake,
         Format = TextFormat.Find(options.Encoding)
             ?? throw new ComponentException($"encoding \"{options.Encoding}\" is unknown; use an IANA name"),
@@ -329,16 +330,6 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         Decompression = options.Decompression is { Enabled: true } compressed ? compressed : null,
         ArchiveTurns = _archiveTurns,
     };
-
-    /// <inheritdoc cref="FileTailSetting.FindExclusion"/>
-    private Predicate<string> FindExclusion(string log)
-    {
-        var options = Volatile.Read(ref _options);
-        var globs = _exclusions.Find(log).ToList();
-        foreach (var other in Host.ListConfigured() ?? [])
-            if (other.Component is LocalFileMatch match) globs.AddRange(match.Exclusions.Find(log));
-        return path => globs.Exists(glob => glob.Matches(path)) || options.IsExcluded?.Invoke(path) == true;
-    }
 
     private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {

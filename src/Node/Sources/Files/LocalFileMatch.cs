@@ -67,7 +67,6 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
     /// <summary>The exported targets, with their globs.</summary>
     internal FileMatches? Matches => Volatile.Read(ref _exported);
 
-    /// <summary>The exported targets do not carry them, so a source asks for them here.</summary>
     internal Exclusions Exclusions => _exclusions;
 
     SourceProgress IProgressSource.ReadProgress() => new([], null) { Faults = _discovery.FindFaults() };

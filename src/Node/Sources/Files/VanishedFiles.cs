@@ -11,9 +11,11 @@ internal sealed record FormerTarget((string Path, int Slot) Reader, Label[] Labe
 
 /// <summary>Finds the paths that the last run followed and that no longer exist. No glob finds them, so nothing else
 /// would look for the rest of their lines.</summary>
+/// <param name="isExcluded">The rest of such a path is not wanted any more.</param>
 /// <param name="wake">Pulsed when the search has ended.</param>
 internal sealed class VanishedFiles(
-    string component, ISourcePositions positions, LogFileSystem fileSystem, WakeSignal wake)
+    string component, ISourcePositions positions, LogFileSystem fileSystem, Predicate<string> isExcluded,
+    WakeSignal wake)
 {
     private Task<List<FormerTarget>>? _search;
     private bool _isTaken;
@@ -48,7 +50,7 @@ internal sealed class VanishedFiles(
         foreach (var record in missing)
         {
             var reader = FileKeys.GetReader(record);
-            var isNeeded = known[reader].Any(IsLeftOver);
+            var isNeeded = known[reader].Any(IsLeftOver) && !isExcluded(reader.Path);
             if (isNeeded && record.Source == ResumePoints.GetKey(component, reader.Path, reader.Slot)) continue;
             if (isNeeded && PathRecord.Parse(record) is { } stored)
                 vanished.Add(new FormerTarget(reader, stored.Labels));

@@ -1,5 +1,6 @@
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Identity;
+using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Tests.Sources.FileLog;
 using Weir.Support;
 
@@ -62,6 +63,46 @@ public sealed class ExclusionTests : IAsyncLifetime
         await _files.Receiver.UntilLineAsync("last");
 
         Assert.DoesNotContain("private", _files.Receiver.Texts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_neighbour_is_not_sent_when_the_rotated_log_is_compressed_at_once(bool isDown)
+    {
+        await ReadFirstAsync("a.log.2026*");
+        _files.Rewrite("a.log.2026-03-01", "private\n");
+        if (isDown) await _files.KillAsync();
+
+        _files.AwaitTick();
+        _files.Move("a.log", "a.log.1");
+        _files.Compress("a.log.1", keepsTime: true);
+        _files.Rewrite("a.log", "new\n");
+        if (isDown) await StartAsync("a.log.2026*");
+        await _files.Receiver.UntilLineAsync("new");
+
+        Assert.DoesNotContain("private", _files.Receiver.Texts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_rest_of_a_log_that_was_rotated_away_arrives_only_if_a_glob_still_selects_it(bool isSelected)
+    {
+        await ReadFirstAsync("none");
+        await _files.KillAsync();
+        _files.Write("a.log", "rest\n");
+        _files.Move("a.log", "a.log.1");
+
+        await _files.StartAsync(
+        [
+            FileSourceFixture.Target(_files.PathOf("*.log"), ("__path_exclude__", _files.PathOf("a.log"))),
+            FileSourceFixture.Target(_files.PathOf(isSelected ? "a*.log" : "b*.log")),
+        ]);
+        await Signals.PollAsync("the rest, or the end of the path's record", () => _files.Receiver.Texts.Count > 0
+            || _files.Positions.List(PathRecord.GetComponent(_files.Host.Id)).Count == 0);
+
+        Assert.Equal(isSelected ? ["rest"] : [], _files.Receiver.Texts);
     }
 
     [Fact]

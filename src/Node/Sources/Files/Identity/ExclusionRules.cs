@@ -40,8 +40,12 @@ internal static class ExclusionRules
         if (rotated == default) return false;
         if (rotated.Identity == current.Identity) return true;
 
-        // A rename sets the change time. So do a compressor, rsync and a deletion, but long after the rotation.
-        if (followed.File.IsCompressed || rotated.Links == 0 || rotated.Born > rotated.Modified) return false;
+        // An archive may be created long after the rotation. The successors that exist by then have its scheme.
+        if (followed.File is { IsCompressed: true, Path: not null })
+            return !HaveSameScheme(followed.File, file) && Math.Min(created, facts.Modified) < rotated.Born;
+
+        // A rename sets the change time. So do rsync and a deletion, but long after the rotation.
+        if (rotated.Links == 0 || rotated.Born > rotated.Modified) return false;
         return created < rotated.Changed && !MayHaveChangedAgain(followed.File, file, current);
     }
 

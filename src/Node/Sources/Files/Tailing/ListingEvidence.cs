@@ -15,6 +15,7 @@ internal static class ListingEvidence
         var history = files.GetHistory(current.Identity);
         var excluded = FindExcluded(path, siblings);
         var followed = excluded.Count == 0 ? default : files.FindFollowed(siblings, current.Identity);
+        if (followed.File.Path is null && archives.Count > 0) followed = followed with { File = archives[^1] };
         return siblings.ConvertAll(file => new FileEvidence(file, current)
         {
             History = history,

@@ -174,7 +174,10 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     public List<FileEvidence> DescribeWithArchives(List<Sibling> siblings)
     {
         var all = Describe(siblings);
-        var archives = all.FindAll(IsArchiveInUnknownScheme).ConvertAll(one => one.File);
+        var hasExcluded = all.Exists(one => one.Exclusion is not null);
+        var archives = all
+            .Where(one => hasExcluded || (!one.IsKnownScheme && one.File.Kinship is Kinship.Numbered or Kinship.Backup))
+            .Select(one => one.File).Where(IsArchiveOfDeletedFile).ToList();
         return archives.Count == 0 ? all : ListingEvidence.Describe(path, files, siblings, archives);
     }
 
@@ -280,12 +283,9 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
             && targets.FindRead(file.Path, file.Facts).Any(read => read.Offset > 0 && read.IsIn(opened));
     }
 
-    private bool IsArchiveInUnknownScheme(FileEvidence evidence)
+    private bool IsArchiveOfDeletedFile(Sibling archive)
     {
-        var archive = evidence.File;
-        var needsProof = evidence.Exclusion is { HasGenerationName: false }
-            || (!evidence.IsKnownScheme && archive.Kinship is Kinship.Numbered or Kinship.Backup);
-        if (!needsProof || !archive.IsCompressed || archive.Format is null) return false;
+        if (!archive.IsCompressed || archive.Format is null) return false;
         foreach (var file in files)
         {
             if (file.IsGone || file.File.Peek().Links > 0 || !IsWrittenSince(archive, file.Read.Place.Modified))
