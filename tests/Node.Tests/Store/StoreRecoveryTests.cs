@@ -2,25 +2,18 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Node.Store.Parts;
-using Weir.Node.Store.Search;
 using Weir.Protocol.Time;
-using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Store;
 
 [Trait("Kind", "Slow")]
-public sealed class StoreRecoveryTests : StoreTrial
+public sealed class StoreRecoveryTests : DamagedStoreTrial
 {
-    private const int PageBytes = 4096;
     private const string FreeList = "the list of free pages";
 
-    private string DamagedPath => StorePath + "-damaged";
-
     private long Now => UnixNanoseconds.Of(Clock.GetUtcNow());
-
-    private Fault Note => Assert.Single(Store.ListNotes(Clock.GetUtcNow()));
 
     [Theory]
     [InlineData("streams")]
@@ -222,78 +215,6 @@ public sealed class StoreRecoveryTests : StoreTrial
     }
 
     [Fact]
-    public void A_backup_of_a_running_store_restores_its_lines()
-    {
-        Fill();
-        var backup = Path.Combine(Folder, "backup");
-        Execute($"VACUUM INTO '{backup}'");
-        var saved = Model.Lines.Count;
-        Fill();
-        Close();
-        Model.Lines.RemoveRange(saved, Model.Lines.Count - saved);
-
-        Array.ForEach(Directory.GetFiles(Folder, "store.db*"), File.Delete);
-        File.Move(backup, StorePath);
-
-        Assert.Equal(0, Model.Compare(Store, queries: 2));
-        Assert.Null(Store.Maintenance.MeasureConversion());
-        Assert.Empty(Notes);
-    }
-
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(false, false)]
-    [InlineData(true, true)]
-    public void A_recovered_store_that_is_copied_stays_as_complete_as_it_was(bool isUnreadable, bool hasFingerprint)
-    {
-        Fill();
-        ZeroRoot("streams");
-        if (isUnreadable) ZeroPage(1);
-        Fill();
-        var loss = Store.Recovery.Loss with { Generation = 0 };
-        Close();
-        if (!hasFingerprint) Execute("DELETE FROM marks WHERE name = 'replaced_file'");
-        Clock.Advance(TimeSpan.FromHours(2));
-
-        File.SetLastWriteTimeUtc(DamagedPath, Clock.GetUtcNow().UtcDateTime);
-
-        Assert.Equal(loss, Store.Recovery.Loss with { Generation = 0 });
-        Assert.Equal(isUnreadable, IsPartial(from: 0));
-        Assert.Equal(FaultLevel.Note, Note.Level);
-    }
-
-    [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public void A_backup_that_is_older_than_the_damage_reports_the_lines_since(bool wasReplacedBefore, bool hasOldTime)
-    {
-        Fill();
-        if (wasReplacedBefore) ZeroRoot("streams");
-        Fill();
-        var backup = Path.Combine(Folder, "backup");
-        Execute($"VACUUM INTO '{backup}'");
-        Clock.Advance(TimeSpan.FromMinutes(1));
-        Fill();
-        ZeroRoot("streams");
-        Fill();
-        Close();
-
-        Array.ForEach(Directory.GetFiles(Folder, "store.db-???"), File.Delete);
-        File.Move(backup, StorePath, overwrite: true);
-        if (hasOldTime) File.SetLastWriteTimeUtc(DamagedPath, DateTime.UnixEpoch);
-
-        Assert.NotEmpty(Note["period"]);
-        Assert.True(IsPartial(from: Model.Lines[^1].Time));
-        var loss = Store.Recovery.Loss;
-        Assert.True(loss.From > Model.Lines[0].Time);
-        Close();
-        Clock.Advance(TimeSpan.FromMinutes(1));
-        File.SetLastWriteTimeUtc(DamagedPath, Clock.GetUtcNow().UtcDateTime);
-        Assert.Equal(loss, Store.Recovery.Loss);
-    }
-
-    [Fact]
     public void Expiry_goes_on_while_merging_fails_and_backs_off()
     {
         Fill();
@@ -358,38 +279,12 @@ public sealed class StoreRecoveryTests : StoreTrial
     private DecodedPush CreatePush(string line) =>
         new PushDecoder(Model.Labels).DecodeProtobuf(StorePushTests.Protobuf("""{app="a"}""", line));
 
-    private bool IsPartial(long from)
-    {
-        var query = new LineQuery(LogFilter.All, from, long.MaxValue);
-        try
-        {
-            new StoreSearch(Store, Model.Labels).Count(query, new LineCounts(0, long.MaxValue, 1), default);
-            return false;
-        }
-        catch (StoreDamageException)
-        {
-            return true;
-        }
-    }
-
-    private void Fill()
-    {
-        Push(100);
-        Store.Maintenance.Run();
-    }
-
     private byte[] ReadBody(int push)
     {
         using var database = SqliteDatabase.Open(StorePath);
         using var row = database.Query($"SELECT body FROM pushes WHERE id = {push}");
         Assert.True(row.Step());
         return row.Blob(0);
-    }
-
-    private void ZeroRoot(string tree)
-    {
-        Close();
-        ZeroPage(Execute($"SELECT rootpage FROM sqlite_schema WHERE name = '{tree}'"));
     }
 
     /// <summary>Only a write that needs a new page notices it.</summary>
@@ -399,12 +294,5 @@ public sealed class StoreRecoveryTests : StoreTrial
         Close();
         using var file = File.OpenHandle(StorePath, access: FileAccess.Write);
         RandomAccess.Write(file, [0x7f, 0, 0, 0, 0, 0, 0, 1], FirstTrunkAt);
-    }
-
-    /// <param name="page">From 1.</param>
-    private void ZeroPage(long page)
-    {
-        using var file = File.OpenHandle(StorePath, access: FileAccess.Write);
-        RandomAccess.Write(file, new byte[PageBytes], (page - 1) * PageBytes);
     }
 }
