@@ -49,7 +49,8 @@ internal sealed record AlertContext(
 
     public LogDestinations ListDestinations() => new(Delivery.Destinations
         .Where(one => FragmentKinds.Of(one.Id) == FragmentKind.LokiPush)
-        .ToDictionary(one => one.Id, one => one.Settings.TenantOf("")));
+        // A writer does not apply the component's tenant_id to the lines of hosts.
+        .ToDictionary(one => one.Id, one => one.Settings.TenantOf(IsWriter ? "" : one.Settings.TenantChoice.Id)));
 }
 
 /// <summary>Evaluates, saves, replicates and notifies, in this order. A writer without the singleton only saves and

@@ -74,7 +74,8 @@ internal sealed class ContainerTraces(
         foreach (var (id, settings) in delivery.Destinations)
         {
             if (!LogFragments.HasLines(id)) continue;
-            foreach (var tenant in lanes[id].DefaultIfEmpty("")) yield return settings.TenantOf(tenant);
+            foreach (var tenant in lanes[id].DefaultIfEmpty(""))
+                yield return settings.TenantOf(tenant.Length > 0 ? tenant : settings.TenantChoice.Id);
         }
     }
 

@@ -151,6 +151,27 @@ public sealed class EvaluationTests
         Assert.False(fleet.Sent[resolvedAt].IsFiring);
     }
 
+    [Theory]
+    [InlineData("shop", "", false)]
+    [InlineData("shop", "shop", false)]
+    [InlineData("shop", "ads", true)]
+    [InlineData("", "shop", true)]
+    public void Earlier_lines_without_a_tenant_belong_to_the_default_tenant(
+        string defaultTenant, string tenant, bool areSeveral)
+    {
+        var fleet = new SimulatedFleet($"{Errors} > 1");
+        fleet.Write(0, ["error"]);
+        fleet.Run(30);
+
+        fleet.DefaultTenant = defaultTenant;
+        fleet.FailOver();
+        fleet.Run(60);
+        fleet.Write(0, ["error"], tenant);
+        fleet.Run(30);
+
+        Assert.Equal(areSeveral, fleet.State.List().HasSeveralTenants);
+    }
+
     [Fact]
     public void Tenants_that_are_gone_make_room_for_new_ones()
     {

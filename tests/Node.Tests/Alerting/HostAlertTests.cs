@@ -91,6 +91,34 @@ public sealed class HostAlertTests
     }
 
     [Fact]
+    public void A_prune_ends_the_alerts_that_were_sent_and_a_later_crash_is_announced()
+    {
+        var loop = new HostReading { Check = HostCheck.Crashes, Subject = "db", Value = 3 };
+        var down = new HostReading { Check = HostCheck.Down, Subject = "db", Value = 1 };
+        var pruned = new HostReport { Readings = { loop, new HostReading(down) { IsPruned = true } } };
+        Show(new() { Readings = { loop, down } });
+
+        Show(pruned);
+        FailOver();
+        Show(new() { Unsettled = { HostCheck.Down } });
+        Show(pruned);
+        Run(minutes: 20);
+        Run();
+        Assert.Empty(_state.List().Active);
+        Assert.Equal(["removed web critical", "removed web critical"], _sent[2..]);
+
+        // It is deployed again, and the next crash is pruned before its alert.
+        Show(new());
+        Show(new() { Readings = { pruned.Readings[1] } });
+        FailOver();
+        Run(minutes: 20);
+        Run();
+
+        Assert.Single(_state.List().Active);
+        Assert.Equal(["firing web critical"], _sent[4..]);
+    }
+
+    [Fact]
     public void A_service_that_has_not_come_back_is_a_warning_and_keeps_no_other_finding_open()
     {
         Show(new() { Readings = { new HostReading { Check = HostCheck.Crashes, Subject = "db", Value = 3 } } });

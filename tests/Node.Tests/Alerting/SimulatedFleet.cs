@@ -16,9 +16,6 @@ internal sealed class SimulatedFleet : IHostInventory
 {
     private const string Self = "w";
 
-    private static readonly LogDestinations Destinations =
-        new(new Dictionary<string, string> { [SimulatedHost.Destination] = "" });
-
     private readonly string _path = Path.Combine(Path.GetTempPath(), $"weir-rules-{Guid.NewGuid():N}.yaml");
     private string? _rules;
     private byte[] _saved = [], _savedKinds = [];
@@ -53,6 +50,12 @@ internal sealed class SimulatedFleet : IHostInventory
 
     /// <summary>The environment. It applies at the next <see cref="Edit"/>.</summary>
     public Dictionary<string, string> Variables { get; } = [];
+
+    /// <summary>The <c>tenant_id</c> of the evaluator's endpoint.</summary>
+    public string DefaultTenant { get; set; } = "";
+
+    private LogDestinations Destinations =>
+        new(new Dictionary<string, string> { [SimulatedHost.Destination] = DefaultTenant });
 
     public AlertSettings Settings => State.Settings;
 

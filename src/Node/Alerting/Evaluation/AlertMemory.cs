@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 
@@ -34,9 +35,19 @@ internal sealed class AlertMemory
     /// <summary>When an evaluator saved it last.</summary>
     public long SavedAt => Snapshot.SavedAt - Snapshot.SavedAheadMs;
 
-    /// <summary>Whether the nodes have sent lines of more than one tenant.</summary>
+    /// <inheritdoc cref="LogDestinations.DefaultTenant"/>
+    /// <remarks>As of the last round. It is not saved.</remarks>
+    public string DefaultTenant { get; set; } = "";
+
+    /// <summary>Some lines name the tenant <c>fake</c>, so it is a real one. It is not saved.</summary>
+    public bool HasTenantNamedFake { get; set; }
+
+    /// <summary>Whether the nodes have sent lines of more than one tenant. Lines from before there was a default tenant
+    /// count as that tenant's.</summary>
     public bool HasSeveralTenants => Snapshot.Nodes.Values.SelectMany(node => node.Tenants)
-        .Concat(Snapshot.Counters.Values.SelectMany(counter => counter.Tenants)).Distinct().Skip(1).Any();
+        .Concat(Snapshot.Counters.Values.SelectMany(counter => counter.Tenants))
+        .Select(tenant => tenant == StoreRoutes.DefaultTenant && !HasTenantNamedFake ? DefaultTenant : tenant)
+        .Distinct().Skip(1).Any();
 
     /// <summary>The same by the reports of the host checks, which need no rule. It is not saved.</summary>
     public bool HostsHaveSeveralTenants { get; set; }

@@ -54,6 +54,7 @@ internal sealed class Evaluator
 
     public RoundOutput Run(EvaluationRound round, RoundInput input)
     {
+        _memory.DefaultTenant = round.Destinations.DefaultTenant;
         StoreRules(round.Rules);
         _counts.Prepare(round);
         foreach (var (sender, report) in input.Reports) _counts.Add(round, sender, report);

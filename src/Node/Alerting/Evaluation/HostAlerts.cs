@@ -79,7 +79,8 @@ internal sealed class HostAlerts(
     }
 
     private bool HaveSeveralTenants(bool areWriters) => nodes.Values.Where(node => node.IsWriter == areWriters)
-        .SelectMany(node => node.Report.Tenants).Distinct().Skip(1).Any();
+        .SelectMany(node => node.Report.Tenants is [""] ? [memory.DefaultTenant] : node.Report.Tenants.ToList())
+        .Distinct().Skip(1).Any();
 
     private void Update(HostCheckKind kind, IEnumerable<HostFinding> findings)
     {
@@ -87,6 +88,7 @@ internal sealed class HostAlerts(
         var owners = FindOwners(kind, active.Values);
         var isMeasured = new Dictionary<string, bool>();
         var conditions = new List<Condition>();
+        var pruned = new PrunedFindings(memory, _tracker, nodes, kind);
         var orphans = active.Values.Where(alert => alert.Resource.Length > 0 && !nodes.ContainsKey(alert.HostId))
             .DistinctBy(alert => alert.Resource).ToDictionary(alert => alert.Resource);
         foreach (var measured in findings)
@@ -95,6 +97,7 @@ internal sealed class HostAlerts(
             var finding = orphans.TryGetValue(measured.Resource, out var orphan) ? measured.StandIn(orphan) : measured;
             var key = AlertTracker.GetKey(kind.Rule, "", finding.Key);
             var alert = active.GetValueOrDefault(key);
+            if (alert is null && pruned.HasEnded(key, finding.Resource)) continue;
             if (alert is not null) isMeasured[key] = !finding.IsUnknown;
             if (finding.IsUnknown || (!TryClaim(owners, finding.Resource, key) && alert is null)) continue;
             if (finding.Holds(alert))
@@ -114,6 +117,7 @@ internal sealed class HostAlerts(
         _tracker.Update(policy, conditions);
         if (kind.Check is HostCheck.Down or HostCheck.Crashes)
             MarkRemoved(active.Values.Where(alert => alert.ResolvedAt > 0 && !alert.IsSuperseded));
+        pruned.Update(active);
         if (kind.Check == HostCheck.UnitFailed) SupersedeByCrashLoops(active.Values);
         foreach (var alert in active.Values.Where(alert => alert is { HeldAt: > 0, ResolvedAt: 0 })) Review(alert);
         foreach (var alert in active.Values.Where(alert => !IsHeld(alert)))

@@ -11,6 +11,9 @@ internal sealed class LogDestinations(IReadOnlyDictionary<string, string> defaul
 {
     private readonly string _first = defaultTenants.Keys.Min(StringComparer.Ordinal) ?? "";
 
+    /// <summary>The tenant that all destinations give to lines without one; "" if there is no such tenant.</summary>
+    public string DefaultTenant { get; } = defaultTenants.Values.Distinct().ToList() is [var only] ? only : "";
+
     /// <param name="configured">"" for the only one.</param>
     public string Choose(string configured) => configured.Length > 0 ? configured : _first;
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Counting;
@@ -215,6 +216,7 @@ internal sealed class NodeRoster
         var node = Register(member.Id, member.State.Name, member.IsWriter, round.Now);
         if (node.Tenants.Count >= AlertLimits.TenantsMax) ForgetIdleTenants(round, member, node);
         foreach (var tenant in round.Destinations.ListTenants(member.State)) TryAddTenant(node.Tenants, tenant);
+        _memory.HasTenantNamedFake |= member.State.Lanes.Any(lane => lane.Tenant == StoreRoutes.DefaultTenant);
         if (member.State.Alerting is not { } alerting) return CountStatus.Outdated;
 
         var contact = GetContact(member);

@@ -96,7 +96,7 @@ internal static class ChatText
     {
         var isFinding = HostCheckKind.IsFinding(alert);
         var gone = isFinding ? "The node is gone" : "The rule was removed";
-        if (alert.AwayAt == 0 && HostCheckKind.Find(alert)?.Check is HostCheck.Down or HostCheck.Crashes)
+        if (alert.AwayAt == 0 && PrunedFindings.IsAboutContainer(HostCheckKind.Find(alert)?.Check))
             gone = "The container was removed";
         if (HostCheckKind.IsOfWorkload(alert))
             gone = alert.AwayAt == 0 ? "The workload was deleted" : "No node is watching the cluster";
