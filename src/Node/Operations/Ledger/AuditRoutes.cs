@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
@@ -75,7 +76,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
         using var deadline = new CancellationTokenSource(timeout, time);
         using var queries = new AuditQueries(deadline.Token);
-        await ReportAsync(context, new Run(selector, since, now, context.Request.Query["lines"] == "true", queries));
+        var readsAll = context.Request.Query["lines"] == "true";
+        var own = new IPEndPoint(context.Connection.LocalIpAddress ?? IPAddress.Loopback, context.Connection.LocalPort);
+        await ReportAsync(context, new Run(selector, since, now, readsAll, queries) { OwnAddress = own });
     }
 
     private async Task ReportAsync(HttpContext context, Run run)
@@ -157,6 +160,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
                     .Max(key => periods.GetCoverage(destination, endpoint, key.Tenant).ChangedAtMs),
                 IsPerWriter = Writers?.All.Count > 1 && EndpointCoverage.IsLoopback(endpoint.Host),
             };
+            if (run.IsOwnAddress(coverage.MovedFrom)) coverage = coverage with { MovedFrom = "the embedded store" };
             var audit = new EndpointAudit(destination, endpoint, tenant)
             {
                 Coverage = coverage, DepartedLines = departed, Time = time,
@@ -271,7 +275,16 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
     /// <summary>One request for an audit.</summary>
     private sealed record Run(
-        string Selector, DateTimeOffset Since, DateTimeOffset Now, bool ReadsAll, AuditQueries Queries);
+        string Selector, DateTimeOffset Since, DateTimeOffset Now, bool ReadsAll, AuditQueries Queries)
+    {
+        /// <summary>Where the request has reached this node. The embedded store has the same port.</summary>
+        public required IPEndPoint OwnAddress { get; init; }
+
+        /// <param name="host">As <see cref="EndpointSettings.Host"/>.</param>
+        public bool IsOwnAddress(string? host) => host == OwnAddress.ToString()
+            || (host?.EndsWith($":{OwnAddress.Port}", StringComparison.Ordinal) == true
+                && EndpointCoverage.IsLoopback(host));
+    }
 
     private sealed record LaneResult(AuditResult Result, IEnumerable<string> Problems);
 }

@@ -46,7 +46,6 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
     private IEnumerable<(string Reason, long Entries)> FindDoubts(AuditFinding finding, EndpointCoverage coverage)
     {
         if (coverage.IsPerWriter) yield return (PerWriter, finding.Lacking);
-        if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
         foreach (var (destination, tenant, labels, hour) in finding.Keys)
         {
             foreach (var (node, stream) in _streams[(destination, tenant, labels)])
@@ -55,5 +54,8 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
                     yield return (reason, stream.Hours.Where(one => one.Hour == hour).Sum(one => one.Entries));
             }
         }
+
+        // A known change explains more than a query that has failed.
+        if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
     }
 }

@@ -20,6 +20,10 @@ internal sealed record EndpointCoverage(
     /// </summary>
     public bool IsPerWriter { get; init; }
 
+    /// <summary>Names the server that the endpoint replaced at <see cref="ChangedAtMs"/>; null if there was none.
+    /// </summary>
+    public string? MovedFrom { get; init; }
+
     /// <summary>Whether every machine reaches itself at this address.</summary>
     /// <param name="host">As <see cref="Lanes.EndpointSettings.Host"/>.</param>
     public static bool IsLoopback(string host) => Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url)
@@ -33,6 +37,8 @@ internal sealed record EndpointCoverage(
     /// <returns>Null if they were all meant for this endpoint.</returns>
     public string? FindDoubt(StreamCounts node, int hour)
     {
+        if (IsBefore(ChangedAtMs) && MovedFrom is not null)
+            return $"delivery moved from {MovedFrom} to this endpoint at {Show(ChangedAtMs)}";
         if (IsBefore(ChangedAtMs)) return $"this endpoint has received these streams only since {Show(ChangedAtMs)}";
         if (node.HasEarlierLines && IsBefore(node.TopologySinceMs))
             return "a node read them before it joined this cluster, left one, or began to record its endpoints";

@@ -29,9 +29,12 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
         }
 
         var hasChanged = since != EndpointPeriod.Open && _firstMs[destination] < since;
+        var replaced = periods.FirstOrDefault(period => hasChanged && period.UntilMs == since
+            && period.Scope.Destination == destination && period.Scope.Host != endpoint.Host
+            && (period.Scope.Tenant ?? tenant) == tenant);
         return new EndpointCoverage(recordedSinceMs, hasChanged ? since : 0, formerTenants)
         {
-            StartSpreadMs = startSpreadMs,
+            StartSpreadMs = startSpreadMs, MovedFrom = replaced?.Scope.Host,
         };
 
         // The name of an unnamed endpoint changes with its tenant_id.

@@ -36,6 +36,19 @@ public sealed class DeliveryHistoryTests
     }
 
     [Fact]
+    public void A_move_to_another_server_is_remembered_across_a_first_tenant()
+    {
+        var withTenant = Us with { Name = "us#shop", TenantId = "shop" };
+        _history.Record(Destination, new() { Endpoints = [Eu with { Host = "old:1" }] }, At(100));
+        _history.Record(Destination, new() { Endpoints = [Us] }, At(105));
+        _history.Record(Destination, new() { Endpoints = [withTenant] }, At(106));
+
+        var coverage = DeliveryHistory.Parse(_saved).GetPeriods().GetCoverage(Destination, withTenant, "");
+
+        Assert.Equal(("old:1", At(105).ToUnixTimeMilliseconds()), (coverage.MovedFrom, coverage.ChangedAtMs));
+    }
+
+    [Fact]
     public void Only_the_tenant_that_moved_to_another_endpoint_is_in_doubt()
     {
         _history.Record(Destination, Route(eu: ["web shop"], us: ["ads"]), At(100));
