@@ -44,18 +44,21 @@ internal static class BuiltInConfiguration
         // address may not be the one that runs this container.
         var readsOwnContainer = ownContainer.Length > 0 && docker == $"unix://{DockerSocket}";
         text.Replace("OWN_RULE", readsOwnContainer ? OwnContainerRule : "");
-        if (store is null || environment(WeirVariables.LokiUrl) is { Length: > 0 }) systemLog = null;
         var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
         text.Append(Files.Replace("EXCLUDED", excluded, StringComparison.Ordinal));
         if (!readsOwnContainer) text.Append(OwnLog);
         if (systemLog is not null) text.Append(SystemLog.Replace("SYSTEM_LOG", systemLog, StringComparison.Ordinal));
         if (store is null) return text.Append("loki.write \"default\" { }\n").ToString();
-        text.Append(environment(WeirVariables.LokiUrl) is { Length: > 0 }
+        text.Append(!SendsToOwnStore(environment, hasStore: true)
             ? Loki(environment) : Store
                 .Replace("STORE_URL", store, StringComparison.Ordinal)
                 .Replace("TOKEN", token is null ? "" : $"\n\t\tbearer_token = {token}", StringComparison.Ordinal));
         return text.ToString();
     }
+
+    /// <param name="hasStore">False on a host, which sends to the writers.</param>
+    public static bool SendsToOwnStore(Func<string, string?> environment, bool hasStore) =>
+        hasStore && string.IsNullOrEmpty(environment(WeirVariables.LokiUrl));
 
     /// <summary>Describes the sources that <see cref="Compose"/> chooses, for the start-up message.</summary>
     public static string Describe(Func<string, string?> environment, Func<string, bool> exists) =>
@@ -155,6 +158,8 @@ internal static class BuiltInConfiguration
         		job      = "files",
         		host     = constants.hostname,EXCLUDED
         	}]
+
+        	optional = true
         }
 
         loki.source.file "logs" {

@@ -9,6 +9,8 @@ internal static class SystemLogChoice
 {
     public const string Syslog = "/var/log/syslog";
 
+    private const int MarkVersion = 1;
+
     /// <summary>Where both exist, as on Debian 11, the second is a subset of the first.</summary>
     private static readonly string[] Candidates = [Syslog, "/var/log/messages"];
 
@@ -20,10 +22,28 @@ internal static class SystemLogChoice
             WholeFile.Replace(Path.Combine(storagePath, StorageFolder.SystemLog), path + "\n", WholeFile.Private);
     }
 
-    /// <returns>Null when none was recorded.</returns>
-    public static string? Read(string storagePath) =>
-        Path.Combine(storagePath, StorageFolder.SystemLog) is var file && File.Exists(file)
-        && File.ReadAllText(file).Trim() is var path && Candidates.Contains(path) ? path : null;
+    /// <summary>The embedded store gets the chosen system log. Loki or a fleet gets it only if this node has collected
+    /// it before, so that neither that step nor an upgrade changes the streams.</summary>
+    /// <returns>Null if none is collected.</returns>
+    public static string? Select(string storagePath, bool sendsToOwnStore)
+    {
+        var choice = Path.Combine(storagePath, StorageFolder.SystemLog);
+        var path = File.Exists(choice) ? File.ReadAllText(choice).Trim() : "";
+        if (!Candidates.Contains(path)) return null;
+        var mark = Path.Combine(storagePath, StorageFolder.SystemLogCollected);
+        if (File.Exists(mark)) return path;
+        if (!sendsToOwnStore) return null;
+        try
+        {
+            WholeFile.Replace(mark, $"{MarkVersion}\n", WholeFile.Private);
+        }
+        catch (IOException)
+        {
+            // A full disk must not prevent the start. The next start or reload tries again.
+        }
+
+        return path;
+    }
 
     public static bool IsReadable(string path)
     {

@@ -319,7 +319,8 @@ internal sealed class NodeProcess(
     {
         Func<string, string?> environment = Environment.GetEnvironmentVariable;
         var hasDocker = BuiltInConfiguration.FindDocker(environment, _docker.CheckSocket) is not null;
-        var systemLog = SystemLogChoice.Read(settings.StoragePath);
+        var systemLog = SystemLogChoice.Select(
+            settings.StoragePath, BuiltInConfiguration.SendsToOwnStore(environment, hasStore: store is not null));
         var container = OwnContainer.ReadIfLogged();
         var text = BuiltInConfiguration.Compose(
             environment, _ => hasDocker, store?.ToString(), token, systemLog, container);

@@ -38,6 +38,9 @@ internal static partial class StorageFolder
     /// <summary>Names the system log that the built-in configuration collects.</summary>
     public const string SystemLog = "system-log";
 
+    /// <summary>Exists once the built-in configuration has collected that system log.</summary>
+    public const string SystemLogCollected = "system-log-collected";
+
     private const string VolumesOwn = "lost+found"; // at the root of a volume
 
     private const string Spool = "spool";
@@ -48,7 +51,7 @@ internal static partial class StorageFolder
         Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
         "store.db-index-shm", "store.db-new", "store.db-gaps",
         "store.db-damaged", "store.db-damaged-wal", "store.db-damaged-shm",
-        CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog,
+        CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog, SystemLogCollected,
         Cluster.Enrolment.Membership.FolderName,
     ];
 

@@ -46,7 +46,7 @@ internal static class FeatureList
         new RemoteConfigFeature(ties.Facts),
         ties.Broker.CreateFeature(),
 
-        new FilesFeature(ties.Alloy, ties.IsBuiltIn, ties.FileSystem),
+        new FilesFeature(ties.Alloy, ties.FileSystem),
         new FileLogFeature(ties.Alloy),
         new JournalFeature(ties.Alloy),
         new SyslogFeature(),

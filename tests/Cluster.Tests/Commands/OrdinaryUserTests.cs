@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Weir.Cluster.Tests.Journal;
 using Weir.Cluster.Tests.Support;
+using Weir.Node.Configuration;
 using Weir.Cluster.Tests.Writers;
 using Weir.Support;
 
@@ -28,6 +29,22 @@ public sealed class OrdinaryUserTests : SinkTrial
         await UntilAsync(weir, "status", 0, note, "docker.socket_denied");
         await UntilAsync(weir, "status --check", 0);
         Assert.DoesNotContain("msg=unhealthy", weir.Log, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("secret.log", "file.skipped")]
+    [InlineData("secret.txt", "file.no_match")]
+    public async Task The_export_of_the_built_in_configuration_has_the_same_notes(string file, string note)
+    {
+        using var docker = Prepare(file);
+        var export = BuiltInConfiguration.ComposeExport(_ => null, _ => false, Sink.PushUrl, needsToken: false);
+        var path = Configure(export, "export.alloy");
+        File.SetUnixFileMode(path, Open);
+
+        await using var weir = StartAsUser(path);
+
+        await UntilAsync(weir, "status", 0, note);
+        await UntilAsync(weir, "status --check", 0);
     }
 
     [Fact]

@@ -20,17 +20,30 @@ public sealed class SystemLogChoiceTests : IDisposable
         Directory.CreateDirectory(spool);
         SystemLogChoice.Record(_storage.FullName, spool, _ => true);
 
-        Assert.Equal(expected, SystemLogChoice.Read(_storage.FullName));
+        Assert.Equal(expected, SystemLogChoice.Select(_storage.FullName, sendsToOwnStore: true));
     }
 
+    /// <param name="starts">Where each start sends to. The first one has recorded the choice, as every release does.
+    /// </param>
     [Theory]
-    [InlineData("http://store", null, true)]
-    [InlineData("http://store", "http://loki", false)]
-    [InlineData(null, null, false)]
-    public void Syslog_replaces_its_copies_only_for_the_embedded_store(string? store, string? loki, bool isCollected)
+    [InlineData("store", true)]
+    [InlineData("store loki loki", true)]
+    [InlineData("store fleet", true)]
+    [InlineData("loki loki", false)]
+    [InlineData("fleet", false)]
+    public void The_system_log_leaves_the_node_only_if_it_was_collected_before(string starts, bool isCollected)
     {
-        var text = BuiltInConfiguration.Compose(
-            name => name == "WEIR_LOKI_URL" ? loki : null, _ => false, store, null, SystemLogChoice.Syslog);
+        SystemLogChoice.Record(_storage.FullName, Path.Combine(_storage.FullName, "spool"), _ => true);
+
+        var text = "";
+        foreach (var start in starts.Split(' '))
+        {
+            var store = start == "fleet" ? null : "http://store";
+            Func<string, string?> environment = name => name == "WEIR_LOKI_URL" && start == "loki" ? "http://l" : null;
+            var systemLog = SystemLogChoice.Select(
+                _storage.FullName, BuiltInConfiguration.SendsToOwnStore(environment, hasStore: store is not null));
+            text = BuiltInConfiguration.Compose(environment, _ => false, store, null, systemLog);
+        }
 
         Assert.Equal(isCollected, text.Contains("\"/var/log/syslog\"", StringComparison.Ordinal));
         Assert.Equal(isCollected, text.Contains("__path_exclude__", StringComparison.Ordinal));

@@ -41,6 +41,9 @@ internal sealed class FileMatches
     /// <summary>The first scan of a glob has not returned yet.</summary>
     public bool IsIncomplete { get; set; }
 
+    /// <summary>The globs need not find any readable file.</summary>
+    public bool IsOptional { get; set; }
+
     /// <summary>Wrong patterns and folders that may not be read.</summary>
     public List<Fault> Faults { get; } = [];
 

@@ -76,9 +76,6 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
     internal PrivateTmp PrivateTmp { get; init; } = PrivateTmp.OfProcess;
 
-    /// <summary>Whether the component is part of the built-in configuration.</summary>
-    internal Func<bool> IsDefault { get; init; } = () => false;
-
     private FolderNames Folders => field ??= new FolderNames(Time, FileSystem, _targets.Contains);
 
     private DeletedPods DeletedPods => field ??= new DeletedPods(Host, _positions, FileSystem);
@@ -339,7 +336,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var remarks = _shown.Select(tail => (Tail: tail, tail.Fault)).Where(one => one.Fault is not null).ToList();
         if (remarks.Count > 0)
         {
-            var skipped = GlobHealth.FindSkipped(_shown, ListOrigins(matches, options), Labels, IsDefault());
+            var skipped = GlobHealth.FindSkipped(_shown, ListOrigins(matches, options), Labels);
             faults.AddRange(remarks.Where(one => !PrivateTmp.Hides(one.Tail.Path))
                 .Select(one => skipped.Contains(one.Tail) ? FileFaults.Skipped.Create(one.Tail.Path) : one.Fault!));
         }

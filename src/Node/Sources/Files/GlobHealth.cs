@@ -49,16 +49,16 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
 
     /// <summary>Finds the denied files that are only notes: they were never read, and a wildcard found them beside
     /// readable files.</summary>
-    /// <param name="isDefault">The globs are Weir's own, so they need not find any readable file.</param>
     public static HashSet<FileTail> FindSkipped(
-        IReadOnlyList<FileTail> tails, IEnumerable<FileMatches> origins, LabelSets sets, bool isDefault)
+        IReadOnlyList<FileTail> tails, IEnumerable<FileMatches> origins, LabelSets sets)
     {
         var denied = tails.Where(tail => tail.Fault?.Kind == FileFaults.Denied).ToHashSet();
         if (denied.Count == 0) return denied;
         HashSet<FileTail> skipped = [], needed = [];
-        foreach (var (glob, labels) in origins.SelectMany(matches => matches.Globs))
+        var globs = origins.SelectMany(matches => matches.Globs, (matches, glob) => (glob, matches.IsOptional));
+        foreach (var ((glob, labels), isOptional) in globs)
         {
-            var isUseful = isDefault || tails.Any(tail => !denied.Contains(tail) && IsMatch(tail));
+            var isUseful = isOptional || tails.Any(tail => !denied.Contains(tail) && IsMatch(tail));
             foreach (var tail in denied.Where(IsMatch))
                 (isUseful && !tail.HasHistory && !glob.Names(tail.Path) ? skipped : needed).Add(tail);
 

@@ -27,6 +27,11 @@ public sealed record LocalFileMatchOptions
     /// <summary>Ignores files last modified longer ago than this. 0 disables the check.</summary>
     [Argument("ignore_older_than")]
     public TimeSpan IgnoreOlderThan { get; init; }
+
+    /// <summary>Whether the patterns may find no readable file. If true, that is a note instead of a problem. A file
+    /// that becomes unreadable after it was read is still a problem. Weir only.</summary>
+    [Argument("optional")]
+    public bool Optional { get; init; }
 }
 
 /// <summary>Exports of <c>local.file_match</c>.</summary>
@@ -58,9 +63,6 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
 
     /// <summary>The targets.</summary>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
-
-    /// <summary>Whether the component is part of the built-in configuration.</summary>
-    internal Func<bool> IsDefault { get; init; } = () => false;
 
     internal LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
 
@@ -107,16 +109,17 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
         if (_exported is not { } before || !before.HasSameTargets(matches) || !ReferenceEquals(options, _scanned))
         {
             _scanned = options;
+            matches.IsOptional = options.Optional;
             Volatile.Write(ref _exported, matches);
             Host.Export(new LocalFileMatchExports { Targets = matches.Targets });
         }
 
         var faults = _health.Review(
             matches, options.PathTargets, PrivateTmp.OfProcess, options.IgnoreOlderThan == TimeSpan.Zero);
-        Host.Report(faults.ConvertAll(Demote), Amount.Of(matches.Targets.Count, "file"));
+        Host.Report(options.Optional ? faults.ConvertAll(Demote) : faults, Amount.Of(matches.Targets.Count, "file"));
     }
 
-    private Fault Demote(Fault fault) =>
-        (fault.Level == FaultLevel.Warning || fault.Kind == FileFaults.FolderUnreadable) && IsDefault()
+    private static Fault Demote(Fault fault) =>
+        fault.Level == FaultLevel.Warning || fault.Kind == FileFaults.FolderUnreadable
             ? fault with { Level = FaultLevel.Note } : fault;
 }

@@ -45,8 +45,8 @@ internal static class FileFaults
 
     public static readonly FaultKind NoMatch = new("file.no_match", FaultLevel.Warning)
     {
-        Meaning = "None of a component's globs has matched a file since the start, or for a minute. It is a note in "
-            + "the built-in configuration.",
+        Meaning = "None of a component's globs has matched a file since the start, or for a minute. It is a note with "
+            + "`optional = true` in `local.file_match`, as in the built-in configuration.",
         Cause = "{subject}[[ matches{alone:if}]][[ and {others:more glob} match]] no file",
         Remedy = "check the spelling, and in a container whether the folder is mounted: a file is read as soon as it "
             + "appears",
