@@ -109,6 +109,8 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     internal bool UsesBroker => _context.Cluster?.Placeholder == LaneKey.Broker;
 
+    internal IReadOnlyList<EndpointRoute> GetWriterRoutes(string id) => _context.Cluster?.GetRoutes(id) ?? [];
+
     public BacklogReader Backlogs => new(_spool);
 
     /// <summary>What is wrong with the spool, and what to do; null when nothing is. A loss is shown for an hour, its

@@ -1,5 +1,6 @@
 using Weir.Node.Tests.Configuration;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
@@ -16,13 +17,13 @@ public sealed class RoleWarningTests
     [InlineData("external_labels = {a = \"b\"}", "queue_config { min_shards = 2 }", null)]
     [Provokes("destination.tenant_ignored", "destination.ignored_on_host")]
     public void A_host_ignores_how_lines_are_pushed(string component, string endpoint, string? expected) =>
-        AssertWarns(expected, RoleWarnings.FindOnHost(Read<WriteOptions>("loki.write", component, endpoint)));
+        AssertWarns(expected, FindOnHost(Read<WriteOptions>("loki.write", component, endpoint)));
 
     [Theory]
     [InlineData("http://127.0.0.1:12345/loki/api/v1/push", false)]
     [InlineData("http://127.0.0.1:3100/loki/api/v1/push", true)]
     public void The_packaged_endpoint_is_no_problem_on_a_host(string url, bool warns) => Assert.Equal(
-        warns, RoleWarnings.FindOnHost(new WriteOptions { Endpoints = [new() { Url = url }] }) is not null);
+        warns, FindOnHost(new WriteOptions { Endpoints = [new() { Url = url }] }) is not null);
 
     [Theory]
     [InlineData("external_labels = {a = \"b\"}", "", true, "destination.ignored_on_writer external_labels")]
@@ -42,9 +43,28 @@ public sealed class RoleWarningTests
     {
         var options = Read<RemoteWriteOptions>("prometheus.remote_write", "", endpoint);
 
-        AssertWarns(onHost, RoleWarnings.FindOnHost(options));
+        AssertWarns(onHost, FindOnHost(options));
         AssertWarns(onWriter, RoleWarnings.FindOnWriter(options, collects: false));
     }
+
+    [Theory]
+    [InlineData("ads", "127.0.0.1:1/#ads", "destination.tenant_ignored Warning")]
+    [InlineData("shop", "other:1/#shop", "destination.ignored_on_host Warning")]
+    [InlineData("shop", "127.0.0.1:1/#shop", "destination.ignored_on_host Note")]
+    public void A_host_compares_its_endpoint_with_that_of_the_writers(string tenant, string name, string expected)
+    {
+        var writers = new EndpointRoute("@endpoint-1", _ => TenantRule.Send, default)
+        {
+            IsDefaultTenant = tenant.Equals, Predecessors = [name],
+        };
+
+        var warning = FindOnHost(Read<WriteOptions>("loki.write", "", "tenant_id = \"shop\""), writers);
+
+        Assert.Equal(expected, $"{warning?.Code} {warning?.Level}");
+    }
+
+    private static Fault? FindOnHost(object options, params EndpointRoute[] writers) =>
+        RoleWarnings.ListOnHost(options, writers).FirstOrDefault();
 
     private static void AssertWarns(string? expected, Fault? warning)
     {

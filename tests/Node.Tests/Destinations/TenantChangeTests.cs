@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Support;
 
@@ -88,6 +89,25 @@ public sealed class TenantChangeTests
         await rig.AwaitSentAsync(2);
 
         Assert.Equal(["POST a Bearer of-a"], rig.Requests);
+    }
+
+    [Fact]
+    public async Task Lines_that_waited_for_a_tenant_are_sent_with_the_first_tenant_id()
+    {
+        await using var rig = await TenantRig.StartAsync(context =>
+        {
+            if (context.Request.Headers.ContainsKey("X-Scope-OrgID")) return Task.CompletedTask;
+            context.Response.StatusCode = 401;
+            return context.Response.WriteAsync("no org id");
+        });
+        await rig.LoadAsync("endpoint { url = \"ADDRESS\" }");
+        rig.Write("none");
+        await rig.AwaitFaultAsync("", "endpoint.unauthorized");
+
+        await rig.LoadAsync("endpoint {\nurl = \"ADDRESS\"\ntenant_id = \"shop\"\n}");
+        await rig.AwaitSentAsync(1);
+
+        Assert.Contains("POST shop url:user", rig.Requests);
     }
 
     [Fact]

@@ -44,6 +44,7 @@ internal static class EndpointPolicies
             new BacklogLimit(policy.BacklogBytesMax, policy.DropsOldest))
         {
             Predecessors = entry.FormerNames,
+            IsDefaultTenant = tenant => entry.DefaultTenant == HashTenant(entry.Name, tenant),
             HasEntry = tenant => listed.Contains(HashTenant(entry.Name, tenant)),
             HasTenantEntries = listed.Count > 0 || others != TenantRule.Send,
             IsMovedHere = (endpoint, tenant) => moved.Contains((endpoint, HashTenant(endpoint, tenant))),

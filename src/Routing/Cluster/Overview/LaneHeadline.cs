@@ -15,10 +15,17 @@ internal static class LaneHeadline
     {
         var byLink = late.ToLookup(lane => $"lanes/{lane.Id}");
         var events = found.Where(problem => byLink.Contains(problem.Link)).OrderByDescending(problem => problem.Level)
-            .Select(problem => DescribeEvent(problem.Code, NameEndpoint(facts, byLink[problem.Link].First())))
+            .Select(problem => DescribeEvent(problem.Code, facts, byLink[problem.Link].First()))
             .Distinct().ToList();
         var others = events.Count > 1 ? ", and other deliveries are delayed too" : "";
         return $"{events[0]}{others}. {DescribeBacklog(facts, late)} waiting on disk{DescribeRisk(facts, late)}";
+    }
+
+    private static string DescribeEvent(string code, ClusterFacts facts, LaneView lane)
+    {
+        var endpoint = NameEndpoint(facts, lane);
+        var needsTenant = code == EndpointFaults.Unauthorized.Code && lane.Fault?["needs_tenant"].Length > 0;
+        return needsTenant ? $"{endpoint} requires a tenant" : DescribeEvent(code, endpoint);
     }
 
     private static string DescribeEvent(string code, string endpoint) => code switch

@@ -165,6 +165,15 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
                 Policy = same.Select(EndpointPolicy? (one) => one.Policy).Aggregate(EndpointPolicies.Merge),
             });
         AddMoves(entries, known.Moves);
+        foreach (var (id, settings) in destinations)
+        {
+            foreach (var endpoint in settings.Endpoints.Where(endpoint => endpoint.TenantId.Length > 0))
+            {
+                var entry = entries.GetValueOrDefault(hide(id, endpoint.Name));
+                entry?.DefaultTenant = EndpointPolicies.HashTenant(entry.Name, endpoint.TenantId);
+            }
+        }
+
         string[] formerWriters = [.. known.FormerAddresses];
         DirectoryEntry[] sorted = [.. entries.Values.OrderBy(entry => entry.Name, StringComparer.Ordinal)];
         lock (_gate)

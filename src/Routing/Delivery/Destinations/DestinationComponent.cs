@@ -35,7 +35,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private readonly EndpointHistory _history = new(host.Id, delivery.Positions);
     private readonly EndpointSuccession _succession = new(host.Id, delivery.Positions);
     private readonly List<OpenEndpoint> _endpoints = [];
-    private (Fault? Collecting, Fault? Otherwise) _roleWarnings;
+    private TOptions? _fleetOptions;
+    private Fault? _roleWarning;
     private bool _hasCollected;
     private long? _undefinedSince;
 
@@ -142,7 +143,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             {
                 Successors = _succession.Apply(
                     [.. all.Select(one => ((IEndpointOptions)one, GetAccount(one)))],
-                    all.Where(one => !SplitTenants(one).Tenants.SendsOthers)),
+                    all.Where(one => !SplitTenants(one).Tenants.SendsOthers),
+                    endpoint => GetTenantlessAccount((TEndpoint)endpoint)),
             };
         }
 
@@ -160,6 +162,9 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     /// <returns>As <see cref="EndpointAccount"/> hashes it; null: unknown, so no backlog is inherited.</returns>
     private protected virtual long? GetAccount(TEndpoint endpoint) => null;
 
+    /// <returns>Its account without its tenant; null if data would still be sent with a tenant then.</returns>
+    private protected virtual long? GetTenantlessAccount(TEndpoint endpoint) => null;
+
     /// <exception cref="ComponentException">This node delivers through RabbitMQ.</exception>
     private protected void RejectOverBroker(string option)
     {
@@ -172,13 +177,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private protected void CheckRole(TOptions options)
     {
         if (!IsInCluster || Delivery.UsesBroker) return;
-        var before = _roleWarnings;
-        _roleWarnings = (Find(collects: true), Find(collects: false));
-        if (_roleWarnings != before && _roleWarnings.Collecting is { } warning)
-            Log.Write(LogSeverity.Warn, Id, warning.Message);
-
-        Fault? Find(bool collects) =>
-            IsClusterWriter ? RoleWarnings.FindOnWriter(options, collects) : RoleWarnings.FindOnHost(options);
+        Volatile.Write(ref _fleetOptions, options);
+        if (IsClusterWriter) LogRoleWarning(RoleWarnings.FindOnWriter(options, collects: true));
     }
 
     /// <summary>Separates the tenant entries, which can change without restarting the endpoint's writers.</summary>
@@ -267,9 +267,26 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private Fault? FindRoleWarning()
     {
-        if (_roleWarnings.Otherwise is null) return null;
-        _hasCollected = _hasCollected || Delivery.Lanes.Any(lane => lane.Lane.Destination == Id);
-        return _hasCollected ? _roleWarnings.Collecting : _roleWarnings.Otherwise;
+        var options = Volatile.Read(ref _fleetOptions);
+        if (options is null) return null;
+        if (IsClusterWriter)
+        {
+            _hasCollected = _hasCollected || Delivery.Lanes.Any(lane => lane.Lane.Destination == Id);
+            return RoleWarnings.FindOnWriter(options, _hasCollected);
+        }
+
+        // Whether a setting matters depends on the writers' endpoints. Without any, the data waits anyway.
+        var routes = Delivery.GetWriterRoutes(Id);
+        var warning = routes.Count == 0 ? null : RoleWarnings.ListOnHost(options, routes).FirstOrDefault();
+        LogRoleWarning(warning);
+        return warning;
+    }
+
+    private void LogRoleWarning(Fault? warning)
+    {
+        if (warning?.Level == FaultLevel.Warning && warning != _roleWarning)
+            Log.Write(LogSeverity.Warn, Id, warning.Message);
+        _roleWarning = warning;
     }
 
     /// <summary>Where the guard only warns, somebody has to act.</summary>

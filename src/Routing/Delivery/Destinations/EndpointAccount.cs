@@ -8,6 +8,11 @@ namespace Weir.Routing.Delivery.Destinations;
 /// <summary>Identifies the account that an endpoint pushes with, by 32 bits of a hash.</summary>
 internal static class EndpointAccount
 {
+    public static bool IsTenantHeader(string name) => name.Equals("X-Scope-OrgID", StringComparison.OrdinalIgnoreCase);
+
+    public static bool HasTenantHeader(IReadOnlyDictionary<string, string> headers, HttpClientOptions http) =>
+        headers.Keys.Concat(http.HttpHeaders.Keys).Concat(http.HttpHeaderFiles.Keys).Any(IsTenantHeader);
+
     /// <summary>Hashes tenant and account, without the address of the server.</summary>
     public static long Hash(
         IEndpointOptions endpoint, IReadOnlyDictionary<string, string> headers, HttpClientOptions http,

@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Destinations;
 
 /// <summary>Detects that a reload or restart replaced exactly one unnamed endpoint with exactly one other of the same
-/// tenant and account, or gave a first <c>tenant_id</c> to an endpoint that holds data without a tenant. The new
-/// endpoint inherits the backlog. In any other case, the data could reach the wrong readers.</summary>
+/// tenant and account, or gave an endpoint its first <c>tenant_id</c>. For the latter, the account must stay the same,
+/// unless the endpoint holds data without a tenant. The new endpoint inherits the backlog. In any other case, the data
+/// could reach the wrong readers.</summary>
 /// <remarks>Stored as positions of the component.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class EndpointSuccession(string component, ISourcePositions positions)
@@ -22,9 +23,11 @@ internal sealed class EndpointSuccession(string component, ISourcePositions posi
 
     /// <param name="endpoints">Those that are configured now. An account is null where it is unknown.</param>
     /// <param name="holding">Those of them that send only the tenants with an entry.</param>
+    /// <param name="getTenantlessAccount">The account that one of them would have without its tenant.</param>
     /// <returns>As <see cref="Lanes.DestinationSettings.Successors"/>.</returns>
     public Dictionary<string, string> Apply(
-        IReadOnlyList<(IEndpointOptions Options, long? Account)> endpoints, IEnumerable<IEndpointOptions> holding)
+        IReadOnlyList<(IEndpointOptions Options, long? Account)> endpoints, IEnumerable<IEndpointOptions> holding,
+        Func<IEndpointOptions, long?> getTenantlessAccount)
     {
         var next = new Dictionary<string, (long Account, string Successor)>();
         foreach (var (options, account) in endpoints)
@@ -38,8 +41,9 @@ internal sealed class EndpointSuccession(string component, ISourcePositions posi
             Succeed(former, only.Options);
         foreach (var same in added.Select(one => one.Options).GroupBy(EndpointName.GetAddressWithoutTenant))
         {
-            if (removed.Contains(same.Key) && same.ToList() is [{ TenantId.Length: > 0 } adopting]
-                && holding.Contains(adopting)) Succeed(same.Key, adopting);
+            if (!removed.Contains(same.Key) || same.ToList() is not [{ TenantId.Length: > 0 } adopting]) continue;
+            var isSameAccount = getTenantlessAccount(adopting) == _notes[same.Key].Account;
+            if (isSameAccount || holding.Contains(adopting)) Succeed(same.Key, adopting);
         }
 
         successors = successors.Where(one => next.ContainsKey(one.Value)).ToDictionary();

@@ -44,7 +44,8 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
         // Where a signal has no endpoint, its sources wait, if there are any.
         foreach (var signal in Enum.GetValues<OtlpSignal>())
             await _signals[signal].SetEndpointAsync(options.EndpointOf(signal), options.ClientOptions?.Passed);
-        if (_isFleetHost && RoleWarnings.FindOnHost(options) is var warning && warning != _roleWarning)
+        if (_isFleetHost && RoleWarnings.ListOnHost(options, []).FirstOrDefault() is var warning
+            && warning != _roleWarning)
         {
             _roleWarning = warning;
             Report();

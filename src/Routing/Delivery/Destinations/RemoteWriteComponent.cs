@@ -88,6 +88,13 @@ public sealed class RemoteWriteComponent(
     private protected override long? GetAccount(RemoteWriteEndpointOptions endpoint) =>
         EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Client, endpoint.Tenants);
 
+    private protected override long? GetTenantlessAccount(RemoteWriteEndpointOptions endpoint)
+    {
+        var headers = endpoint.Headers.Where(header => !EndpointAccount.IsTenantHeader(header.Key)).ToDictionary();
+        return EndpointAccount.HasTenantHeader(headers, endpoint.Client)
+            ? null : GetAccount(endpoint with { Headers = headers });
+    }
+
     private protected override (RemoteWriteEndpointOptions Shared, EndpointTenantOptions Tenants) SplitTenants(
         RemoteWriteEndpointOptions endpoint) =>
         (endpoint with { Tenants = EndpointTenantOptions.None }, endpoint.Tenants);

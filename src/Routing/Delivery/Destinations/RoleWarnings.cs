@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -29,17 +30,19 @@ internal static class RoleWarnings
         ["batch_size", "max_samples_per_send", "sample_age_limit", "drain_timeout"];
 
     /// <param name="options">Of any component.</param>
-    /// <returns>Null if all settings have an effect.</returns>
-    public static Fault? FindOnHost(object options)
+    /// <param name="writers">The endpoints that the writers have for the component.</param>
+    /// <returns>The most urgent first; none if all settings have an effect.</returns>
+    public static IEnumerable<Fault> ListOnHost(object options, IReadOnlyList<EndpointRoute> writers)
     {
         // With from_context, a host needs the client block to know which value to pass on.
         if (options is IOtlpExporterOptions { ClientOptions: { Passed: null } })
-            return DestinationFaults.ClientIgnored.Create();
+            yield return DestinationFaults.ClientIgnored.Create();
 
         var endpoints = GetEndpoints(options);
-        var tenant = endpoints.Select(one => one.TenantId).FirstOrDefault(id => id.Length > 0);
+        var tenant = endpoints.Select(one => one.TenantId)
+            .FirstOrDefault(id => id.Length > 0 && !writers.Any(route => route.IsDefaultTenant(id)));
         if (tenant is not null && !ListChanged(options).Contains("tenant_id"))
-            return DestinationFaults.TenantIgnored.Create(tenant);
+            yield return DestinationFaults.TenantIgnored.Create(tenant);
 
         var changed = endpoints.SelectMany(ListChanged).ToList();
         var ignored = changed.Except(Collecting).Except(Shared).ToList();
@@ -47,13 +50,19 @@ internal static class RoleWarnings
         var isNeeded = changed.Except(ignored).Any();
         if (isNeeded || options is WriteOptions { Endpoints: [{ Url: OwnStoreUrl }] })
             ignored.RemoveAll(name => name is "url" or "name");
-        return ignored.Count == 0 ? null : DestinationFaults.IgnoredOnHost.Create(Join(ignored))
+        if (ignored.Count == 0) yield break;
+        var fault = DestinationFaults.IgnoredOnHost.Create(Join(ignored))
             .With(isNeeded ? "is_needed" : "is_unneeded", true);
+
+        // The data still goes where the file says, if the writers have the same endpoints.
+        var areShared = endpoints.All(endpoint =>
+            writers.Any(route => route.Predecessors.Contains(EndpointName.Of(endpoint))));
+        yield return areShared ? fault.With("is_shared", true) with { Level = FaultLevel.Note } : fault;
     }
 
     /// <param name="collects">The writer has data of its own for this destination, so its limits have an
     /// effect.</param>
-    /// <inheritdoc cref="FindOnHost"/>
+    /// <returns>Null if all settings have an effect.</returns>
     public static Fault? FindOnWriter(object options, bool collects)
     {
         var endpoints = GetEndpoints(options);

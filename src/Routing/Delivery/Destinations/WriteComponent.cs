@@ -34,6 +34,10 @@ public sealed class WriteComponent(
     private protected override long? GetAccount(EndpointOptions endpoint) =>
         EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, endpoint.Tenants);
 
+    private protected override long? GetTenantlessAccount(EndpointOptions endpoint) =>
+        EndpointAccount.HasTenantHeader(endpoint.Headers, endpoint.Http)
+            ? null : GetAccount(endpoint with { TenantId = "" });
+
     private protected override (EndpointOptions Shared, EndpointTenantOptions Tenants) SplitTenants(
         EndpointOptions endpoint) =>
         (endpoint with { Tenants = EndpointTenantOptions.None }, endpoint.Tenants);

@@ -17,6 +17,9 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
     /// <summary>Whether the endpoint has an entry for a tenant.</summary>
     public Func<string, bool> HasEntry { get; init; } = _ => false;
 
+    /// <summary>Whether an endpoint of the writers gives this tenant to data without one.</summary>
+    public Func<string, bool> IsDefaultTenant { get; init; } = _ => false;
+
     /// <summary>Set for the endpoints of writers only.</summary>
     public bool HasTenantEntries { get; init; }
 

@@ -123,7 +123,8 @@ internal static class DestinationFaults
 
     public static readonly FaultKind TenantIgnored = new("destination.tenant_ignored", FaultLevel.Warning)
     {
-        Meaning = "A host sets a tenant in its endpoint block, where it has no effect.",
+        Meaning = "A host sets a tenant in its endpoint block, where it has no effect, and the writers' endpoint has "
+            + "another.",
         Cause = "a host ignores its endpoint's tenant \"{subject}\", so the writers' default tenant is used",
         Remedy = "to keep it, set tenant_id = \"{subject}\" on the component, outside the endpoint block",
         PromtailRemedy = "to keep it, add a tenant stage with the value {subject} at the start of each job's "
@@ -132,9 +133,10 @@ internal static class DestinationFaults
 
     public static readonly FaultKind IgnoredOnHost = new("destination.ignored_on_host", FaultLevel.Warning)
     {
-        Meaning = "A host has endpoint settings that only writers apply.",
+        Meaning = "A host has endpoint settings that only writers apply. It is a note if the writers have the same "
+            + "endpoint.",
         Cause = "a host ignores its endpoint's {subject}",
-        Remedy = "configure the endpoint on the writers, and remove [[{is_needed:if}these "
+        Remedy = "[[{is_shared:unless}configure the endpoint on the writers, and ]]remove [[{is_needed:if}these "
             + "settings]][[{is_unneeded:if}the endpoint block]] here once its backlog is delivered",
         PromtailRemedy = "configure the client on the writers; a Promtail file needs a client, so "
             + FaultText.Convert + "remove the endpoint block here once its backlog is delivered",

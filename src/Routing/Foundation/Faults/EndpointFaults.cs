@@ -123,12 +123,13 @@ internal static class EndpointFaults
 
     public static readonly FaultKind Unauthorized = new("endpoint.unauthorized", FaultLevel.Error)
     {
-        Meaning = "The endpoint responds with 401 or 403. With `no org id`, it asks for a tenant.",
+        Meaning = "The endpoint responds with 401 or 403, or asks for a tenant with `no org id`.",
         Cause = Returns,
-        Remedy = "[[{needs_tenant:if}set {own_default_tenant}, then `weir reload`; if it is set, ]]check user, "
-            + "password or token of the endpoint[[{has_tenant:if} or its {own_tenant_entry} (`weir tenants` shows "
-            + "which)]][[{has_tenant:if}, and whether they may write for this tenant]], then `weir reload`, or restart "
-            + "Weir if they come from the environment",
+        Remedy = "[[{needs_tenant:if}set {own_default_tenant}, then `weir reload`; if it is set, check that no proxy "
+            + "removes the header X-Scope-OrgID]][[{needs_tenant:unless}check user, password or token of the endpoint]]"
+            + "[[{needs_tenant:unless}{has_tenant:if} or its {own_tenant_entry} (`weir tenants` shows "
+            + "which)]][[{needs_tenant:unless}{has_tenant:if}, and whether they may write for this tenant]]"
+            + "[[{needs_tenant:unless}, then `weir reload`, or restart Weir if they come from the environment]]",
         Runbook = RefusesNode,
     };
 

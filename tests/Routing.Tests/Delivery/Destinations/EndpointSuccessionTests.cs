@@ -30,7 +30,7 @@ public sealed class EndpointSuccessionTests
     [InlineData("a | a#shop", true, "a>a#shop")]
     [InlineData("a b | a#shop b#ads", true, "a>a#shop b>b#ads")]
     [InlineData("x | a | a#shop", true, "a>a#shop x>a#shop")]
-    [InlineData("a | a#shop", false, "")]
+    [InlineData("ann@a | bob@a#shop", true, "a>a#shop")]
     [InlineData("a#ads | a#shop", true, "")]
     [InlineData("a | b#shop", true, "")]
     [InlineData("a | a#shop a#ads", true, "")]
@@ -38,6 +38,19 @@ public sealed class EndpointSuccessionTests
     public void Held_data_adopts_the_first_tenant_id_of_its_endpoint(
         string configurations, bool holds, string expected) =>
         Assert.Equal(expected, FindSuccessors(configurations, holds));
+
+    [Theory]
+    [InlineData("a | a#shop", "a>a#shop")]
+    [InlineData("ann@a | ann@a#shop | ann@a#shop", "a>a#shop")]
+    [InlineData("a b | a#shop b", "a>a#shop")]
+    [InlineData("ann@a | bob@a#shop", "")]
+    [InlineData("a | ann@a#shop", "")]
+    [InlineData("a#ads | a#shop", "")]
+    [InlineData("a | b#shop", "")]
+    [InlineData("a | a#shop a#ads", "")]
+    [InlineData("a | a a#shop", "")]
+    public void A_backlog_follows_a_first_tenant_id_if_nothing_else_changes(string configurations, string expected) =>
+        Assert.Equal(expected, FindSuccessors(configurations, holds: false));
 
     private static string FindSuccessors(string configurations, bool holds)
     {
@@ -47,8 +60,9 @@ public sealed class EndpointSuccessionTests
         foreach (var configuration in configurations.Split(" | "))
         {
             var endpoints = configuration.Split(' ').Select(Parse).ToList();
-            successors = new EndpointSuccession("loki.write.x", positions)
-                .Apply(endpoints, holds ? endpoints.Select(one => one.Item1) : []);
+            successors = new EndpointSuccession("loki.write.x", positions).Apply(
+                endpoints, holds ? endpoints.Select(one => one.Item1) : [],
+                endpoint => Hash((EndpointOptions)endpoint with { TenantId = "" }));
         }
 
         var found = successors.Select(one => $"{one.Key}>{one.Value}".Replace("/", "")).Order();
@@ -62,6 +76,9 @@ public sealed class EndpointSuccessionTests
         {
             Name = parts[1].Value, Url = $"http://{parts[2]}", TenantId = parts[3].Value,
         };
-        return (endpoint, EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, endpoint.Tenants));
+        return (endpoint, Hash(endpoint));
     }
+
+    private static long Hash(EndpointOptions endpoint) =>
+        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, endpoint.Tenants);
 }

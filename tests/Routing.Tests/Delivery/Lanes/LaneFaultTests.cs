@@ -30,6 +30,9 @@ public sealed class LaneFaultTests
     [InlineData(407, "", "endpoint.proxy_failed")]
     [InlineData(415, "status 401", "endpoint.unexpected_status")]
     [InlineData(429, "slow down", "endpoint.rate_limited")]
+    [InlineData(503, "no org id", "endpoint.unauthorized")]
+    [InlineData(500, "gRPC Unknown: no org id", "endpoint.unauthorized")]
+    [InlineData(503, "failed for {msg=\"no org id\"}", "endpoint.server_error")]
     [InlineData(503, "upstream: Connection refused, bad certificate", "endpoint.server_error")]
     [Provokes("endpoint.unauthorized", "endpoint.wrong_url")]
     [Provokes("endpoint.invalid_tenant", "endpoint.unexpected_status", "endpoint.rate_limited")]
@@ -47,6 +50,7 @@ public sealed class LaneFaultTests
         var fault = Push(401, text, tenant).Fault!;
 
         Assert.Equal(("endpoint.unauthorized", isNamed), (fault.Code, fault.Message.Contains("tenant_id")));
+        Assert.Equal(!isNamed, fault.Message.Contains("password"));
     }
 
     [Theory]

@@ -19,6 +19,7 @@ public sealed class CommonAnswerTests
     [InlineData(500, "at least 2 live replicas required, could only find 1", "Failed")]
     [InlineData(401, BadTenant, "Refused")]
     [InlineData(401, "no org id", "Misconfigured")]
+    [InlineData(503, "no org id", "Misconfigured")]
     public void The_text_decides_on_every_wire(int status, string text, string verdict)
     {
         var answer = ScriptedPushClient.Status(status, text);

@@ -11,12 +11,13 @@ internal static class AnswerFaults
     public static Fault Create(in LaneKey lane, in PushAnswer answer)
     {
         var (kind, content) = (answer.Failure ?? Classify(lane, answer), FragmentKinds.Of(lane.Destination));
+        var needsTenant = kind == EndpointFaults.Unauthorized && AnswerText.IsMissingTenant(answer.Detail)
+            && (lane.Tenant.Length == 0 || answer.Status >= 500);
         var fault = kind.Create().With(LaneErrors.Answer, LaneErrors.Describe(answer.Status, answer.Detail))
             .With("proxy", answer.Proxy)
             .With("address", answer.Address)
             .With("certificate", answer.ClientCertificate)
-            .With("needs_tenant", kind == EndpointFaults.Unauthorized && lane.Tenant.Length == 0
-                && AnswerText.IsMissingTenant(answer.Detail))
+            .With("needs_tenant", needsTenant)
             .With("is_loki", kind == EndpointFaults.WrongUrl && content == FragmentKind.LokiPush)
             .With("is_otlp", kind == EndpointFaults.ReceiverDisabled && content != FragmentKind.RemoteWrite)
             .With("path", kind == EndpointFaults.MissingPath ? KnownUrl.GetUsualPath(content) : null)
@@ -28,6 +29,7 @@ internal static class AnswerFaults
     {
         _ when answer.IsUnusual => EndpointFaults.AnswerChanged,
         0 or 425 => EndpointFaults.Failed,
+        _ when AnswerTable.IsMissingTenantError(answer) => EndpointFaults.Unauthorized,
         500 when lane.IsSetAside => EndpointFaults.StreamSetAside,
         >= 400 when AnswerText.IsInvalidTenant(answer.Detail) => EndpointFaults.InvalidTenant,
         400 when AnswerText.IsWrongPath(answer.Detail) => EndpointFaults.WrongUrl,

@@ -59,6 +59,7 @@ internal static class AnswerTable
         // The status says to try again, but the same push would never pass.
         if (answer.Status is 400 or >= 500 && AnswerText.IsTooLarge(answer.Detail))
             return new Decision(Verdict.TooLarge, DropReason.IngesterError);
+        if (IsMissingTenantError(answer)) return new Decision(Verdict.Misconfigured);
         if (IsBadName(answer)) return new Decision(Verdict.Tainted, DropReason.IngesterError);
         if (answer.Status >= 500 && AnswerText.IsOutage(answer.Detail)) return new Decision(Verdict.Failed);
         if (answer.Status == 400 && AnswerText.IsWrongPath(answer.Detail)) return new Decision(Verdict.Misconfigured);
@@ -70,7 +71,12 @@ internal static class AnswerTable
         verdict is Verdict.Throttled or Verdict.Misconfigured or Verdict.Failed;
 
     /// <summary>The request got no answer, or a gateway's answer that the server is unavailable.</summary>
-    public static bool IsDown(in PushAnswer answer) => answer.Status is 0 or 502 or 503 or 504;
+    public static bool IsDown(in PushAnswer answer) =>
+        answer.Status is 0 or 502 or 503 or 504 && !IsMissingTenantError(answer);
+
+    /// <summary>Tempo asks for a tenant with a 503, or a gRPC error, where Loki and Mimir send a 401.</summary>
+    public static bool IsMissingTenantError(in PushAnswer answer) =>
+        answer.Status >= 500 && AnswerText.IsMissingTenant(answer.Detail);
 
     /// <summary>Whether some of a push that is to be sent again may have been stored already.</summary>
     public static bool MayBeStored(in PushAnswer answer) => answer.Outcome switch
@@ -79,13 +85,14 @@ internal static class AnswerTable
         PushOutcome.Unknown => true,
         _ when answer.IsUnusual || answer.IsUntested => true,
         _ when answer.Status == TooManyRequests => AnswerText.IsStreamRate(answer.Detail),
-        _ => answer.Status is 408 or >= 500 && !IsBadName(answer),
+        _ => answer.Status is 408 or >= 500 && !IsBadName(answer) && !IsMissingTenantError(answer),
     };
 
     /// <summary>Whether a single line, stream or series may cause a failure. 502, 503 and 504 are about the network
     /// or the load.</summary>
     public static bool MayBeCausedByData(in PushAnswer answer) =>
-        answer is { Outcome: PushOutcome.Answered, Status: 500 } && !AnswerText.IsOutage(answer.Detail);
+        answer is { Outcome: PushOutcome.Answered, Status: 500 } && !AnswerText.IsOutage(answer.Detail)
+        && !IsMissingTenantError(answer);
 
     private static bool IsBadName(in PushAnswer answer) => answer.Status >= 500 && AnswerText.IsBadName(answer.Detail);
 }

@@ -48,7 +48,8 @@ internal static class AnswerText
     public static bool IsInvalidTenant(string text) => HasAny(text, TenantWords) && !QuotesLabels(text);
 
     /// <summary>A multi-tenant Loki, Mimir or Tempo says this to a push without a tenant.</summary>
-    public static bool IsMissingTenant(string text) => text.Contains("no org id", StringComparison.Ordinal);
+    public static bool IsMissingTenant(string text) =>
+        text.Contains("no org id", StringComparison.Ordinal) && !QuotesLabels(text);
 
     public static bool IsTooLarge(string text) => HasAny(text, SizeWords);
 
