@@ -9,6 +9,7 @@ using Weir.Node.Migration.Takeover;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Platform.LocalService;
 using Weir.Node.RemoteConfig.Managed;
+using Weir.Node.Settings;
 using Weir.Node.Terminal;
 using Weir.Node.Wiring;
 
@@ -28,13 +29,14 @@ internal static class WeirCommand
     /// <param name="hasSystemd">With systemd, <c>validate</c> needs no path.</param>
     public static RootCommand Create(bool hasSystemd)
     {
+        AdoptService? adoptService = hasSystemd ? ServiceCommand.AdoptAsync : null;
         Command[] commands =
         [
             RunCommand.Create(),
-            ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
+            ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin(adoptService)),
             .. FeatureList.Create(new NodeTies()).SelectMany(feature => feature.CreateCommands()),
             ConfigCommand.Create(PlanCommand.Create(), PlanCommand.ReviewAsync),
-            .. CheckingFeature.CreateCommands(hasSystemd ? ServiceCommand.AdoptAsync : null),
+            .. CheckingFeature.CreateCommands(adoptService),
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),
         ];

@@ -19,14 +19,14 @@ namespace Weir.Node.Hosting;
 internal static class ClusterStartCommands
 {
     private const string ServiceConfiguration = "/etc/weir/config.alloy";
+    private const string ServiceEnvironment = "/etc/weir/environment";
 
     /// <summary>The writer that has printed the token may still be starting.</summary>
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
-    /// <returns>What is printed when the node is a member.</returns>
-    private delegate Task<string> Enrol(NodeSettings settings, CancellationToken cancel);
+    private delegate Task<Enrolled> Enrol(NodeSettings settings, CancellationToken cancel);
 
     public static Command CreateCreate() => Complete(
         new Command("create", "Create a cluster, start this node as its first writer, and print the join commands."),
@@ -34,9 +34,10 @@ internal static class ClusterStartCommands
         {
             WriterBuild.Demand();
             return (FoundAsync, true);
-        });
+        },
+        adoptService: null);
 
-    public static Command CreateJoin()
+    public static Command CreateJoin(AdoptService? adoptService)
     {
         var token = new Argument<string>("TOKEN")
         {
@@ -51,11 +52,12 @@ internal static class ClusterStartCommands
             var read = JoinToken.Read(File.Exists(text) ? File.ReadAllText(text) : text);
             if (read.IsForWriters) WriterBuild.Demand();
             return ((settings, cancel) => JoinAsync(read, settings, cancel), read.IsForWriters);
-        });
+        }, adoptService);
     }
 
     /// <param name="prepare">Runs as the user who has given the command.</param>
-    private static Command Complete(Command command, Func<ParseResult, (Enrol, bool IsWriter)> prepare)
+    private static Command Complete(
+        Command command, Func<ParseResult, (Enrol, bool IsWriter)> prepare, AdoptService? adoptService)
     {
         var flags = new RunFlags();
         var staysOff = new Option<bool>("--no-start") { Description = "Enrol the node without starting it." };
@@ -82,39 +84,75 @@ internal static class ClusterStartCommands
             if (isWriter && settings.Managed.Managed == true) throw new IOException(ManagedWiring.HostsOnly);
             // A node that starts in this process logs its warnings itself.
             var path = isService ? ServiceConfiguration : starts ? null : settings.Configuration;
-            if (path is not null) PrintRoleWarnings(path, settings, isWriter, streams.Error);
-            if (isService) return await EnrolServiceAsync(enrol, settings, starts, streams.Output, cancel);
+            if (isWriter && path is not null) PrintWriterWarnings(path, settings, streams.Error);
+            if (isService)
+            {
+                var writers = await EnrolServiceAsync(enrol, settings, starts, streams.Output, cancel);
+                if (!isWriter) await PrintServiceEditsAsync(adoptService!, writers, streams.Error);
+                return ExitCodes.Done;
+            }
+
             StorageFolder.CloseWhatIsMade();
             SpoolLock.Check(settings.SpoolPath);
             StorageFolder.Prepare(settings.StoragePath, log);
-            await streams.Output.WriteLineAsync(await enrol(settings, cancel));
+            var enrolled = await enrol(settings, cancel);
+            await streams.Output.WriteLineAsync(enrolled.Message);
+            var edits = new JoinEdits(settings, UnusedVariables.ReadEnvironment(), enrolled.Writers);
+            if (!isWriter) PrintEdits(edits, "restart it", streams.Error);
             return starts ? await NodeProcess.RunAsync(settings, log, cancel) : ExitCodes.Done;
         }));
         return command;
     }
 
-    private static void PrintRoleWarnings(string path, NodeSettings settings, bool isWriter, TextWriter errors)
+    private static void PrintWriterWarnings(string path, NodeSettings settings, TextWriter errors)
     {
         foreach (var plan in new ConfigurationReader(settings.Stability, settings.Format).ReadPath(path).Plans ?? [])
         {
-            var warning = plan.Preview() is not { } options ? null
-                : isWriter ? RoleWarnings.FindOnWriter(options, collects: false) : RoleWarnings.FindOnHost(options);
+            var warning = plan.Preview() is { } options ? RoleWarnings.FindOnWriter(options, collects: false) : null;
             if (warning is not null) errors.WriteLine($"weir: warning: {plan.Id}: {warning.Message} [{warning.Code}]");
         }
     }
 
-    private static async Task<int> EnrolServiceAsync(
+    private static async Task PrintServiceEditsAsync(
+        AdoptService adoptService, IReadOnlyList<DirectoryEntry> writers, TextWriter errors)
+    {
+        try
+        {
+            var service = await adoptService(errors);
+            if (service is null) return;
+            var edits = new JoinEdits(service.Node, service.Variables, writers)
+            {
+                EnvironmentFile = ServiceEnvironment,
+            };
+            PrintEdits(edits, "run `sudo systemctl restart weir`", errors);
+        }
+        catch (IOException unknown)
+        {
+            await errors.WriteLineAsync($"weir: the service's settings were not checked: {unknown.Message}");
+        }
+    }
+
+    private static void PrintEdits(JoinEdits edits, string restart, TextWriter errors)
+    {
+        var sentences = edits.List();
+        if (sentences.Count == 0) return;
+        errors.WriteLine($"Make these edits on this host, and then {restart}:");
+        foreach (var sentence in sentences) errors.WriteLine($"  - {sentence}");
+    }
+
+    /// <returns>As <see cref="Enrolled.Writers"/>.</returns>
+    private static async Task<IReadOnlyList<DirectoryEntry>> EnrolServiceAsync(
         Enrol enrol, NodeSettings settings, bool starts, TextWriter output, CancellationToken cancel)
     {
-        var said = await InstalledService.AsOwnerAsync(
+        var (said, writers) = await InstalledService.AsOwnerAsync(
             () => enrol(settings with { StoragePath = InstalledService.Storage }, cancel));
         if (starts) await InstalledService.ControlAsync("restart");
         await output.WriteLineAsync(
             $"{said}\n" + (starts ? "The service runs as this node." : "Run `systemctl restart weir` to apply it."));
-        return ExitCodes.Done;
+        return writers;
     }
 
-    private static async Task<string> FoundAsync(NodeSettings settings, CancellationToken cancel)
+    private static async Task<Enrolled> FoundAsync(NodeSettings settings, CancellationToken cancel)
     {
         var member = Membership.Read(settings.StoragePath) ?? Membership.Create(settings.StoragePath);
         if (member is { IsEnrolled: true, IsWriter: false })
@@ -131,7 +169,7 @@ internal static class ClusterStartCommands
         }
 
         var life = ClusterTokenCommands.LifeDefault;
-        return $"""
+        var message = $"""
             This node is a writer of its cluster, at {address}.
 
             On each host:
@@ -142,9 +180,10 @@ internal static class ClusterStartCommands
 
             The tokens expire in {life.TotalHours:0} hours. `weir cluster token` prints new ones.
             """;
+        return new Enrolled(message, []);
     }
 
-    private static async Task<string> JoinAsync(TokenContent token, NodeSettings settings, CancellationToken cancel)
+    private static async Task<Enrolled> JoinAsync(TokenContent token, NodeSettings settings, CancellationToken cancel)
     {
         var member = Membership.Read(settings.StoragePath) ?? Membership.Create(settings.StoragePath);
         if (member.IsEnrolled && (member.Stored.Authority != token.Authority || member.IsWriter != token.IsForWriters))
@@ -160,13 +199,14 @@ internal static class ClusterStartCommands
             throw new EnrolmentException("this writer missed a key rotation; run `weir cluster leave --force` first");
         if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
         if (member.IsWriter) await member.SaveAsync();
-        else await EnrolAsync(member, token, settings.Fleet, cancel);
+        var writers = member.IsWriter ? [] : await EnrolAsync(member, token, settings.Fleet, cancel);
         await settings.Managed.StoreAsync(member.Folder);
-        return $"This node is a {(member.IsWriter ? "writer" : "host")} of the cluster at {token.Addresses[0]}.";
+        var role = member.IsWriter ? "writer" : "host";
+        return new Enrolled($"This node is a {role} of the cluster at {token.Addresses[0]}.", writers);
     }
 
     /// <summary>An enrolled host gets a new certificate, with the tenants and addresses of the token.</summary>
-    private static async Task EnrolAsync(
+    private static async Task<IReadOnlyList<DirectoryEntry>> EnrolAsync(
         Membership member, TokenContent token, FleetSettings fleet, CancellationToken cancel)
     {
         var time = TimeProvider.System;
@@ -175,13 +215,12 @@ internal static class ClusterStartCommands
         {
             try
             {
-                await Enroller.EnrolAsync(member, token, fleet.NodeName, time, cancel, fleet.Proxy);
-                return;
+                return await Enroller.EnrolAsync(member, token, fleet.NodeName, time, cancel, fleet.Proxy);
             }
             catch (EnrolmentException failure) when (isRepeated && failure.Refusal?.Reason != Refusals.Revoked.Reason)
             {
                 // A container repeats its join command at each start, also with an expired token or without writers.
-                return;
+                return member.Stored.Directory?.Endpoints ?? [];
             }
             catch (EnrolmentException away) when (away.MayPass && time.GetElapsedTime(began) < JoinWithin)
             {
@@ -194,4 +233,8 @@ internal static class ClusterStartCommands
         ? Authority.SlotsDefault
         : int.TryParse(text, CultureInfo.InvariantCulture, out var slots) && slots is >= 1 and <= 1024 ? slots
         : throw new EnrolmentException($"--cluster.shards {text}: expected a number from 1 to 1024");
+
+    /// <param name="Message">Is printed when the node is a member.</param>
+    /// <param name="Writers">The endpoints that a host has learned from the writers.</param>
+    private sealed record Enrolled(string Message, IReadOnlyList<DirectoryEntry> Writers);
 }

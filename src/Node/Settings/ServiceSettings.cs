@@ -6,3 +6,8 @@ namespace Weir.Node.Settings;
 /// <param name="Findings">The mistakes in its environment files.</param>
 internal sealed record ServiceSettings(
     NodeSettings Node, IReadOnlyDictionary<string, string> Variables, IReadOnlyList<Diagnostic> Findings);
+
+/// <summary>Gives this process the environment of the local service.</summary>
+/// <returns>The service's settings; null if there is no service.</returns>
+/// <exception cref="IOException">Its command line is invalid or unknown.</exception>
+internal delegate Task<ServiceSettings?> AdoptService(TextWriter warnings);

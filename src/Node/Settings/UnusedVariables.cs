@@ -29,8 +29,10 @@ internal sealed class UnusedVariables
         }
     }
 
-    public static UnusedVariables ReadProcess() => new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-        .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value ?? "")));
+    public static UnusedVariables ReadProcess() => new(ReadEnvironment());
+
+    public static Dictionary<string, string> ReadEnvironment() => Environment.GetEnvironmentVariables()
+        .Cast<DictionaryEntry>().ToDictionary(variable => (string)variable.Key, variable => $"{variable.Value}");
 
     /// <returns>Warnings first, and then by name.</returns>
     public List<Fault> Find(VariableContext node)

@@ -42,12 +42,15 @@ public sealed class IgnoredSettingsTests : IDisposable
             "--server.http.listen-addr=127.0.0.1:0");
         await writer.SaidAsync("this node is a writer");
         var token = (await WeirCommand.RunAsync("cluster", "token", $"--storage.path={_folder}/w")).Output.Trim();
+        var hostFile = $"{_folder}/host.alloy";
+        await File.WriteAllTextAsync(hostFile, (await File.ReadAllTextAsync(file)).Replace("payroll", "shop"));
         var joined = await WeirCommand.RunAsync(
-            "cluster", "join", token, file, "--no-start", $"--storage.path={_folder}/h");
-        await using var host = WeirProcess.Start(file, $"{_folder}/h");
+            "cluster", "join", token, hostFile, "--no-start", $"--storage.path={_folder}/h");
+        await using var host = WeirProcess.Start(hostFile, $"{_folder}/h");
 
         Assert.Contains(expected[0], created.Errors);
-        Assert.All(expected[1..], warning => Assert.Contains(warning, joined.Errors));
+        Assert.Contains("tenant_id = \"shop\"", joined.Errors);
+        Assert.Contains(expected[2], joined.Errors);
         var admin = (await writer.AddressAsync()).Authority;
         await Eventually.SeeAsync(
             "the warnings", () => WeirCommand.RunAsync("status", "--addr", admin),

@@ -22,11 +22,6 @@ internal static class DoctorCommand
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
-    private static readonly Dictionary<string, FleetRole> Roles = new()
-    {
-        ["standalone"] = FleetRole.None, ["host"] = FleetRole.Host, ["writer"] = FleetRole.Writer,
-    };
-
     /// <param name="host">Answers for this host.</param>
     public static Command Create(IHostInspection host)
     {
@@ -34,11 +29,7 @@ internal static class DoctorCommand
         var path = new ConfigurationArgument.PathArgument("A configuration to check instead of a running node.");
         var stability = new ConfigurationArgument.StabilityOption();
         var format = new ConfigurationArgument.FormatOptions();
-        var role = new Option<string?>("--role")
-        {
-            Description = "Check PATH as the file of a standalone node, a host or a writer. Default: inferred from it.",
-        };
-        role.AcceptOnlyFromAmong([.. Roles.Keys]);
+        var role = new RoleOption();
         var command = new Command(
             "doctor", "Diagnose a running node and its configuration. Exit code 1: problems were found; "
                 + "2: the node is unreachable.") { role };
@@ -67,12 +58,12 @@ internal static class DoctorCommand
 
             var reader = new ConfigurationReader(stability.Value(parsed), format.Value(parsed), host)
             {
-                Role = parsed.GetValue(role) is { } given ? Roles[given] : null,
+                Role = role.Read(parsed),
             };
             var read = await ComponentTrial.RunAsync(reader.ReadPath(name), cancel);
             ValidateCommand.Print(name, read, streams.Output, streams.Error);
             if (reader is { Role: null, CheckedRole: not FleetRole.None })
-                streams.Output.WriteLine(DescribeInference(reader.CheckedRole));
+                streams.Output.WriteLine(RoleOption.DescribeInference(reader.CheckedRole));
             var found = read.Warnings.Count + await PrintNodeFindingsAsync(options, parsed, name, read, cancel);
             return read.Plans is null || found > 0 ? ExitCodes.Failed : ExitCodes.Done;
         });
@@ -131,12 +122,6 @@ internal static class DoctorCommand
             finding.Severity == "error" ? fault with { Level = FaultLevel.Error } : fault, node,
             $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", null);
     }
-
-    private static string DescribeInference(FleetRole role) => (role == FleetRole.Host
-            ? "Checked as a host of a fleet, because its destinations have no endpoints: a standalone node would "
-                + "deliver nothing."
-            : "Checked as a writer of a fleet, because it has destinations without sources.")
-        + " For a standalone node, add --role standalone.";
 
     private static async Task<int> ExamineAsync(AdminClient client, CancellationToken cancel)
     {

@@ -1,16 +1,34 @@
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
 using Weir.Node.Settings;
+using Weir.Node.Spool;
 using Weir.Node.Wiring;
 using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <summary>Determines the role of a running node for the checks of its configuration.</summary>
+/// <summary>Determines the role of a node for the checks of its configuration.</summary>
 internal sealed class FleetRoles(NodeSettings settings, ConfigurationState state)
 {
     // Read at the start: a running node keeps its role, whatever happens to the file.
     private readonly bool _isWriter = !settings.IsHost && Membership.Read(settings.StoragePath) is { IsWriter: true };
+
+    /// <summary>Finds the role of this machine's node without asking it.</summary>
+    /// <param name="service">Null if a file is checked by itself. Only a host's membership counts then.</param>
+    /// <returns>Null if it is unknown.</returns>
+    public static FleetRole? FindLocal(NodeSettings? service)
+    {
+        if (service is null)
+        {
+            string[] usual = [StorageFolder.OfService, StorageFolder.Default];
+            return usual.Any(storage => ReadRole(storage) == FleetRole.Host) ? FleetRole.Host : null;
+        }
+
+        var isDecidedAtStart =
+            service.Fleet.HasToken || service.Cluster.Brokers is not null || service.StoragePath.Length == 0;
+        if (isDecidedAtStart) return null;
+        return service.Fleet.IsStandaloneWithoutToken ? FleetRole.None : ReadRole(service.StoragePath);
+    }
 
     public FleetRole GetRole()
     {
@@ -19,5 +37,23 @@ internal sealed class FleetRoles(NodeSettings settings, ConfigurationState state
         var broker = new BrokerWiring(settings.Cluster, state.InForce);
         if (!broker.IsConfigured) return FleetRole.None;
         return broker.IsWriter ? FleetRole.Host | FleetRole.Writer : FleetRole.Host;
+    }
+
+    /// <returns>Null if the membership cannot be read, as without root.</returns>
+    private static FleetRole? ReadRole(string storage)
+    {
+        try
+        {
+            return Membership.Read(storage) switch
+            {
+                null => FleetRole.None,
+                { IsWriter: true } => FleetRole.Writer,
+                _ => FleetRole.Host,
+            };
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 }

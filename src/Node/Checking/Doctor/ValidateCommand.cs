@@ -9,11 +9,6 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Checking.Doctor;
 
-/// <summary>Gives this process the environment of the local service.</summary>
-/// <returns>The service's settings; null if there is no service.</returns>
-/// <exception cref="IOException">Its command line is invalid or unknown.</exception>
-internal delegate Task<ServiceSettings?> AdoptService(TextWriter warnings);
-
 /// <summary><c>weir validate PATH</c>: every mistake at once, also those that do not keep a configuration from
 /// running; exit code 1 if there is an error.</summary>
 internal static class ValidateCommand
@@ -36,7 +31,8 @@ internal static class ValidateCommand
         };
         var stability = new ConfigurationArgument.StabilityOption();
         var format = new ConfigurationArgument.FormatOptions();
-        var command = new Command("validate", "Check a configuration without running it.") { output, offline };
+        var role = new RoleOption();
+        var command = new Command("validate", "Check a configuration without running it.") { output, offline, role };
         path.AddTo(command, isRequired: adoptService is null);
         stability.AddTo(command);
         format.AddTo(command);
@@ -53,13 +49,14 @@ internal static class ValidateCommand
             }
 
             var isOffline = parsed.GetValue(offline);
-            var reader = new ConfigurationReader(
+            ConfigurationReader CreateReader(FleetRole? checkedRole) => new(
                 service?.Node.Stability ?? stability.Value(parsed), service?.Node.Format ?? format.Value(parsed),
                 isOffline ? new OfflineInspection(host) : host)
             {
-                SkipsUnreadableModules = isOffline, Role = isOffline ? null : FleetRole.None,
+                SkipsUnreadableModules = isOffline, Role = checkedRole,
             };
-            var read = reader.ReadPath(name);
+            var read = isOffline ? CreateReader(role.Read(parsed)).ReadPath(name)
+                : Read(name, role.Read(parsed) ?? FleetRoles.FindLocal(service?.Node), CreateReader, streams.Error);
             if (isOffline) read = AlertingTrial.Run(read, isOffline: true);
             else read = await ComponentTrial.RunAsync(read, cancel);
             read = AlertingTrial.CheckTopics(read, Environment.GetEnvironmentVariable(NotifyOn.Variable));
@@ -78,6 +75,18 @@ internal static class ValidateCommand
         var warnings = read.Warnings.Count == 0 ? "" : $", {Count(read.Warnings.Count, "warning")}";
         if (read.Plans is null) errors.WriteLine(Count(read.Errors.Count, "error") + warnings);
         else output.WriteLine($"{path} is valid: {Count(read.Plans.Count, "component")}{warnings}");
+    }
+
+    /// <param name="role">Null: the file is a host's if no destination has an endpoint, and else a standalone node's.
+    /// </param>
+    private static ReadConfiguration Read(
+        string path, FleetRole? role, Func<FleetRole?, ConfigurationReader> createReader, TextWriter errors)
+    {
+        var reader = createReader(role);
+        var read = reader.ReadPath(path);
+        if (role is not null) return read;
+        if (reader.CheckedRole == FleetRole.Host) errors.WriteLine(RoleOption.DescribeInference(FleetRole.Host));
+        return reader.CheckedRole == FleetRole.Writer ? createReader(FleetRole.None).ReadPath(path) : read;
     }
 
     private static async Task<ServiceSettings?> FindServiceAsync(AdoptService adopt, TextWriter errors)

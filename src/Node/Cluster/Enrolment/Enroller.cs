@@ -18,7 +18,8 @@ internal static class Enroller
     /// <param name="name">What people call the node. An enrolled node keeps the name that it has.</param>
     /// <param name="proxy">Null: none. Writers never use it.</param>
     /// <exception cref="IOException">No writer has let it in, or the disk takes nothing.</exception>
-    public static async Task EnrolAsync(
+    /// <returns>The writers' endpoints; none if the writer is older than 0.12.0, or was not asked.</returns>
+    public static async Task<IReadOnlyList<DirectoryEntry>> EnrolAsync(
         Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel,
         ConfiguredProxy? proxy = null)
     {
@@ -45,6 +46,7 @@ internal static class Enroller
         });
         member.Learn(answer.Directory ?? new FleetDirectory());
         await member.SaveAsync();
+        return answer.Endpoints;
     }
 
     private static async Task<EnrolmentAnswer> AskAsync(

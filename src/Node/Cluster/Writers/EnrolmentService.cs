@@ -27,12 +27,14 @@ internal sealed class EnrolmentService(
             Name = request.Name, IsWriter = request.Token.IsForWriters, Tenants = { request.Token.Tenants },
             Lifetime = request.Token.Lifetime,
         };
+        var directory = directories.For([]);
         var answer = new EnrolmentAnswer
         {
             Certificate = authority.Issue(EnrolmentCheck.ReadKey(request)!, grant, now),
             Key = grant.IsWriter ? authority.Key : null,
             // The endpoints come with the first link, when the host has said what its own ones were.
-            Directory = new FleetDirectory { Writers = { directories.For([]).Writers } },
+            Directory = new FleetDirectory { Writers = { directory.Writers } },
+            Endpoints = { directory.Endpoints },
         };
         if (!grant.IsWriter) hosts.Enrol(grant);
         log.Write(LogSeverity.Info, "cluster", grant.IsWriter ? "a writer has joined" : "a host has joined",

@@ -19,9 +19,9 @@ internal static class RoleInference
     private static bool IsDestination(ComponentView component) =>
         component.IsDestination || component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp";
 
-    /// <summary>The block is empty, apart from choosing the tenant.</summary>
-    private static bool IsOnlyNamed(ComponentView destination) => !destination.Body.Blocks.Any()
-        && destination.Body.Syntax.Body.Attributes.All(one => one.Name is "tenant_label" or "tenant_id");
+    /// <summary>Its other settings, such as <c>external_labels</c>, apply where data is collected.</summary>
+    private static bool IsOnlyNamed(ComponentView destination) =>
+        !destination.Body.Blocks.Any(block => block.Name is "endpoint" or "client");
 
     private static bool Forwards(ComponentView component) =>
         component.Body.Gives("forward_to") || component.Body.Blocks.Any(block => block.Name == "output");

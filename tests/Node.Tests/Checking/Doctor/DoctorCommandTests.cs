@@ -150,8 +150,9 @@ public sealed class DoctorCommandTests : OperatorTrial
     [Theory]
     [InlineData("", "", null, 0)]
     [InlineData("", "", "standalone", 1)]
-    [InlineData("external_labels = { a = \"b\" }", "", null, 1)]
-    [InlineData("external_labels = { a = \"b\" }", "", "host", 0)]
+    [InlineData("external_labels = { a = \"b\" }", "", null, 0)]
+    [InlineData("external_labels = { a = \"b\" }", "", "standalone", 1)]
+    [InlineData("", Endpoint, "writer", 1)]
     [InlineData("", Endpoint, null, 1)]
     [InlineData(Endpoint, Endpoint, null, 1)]
     [InlineData(Endpoint, Endpoint, "writer", 0)]
@@ -172,6 +173,22 @@ public sealed class DoctorCommandTests : OperatorTrial
 
         Assert.Equal(expected, code);
         Assert.Equal(expected == 1, Errors.ToString().Contains("dead-end", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("--format=text", false)]
+    [InlineData("--offline", false)]
+    [InlineData("--role=standalone", true)]
+    public async Task Validate_advises_only_a_standalone_node_to_add_an_endpoint(string option, bool isAdvised)
+    {
+        var path = Write("a.alloy", """
+            logging { write_to = [loki.write.w.receiver] }
+            loki.write "w" { external_labels = { a = "b" } }
+            """);
+
+        Assert.Equal(0, await InvokeAsync(WeirCommand.Create(), "validate", path, option));
+
+        Assert.Equal(isAdvised, Errors.ToString().Contains("dead-end", StringComparison.Ordinal));
     }
 
     private string WriteReading(string log) => Write("a.alloy", $$"""
