@@ -9,6 +9,7 @@ internal sealed class EditedConfiguration
         "stage.static_labels { values = {site = \"a\"} }",
         "stage.regex { expression = \"(?P<kind>line_[A-Za-z]+)\" }",
         "stage.labels { values = {kind = \"\"} }",
+        "stage.limit {\nrate = 1500\nburst = 5\n}", // backpressure keeps batches in flight during a reload
         "stage.drop { expression = \"never\" }",
         "stage.multiline {\nfirstline = \"line_\"\nmax_wait_time = \"100ms\"\n}",
         "stage.multiline {\nfirstline = \".\"\nmax_wait_time = \"3s\"\n}",

@@ -41,8 +41,8 @@ internal sealed class Input(InputKind kind, int port, string path = "") : IDispo
         var body = first.Kind switch
         {
             InputKind.OtlpHttp or InputKind.OtlpGrpc =>
-                $"{parts}\noutput {{ logs = [otelcol.exporter.loki.{name}.input] }}\n}}\n"
-                + $"otelcol.exporter.loki \"{name}\" {{\nforward_to = [{receiver}]",
+                $"{parts}\noutput {{ logs = [otelcol.exporter.loki.{name}_{variant}.input] }}\n}}\n"
+                + $"otelcol.exporter.loki \"{name}_{variant}\" {{\nforward_to = [{receiver}]",
             InputKind.Faro => $"{parts}\nextra_log_labels = {{job = \"faro\"}}\noutput {{ logs = [{receiver}] }}",
             InputKind.RemoteWrite => $"{parts}\nforward_to = []",
             InputKind.File => $"targets = [\n{parts}\n]\nforward_to = [{receiver}]",

@@ -103,6 +103,27 @@ public sealed class PortHandoverTests : IAsyncLifetime
         Assert.Equal(socket, await input.GetSocketAsync());
     }
 
+    [Fact]
+    public async Task Two_sources_swap_the_addresses_that_they_read_from_a_file()
+    {
+        using var first = new Input(InputKind.Gelf, _port);
+        using var second = new Input(InputKind.Gelf, LoopbackPort.Pick());
+        await using var graph = new ConfiguredGraph();
+        graph.Write("ports", $"127.0.0.1:{first.Port} 127.0.0.1:{second.Port}");
+        await graph.LoadAsync("local.file \"ports\" { filename = \"FOLDER/ports\" }\n" + Render(0) + Render(1));
+        await first.GetSocketAsync();
+        await second.GetSocketAsync();
+
+        graph.Write("ports", $"127.0.0.1:{second.Port} 127.0.0.1:{first.Port}");
+
+        await graph.HealthAsync("loki.source.gelf.s0", $"{second.Port}");
+        await graph.HealthAsync("loki.source.gelf.s1", $"{first.Port}");
+        Assert.DoesNotContain(graph.Log.Lines, line => line.Contains("listener.", StringComparison.Ordinal));
+
+        static string Render(int index) => $"loki.source.gelf \"s{index}\" {{\nforward_to = [OUT]\n"
+            + $"listen_address = string.split(local.file.ports.content, \" \")[{index}]\n}}\n";
+    }
+
     [Theory]
     [InlineData("loki.source.api \"new\" {\nforward_to = [OUT]\nhttp {\nlisten_address = \"127.0.0.1\"\n"
         + "listen_port = PORT\nauth { bearer_token_file = \"FOLDER/absent\" }\n}\n}")]

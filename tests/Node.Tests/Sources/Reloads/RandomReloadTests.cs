@@ -21,7 +21,7 @@ public sealed partial class RandomReloadTests(ITestOutputHelper output) : FaultT
 
     private readonly List<Traffic> _traffic = [];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Fuzz.Seeds(usual: 2, longRun: 30))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Fuzz.Seeds(usual: 2, longRun: 50))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -40,6 +40,9 @@ public sealed partial class RandomReloadTests(ITestOutputHelper output) : FaultT
         {
             // Some reloads follow each other before the listeners have started.
             if (random.Next(4) > 0) await WaitForTrafficAsync();
+            // An idle source has no batch with which it would notice the change.
+            var idle = _traffic.FindAll(_ => random.Next(5) == 0);
+            foreach (var traffic in _traffic) traffic.IsPaused = idle.Contains(traffic);
             await EditAsync(configuration, edits: random.Next(1, 4));
         }
 
@@ -91,7 +94,8 @@ public sealed partial class RandomReloadTests(ITestOutputHelper output) : FaultT
     {
         var before = _traffic.ToDictionary(traffic => traffic, traffic => traffic.Sent);
         return Signals.PollAsync("more lines to be sent",
-            () => _traffic.TrueForAll(traffic => traffic.IsStopped || traffic.Sent > before[traffic] + 1));
+            () => _traffic.TrueForAll(
+                traffic => traffic.IsStopped || traffic.IsPaused || traffic.Sent > before[traffic] + 1));
     }
 
     private async Task AssertSameSocketsAsync()

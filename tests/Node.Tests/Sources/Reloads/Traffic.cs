@@ -22,6 +22,8 @@ internal sealed class Traffic(int id, Input input)
     /// <summary>An edit has removed the input, or has given it to a source of another name.</summary>
     public bool HasMoved { get; set; }
 
+    public bool IsPaused { get; set; }
+
     public bool IsRemoved { get; set; }
 
     /// <summary>Syslog has no acknowledgements, so a connection that ends can lose its last lines.</summary>
@@ -43,6 +45,7 @@ internal sealed class Traffic(int id, Input input)
         {
             for (; _isRunning; await Task.Delay(Pace))
             {
+                if (IsPaused) continue;
                 await input.SendAsync(GetLine(_sent));
                 _sent++;
             }
