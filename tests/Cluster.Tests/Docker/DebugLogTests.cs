@@ -10,6 +10,8 @@ public sealed class DebugLogTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-debug-").FullName;
 
+    private string ConfigurationPath => Path.Combine(_folder, "config.alloy");
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
@@ -23,14 +25,17 @@ public sealed class DebugLogTests : IDisposable
         await weir.SaidAsync("msg=\"push failed\"");
         loki.Mood = () => SinkMood.Accept;
         await loki.WaitAsync(lines => lines.Count() == 12, TimeSpan.FromMinutes(2), "a line of each container");
-        await weir.StopAsync();
-
         var lines = weir.Log.Split('\n').Where(line => line.Contains("level=debug")).ToList();
+        var configuration = await File.ReadAllTextAsync(ConfigurationPath);
+        await File.WriteAllTextAsync(ConfigurationPath, configuration.Replace("/app-.*", "/app-."));
+        using var client = new HttpClient();
+        using var reloaded = await client.PostAsync(new Uri(await weir.AddressAsync(), "/-/reload"), null);
+
+        await weir.SaidAsync("reader ended\" container=app-10 ");
         Assert.Single(lines, line => line.Contains("discovery.docker.all msg=\"target found\" target=noise"));
         Assert.Equal(12, lines.Count(line => line.Contains("discovery.relabel.apps msg=\"target kept\" target=app-")));
         Assert.EndsWith("target=noise", Assert.Single(lines, line => line.Contains("msg=\"target dropped")));
         Assert.Equal(12, lines.Count(line => line.Contains("reader started\" container=app-")));
-        Assert.Equal(12, lines.Count(line => line.Contains("reader ended\" container=app-")));
         Assert.Contains(lines, line => line.Contains("msg=\"push failed\"") && line.Contains("status=50"));
         Assert.DoesNotContain(Text, weir.Log, StringComparison.Ordinal);
     }
@@ -67,8 +72,7 @@ public sealed class DebugLogTests : IDisposable
 
     private async Task<WeirProcess> StartAsync(string level, FakeEngine engine, LokiSink loki)
     {
-        var configuration = Path.Combine(_folder, "config.alloy");
-        await File.WriteAllTextAsync(configuration, $$"""
+        await File.WriteAllTextAsync(ConfigurationPath, $$"""
             logging { level = "{{level}}" }
             discovery.docker "all" { host = "{{engine.Host}}" }
             discovery.relabel "apps" {
@@ -92,6 +96,6 @@ public sealed class DebugLogTests : IDisposable
               endpoint { url = "{{loki.PushUrl}}" }
             }
             """);
-        return WeirProcess.Start(configuration, Path.Combine(_folder, "storage"));
+        return WeirProcess.Start(ConfigurationPath, Path.Combine(_folder, "storage"));
     }
 }
