@@ -42,7 +42,7 @@ internal static class DiscoveryFaults
 
     public static readonly FaultKind AllDropped = new("discovery.all_dropped", FaultLevel.Warning)
     {
-        Meaning = "The rules of discovery.relabel drop all of its targets.",
+        Meaning = "The rules of discovery.relabel drop all of its targets. It is a note if only scrapes use them.",
         Cause = "0 of {targets} targets kept: its rules drop every one, so nothing is read",
         Remedy = "compare its rules with the labels of its targets (`weir nodes NODE`)",
     };

@@ -33,6 +33,12 @@ public sealed class HeldSources
         lock (_gate) return _ways.TryGetValue(source, out var reached) && reached.Overlaps(_working);
     }
 
+    /// <summary>The ids of the sources that use a component, directly or through others.</summary>
+    internal List<string> ListSourcesUsing(string component)
+    {
+        lock (_gate) return [.. _ways.Where(way => way.Value.Contains(component)).Select(way => way.Key)];
+    }
+
     /// <summary>Whether a destination without an endpoint has sources, and none of them waits for it.</summary>
     internal bool IsLeftOut(string destination)
     {

@@ -34,6 +34,19 @@ public sealed record DiscoveryRelabelExports
 public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<DiscoveryRelabelOptions>(host)
 {
     private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
+    private readonly Lock _reporting = new();
+    private int _targets;
+    private int _kept;
+
+    /// <summary>The sources that use this component are known only once the whole configuration is loaded.</summary>
+    public override Task RunAsync(CancellationToken cancel)
+    {
+        Report();
+        return base.RunAsync(cancel);
+    }
+
+    /// <inheritdoc cref="RunAsync"/>
+    public override void Reloaded() => Report();
 
     protected override ValueTask ApplyAsync(DiscoveryRelabelOptions options, CancellationToken cancel)
     {
@@ -50,10 +63,35 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
 
         _targetLog.NoteRelabeled(kept.Select(TargetLog.GetName), options.Targets.Select(TargetLog.GetName));
         Host.Export(new DiscoveryRelabelExports { Output = output, Rules = rules });
-        var dropsAll = output.Count == 0 && options.Targets.Count > 0;
-        Host.Report(
-            dropsAll ? [DiscoveryFaults.AllDropped.Create().With("targets", options.Targets.Count)] : [],
-            $"{output.Count} of {options.Targets.Count} targets kept");
+        lock (_reporting)
+        {
+            _targets = options.Targets.Count;
+            _kept = output.Count;
+        }
+
+        Report();
         return ValueTask.CompletedTask;
     }
+
+    private void Report()
+    {
+        lock (_reporting)
+        {
+            var dropsAll = _kept == 0 && _targets > 0;
+            Host.Report(dropsAll ? [CreateAllDropped()] : [], $"{_kept} of {_targets} targets kept");
+        }
+    }
+
+    /// <summary>Scrapes usually select pods or containers by an annotation, and many nodes have none with it. So this
+    /// is a warning only if another kind of source, such as one of logs, is left without targets.</summary>
+    private Fault CreateAllDropped()
+    {
+        var fault = DiscoveryFaults.AllDropped.Create().With("targets", _targets);
+        var isRoutine = Host.Events.HeldSources.ListSourcesUsing(Id).TrueForAll(IsScrape);
+        return isRoutine ? fault with { Level = FaultLevel.Note } : fault;
+    }
+
+    /// <param name="id">Within a module, it begins with that module's path.</param>
+    private static bool IsScrape(string id) =>
+        id.AsSpan(id.LastIndexOf('/') + 1).StartsWith("prometheus.scrape.", StringComparison.Ordinal);
 }
