@@ -52,7 +52,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
             BodyBytesMax;
         using var body = new MemoryStream();
         await asked.Body.CopyToAsync(body, cancel);
-        var failure = "this node has not joined yet";
+        var failures = new SortedDictionary<string, string>(StringComparer.Ordinal);
         for (var attempt = 0; attempt < AttemptsMax && addresses.Choose(_answered) is { } address; attempt++)
         {
             using var request = new HttpRequestMessage(
@@ -76,16 +76,24 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
                 if (context.Response.HasStarted || cancel.IsCancellationRequested) return;
                 _answered = null;
                 addresses.NoteFailure(address);
-                failure = $"{address}: {away.GetBaseException().Message}";
+                failures[address] = away.GetBaseException().Message;
                 // What changes something may have been done.
-                if (!HttpMethods.IsGet(asked.Method)
-                    && away is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }) break;
+                if (!HttpMethods.IsGet(asked.Method) && !WasNotSent(away)) break;
             }
         }
 
+        var tried = failures.Count == 0 ? "this node has not joined yet"
+            : string.Join(", ", failures.Select(failure => $"{failure.Key}: {failure.Value}"));
         await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway,
-            $"no writer is reachable: {failure}; omit the operator token to query only this node");
+            $"no writer is reachable: {tried}; omit the operator token to query only this node");
     }
+
+    /// <summary>The connection was never established, so another writer can get the request.</summary>
+    internal static bool WasNotSent(Exception failure) => failure is HttpRequestException
+    {
+        HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError
+            or HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError,
+    };
 
     private static async Task CopyAsync(HttpResponseMessage answer, HttpContext context)
     {

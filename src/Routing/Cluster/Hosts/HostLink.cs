@@ -165,7 +165,7 @@ internal sealed class HostLink(
             catch (CallException failure)
             {
                 if (Trouble is null) failures = 1;
-                NoteTrouble(CreateUnreachable(address, failure));
+                NoteTrouble(addresses.NoteError(address, failure));
             }
             catch (RefusedException refused)
             {

@@ -109,7 +109,7 @@ internal sealed class OfferForwarder : LaneRunner
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
             ReleaseProposal();
-            _delay = Retry(HostLink.CreateUnreachable(attempt.Address, attempt.Failure!));
+            _delay = Retry(_route.Addresses.NoteError(attempt.Address, attempt.Failure!));
         }
 
         _offer.EndAttempt(attempt.Last);

@@ -1,15 +1,20 @@
+using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>The addresses at which a host may find a writer, and how they did. Any thread.</summary>
 internal sealed class WriterAddresses(TimeProvider time, Random random)
 {
+    private const int ErrorsShownMax = 5;
+
     // Behind a load balancer no writer's own address ever works, and each try of one costs a lane some seconds.
     private static readonly Backoff Avoidance = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(5));
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (int Failures, long At)> _failed = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, string> _errors = new(StringComparer.Ordinal); // since a call worked
     private string[] _known = [];
     private string? _working;
     private string? _lastGood;
@@ -25,6 +30,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
             _known = [.. addresses.Distinct(StringComparer.Ordinal)];
             random.Shuffle(_known); // hosts spread over the writers
             foreach (var gone in _failed.Keys.Except(_known).ToList()) _failed.Remove(gone);
+            foreach (var gone in _errors.Keys.Except(_known).ToList()) _errors.Remove(gone);
             if (isKnown && !_known.Contains(_working)) _working = null;
         }
     }
@@ -65,6 +71,7 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         lock (_gate)
         {
             _failed.Remove(address);
+            _errors.Clear();
             _working = address;
             _lastGood = address;
         }
@@ -81,6 +88,25 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
         }
 
         Failed?.Invoke(address);
+    }
+
+    /// <summary>Notes why a call has failed, and describes what keeps the host from its writers.</summary>
+    /// <remarks>A token can name a writer that does not exist yet, as the Helm chart's does. So an address that has
+    /// never worked is not blamed alone while there are others.</remarks>
+    public Fault NoteError(string address, CallException failure)
+    {
+        lock (_gate)
+        {
+            var single = HostLink.CreateUnreachable(address, failure);
+            var hasAlternative = _known.Length > 1 && _known.Contains(address);
+            var isAnotherWorking = _working is not null && _working != address;
+            if (!hasAlternative || isAnotherWorking || failure.ProxyStatus is not null) return single;
+
+            _errors[address] = failure.Message;
+            if (_errors.Count < _known.Length) return address == _lastGood ? single : LinkFaults.Unreachable.Create();
+            var all = string.Join(", ", _errors.Take(ErrorsShownMax).Select(error => $"{error.Key} ({error.Value})"));
+            return LinkFaults.Unreachable.Create().With("address", all);
+        }
     }
 
     private long GetFailedAt(string address) => _failed.TryGetValue(address, out var last) ? last.At : long.MinValue;
