@@ -76,6 +76,26 @@ class ChartTests(unittest.TestCase):
             objects = render('--set agents.preset=promtail -f -', values=values)
             self.assertEqual(expected, re.findall(r'read_unknown += (true|false)', str(objects))[:1], values)
 
+    def test_the_workload_becomes_the_service_name_only_on_request(self):
+        names = {
+            'cart-6d4cf56db6-x7k2p': 'cart', 'db-0': 'db', 'node-exporter-x7k2p': 'node-exporter', 'toolbox': None,
+            'backup-28912345-x7k2p': 'backup', 'etcd-node1': 'etcd', 'cache-redis': None, 'build-12-bcdfg-hjklm-npqrs': 'build',
+        }
+        for source in '', '--set agents.preset=promtail':
+            self.assertNotIn('service_name', str(render(source)))
+            text = render(f'{source} --set agents.podLogs.workloadAsServiceName=true')['ConfigMap', 'weir-agent']['data']['config.alloy']
+            [(start, end)] = re.findall(r'regex += "(.*)" \+ sys.env\("NODE_NAME"\) \+ "(.*)"\n +target_label += "service_name"', text)
+            matches = {pod: re.fullmatch(f'{start}node1{end}', pod) for pod in names}
+            self.assertEqual(names, {pod: match and match[1] for pod, match in matches.items()})
+
+    def test_pods_with_a_persistent_volume_do_not_block_a_drain_and_keep_a_writable_tmp(self):
+        for options, blocking in ('', ['Deployment']), ('--set events.persistence.enabled=true', []):
+            pods = {kind: pod_of(render(f'{FLEET} {options}'), kind) for kind in ('StatefulSet', 'Deployment')}
+            self.assertEqual(blocking, [kind for kind, pod in pods.items() if 'emptyDir' in str(pod['volumes'])])
+            for pod in pods.values():
+                self.assertIn('/tmp', [mount['mountPath'] for mount in pod['containers'][0]['volumeMounts']])
+                self.assertTrue(pod['containers'][0]['securityContext']['readOnlyRootFilesystem'])
+
     def test_the_chart_passes_lint_and_weir_accepts_its_configurations(self):
         for options in '', ALL, f'{ALL} {FLEET}':
             run(f"helm lint --strict '{CHART}' {URL} {options}")

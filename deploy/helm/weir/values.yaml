@@ -62,6 +62,8 @@ agents:
     # false removes the chart's source and its stages, so that extraConfig can have your own.
     enabled: true
     excludeNamespaces: []
+    # Sets the label service_name to the pod's workload. Otherwise Loki takes the container's name.
+    workloadAsServiceName: false
     # With any of the next three, or with the preset, each agent watches the pods of its node in the API.
     # Pods with any of these annotations are not read. Example: {example.com/logs: "false"}
     excludeAnnotations: {}

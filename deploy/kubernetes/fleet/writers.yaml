@@ -89,14 +89,13 @@ spec:
             - {name: config, mountPath: /etc/weir, readOnly: true}
             - {name: tokens, mountPath: /etc/weir-tokens, readOnly: true}
             - {name: state, mountPath: /var/lib/weir}
-            - {name: tmp, mountPath: /tmp}
+            # Not an emptyDir, with which kubectl drain would refuse the pod.
+            - {name: state, mountPath: /tmp, subPath: tmp}
       volumes:
         - name: config
           configMap: {name: weir-cluster}
         - name: tokens
           secret: {secretName: weir-cluster-tokens, defaultMode: 0440}
-        - name: tmp
-          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: state

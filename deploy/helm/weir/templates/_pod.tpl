@@ -4,6 +4,8 @@
 {{- $role := include "weir.role" . -}}
 {{- $isAgent := eq .component "agent" -}}
 {{- $credentials := include "weir.credentials" . | fromJson -}}
+{{- /* kubectl drain refuses a pod with an emptyDir, so a pod with a persistent volume keeps /tmp there. */ -}}
+{{- $hasClaim := or (eq .component "writer") (and (eq .component "events") .values.persistence.enabled) -}}
 {{- $hasIngress := and (eq $role "writer") (.root.Values.ingress).enabled -}}
 metadata:
   labels:
@@ -110,7 +112,11 @@ spec:
       volumeMounts:
         - {name: config, mountPath: /etc/weir, readOnly: true}
         - {name: state, mountPath: /var/lib/weir}
+        {{- if $hasClaim }}
+        - {name: state, mountPath: /tmp, subPath: tmp}
+        {{- else }}
         - {name: tmp, mountPath: /tmp}
+        {{- end }}
         {{- if $isAgent }}
         - {name: logs, mountPath: /var/log, readOnly: true}
         {{- if include "weir.promtailPositions" .root }}
@@ -132,7 +138,9 @@ spec:
         {{- end }}
   volumes:
     - {name: config, configMap: {name: {{ include "weir.configMapName" . }}}}
+    {{- if not $hasClaim }}
     - {name: tmp, emptyDir: {}}
+    {{- end }}
     {{- if ne $role "standalone" }}
     - name: tokens
       secret:

@@ -50,11 +50,17 @@ for a pod that was deleted before an agent saw it, so its log is then reported a
 
 {{- define "weir.podsFromPaths" -}}
 {{- $source := .Files.Get "files/pod-logs.alloy" -}}
-{{- with (.Values.agents.podLogs).excludeNamespaces -}}
+{{- $logs := .Values.agents.podLogs | default dict -}}
+{{- if or $logs.excludeNamespaces $logs.workloadAsServiceName -}}
 {{ $source | replace "discovery.relabel.pods.output" "discovery.relabel.included_pods.output" }}
 discovery.relabel "included_pods" {
   targets = discovery.relabel.pods.output
+  {{- with $logs.excludeNamespaces }}
   {{- include "weir.rule" (dict "action" "drop" "source_labels" (list "namespace") "regex" (join "|" .)) }}
+  {{- end }}
+  {{- if $logs.workloadAsServiceName }}
+  {{- include "weir.serviceNameRule" . }}
+  {{- end }}
 }
 {{- else -}}
 {{ $source }}
@@ -92,6 +98,9 @@ discovery.relabel "pods" {
   {{- end }}
   {{- range concat $rules.common (get $rules (.Values.agents.preset | default "default")) }}
   {{- include "weir.rule" . }}
+  {{- end }}
+  {{- if $logs.workloadAsServiceName }}
+  {{- include "weir.serviceNameRule" . }}
   {{- end }}
   {{- range $target, $name := $logs.labels }}
   {{- $source := include "weir.podMetaLabel" (print "label_" $name) }}
@@ -137,6 +146,23 @@ loki.process "pods" {
   {{- . | nindent 2 }}
   {{- end }}
 }
+{{- end }}
+
+{{/*
+Sets service_name to the pod's name without the suffix that a controller has added, by the patterns of PodNames.cs.
+Kubernetes leaves vowels out of generated text. The name needs no API, and is also known for a pod that is gone.
+*/}}
+{{- define "weir.serviceNameRule" }}
+{{- $random := "-[^-.aeiouy]{5}" }}
+{{- $ofControllers := printf "-[^-.aeiouy]{6,10}-[^-]{5}|%s|-[0-9]{6,}|-[0-9]{1,4}" $random }}
+{{- $ofJenkins := printf "(?:-[0-9]+)?(?:%s){3}" $random }}
+{{- $ofArgo := printf "(?:%s|-[0-9]{10})(?:-.+)?-[0-9]{6,10}" $random }}
+
+  rule {
+    source_labels = ["pod"]
+    regex         = "(.+?)(?:{{ $ofControllers }}|{{ $ofJenkins }}|{{ $ofArgo }}|-" + sys.env("NODE_NAME") + ")"
+    target_label  = "service_name"
+  }
 {{- end }}
 
 {{/* Takes label_NAME or annotation_NAME, and returns the label under which discovery exports it. */}}
