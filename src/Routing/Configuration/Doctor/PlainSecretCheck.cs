@@ -44,10 +44,10 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
     private static void ExamineHeaders(BodyView body, string argument, Findings findings)
     {
         if (body.AttributeOf(argument)?.Value is not ObjectSyntax headers) return;
-        foreach (var field in headers.Fields)
+        foreach (var field in headers.Fields.Where(field => OptionKinds.SuggestsSecret(field.Name)))
         {
-            if (ValuesOf(field.Value).Any(IsPlain) && OptionKinds.SuggestsSecret(field.Name))
-                Report(field.Name, field.Value.Place, HeaderHint, findings);
+            foreach (var value in ValuesOf(field.Value).Where(IsPlain))
+                Report(field.Name, value.Place, HeaderHint, findings);
         }
     }
 

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Routing.Configuration.Promtail;
 
@@ -25,7 +26,11 @@ public sealed record PromtailConversion(
         located.AddRange(findings.Select(finding => Origins.Find(finding.Place) is { } place
             // Copying the message redacts it by the converted text, which has the values of variables.
             ? finding with { Place = place, Message = finding.Message, Hint = finding.PromtailHint ?? finding.Hint }
-            : finding).Distinct());
+            : finding).Distinct().Where(finding => !IsAboutSuppliedSecret(finding)));
         return located.Sorted();
     }
+
+    /// <summary>The converted text has the values of variables, so it shows more credentials than the file.</summary>
+    private static bool IsAboutSuppliedSecret(Diagnostic finding) =>
+        finding.Code == PlainSecretCheck.Code && !WrittenSecrets.IsInFile(finding.Place.Text.ToString());
 }
