@@ -54,6 +54,9 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     /// <summary>Lines that were not known before came over this connection.</summary>
     public bool HasNew { get; private set; }
 
+    /// <summary>Whether an empty line becomes an entry. A reload can change the answer.</summary>
+    internal Func<bool> KeepsEmptyLines { get; init; } = () => false;
+
     /// <summary>The last fill has stopped before the end of the bytes.</summary>
     internal bool HasMore { get; private set; }
 
@@ -217,8 +220,9 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         var flushed = Math.Min(GetFlushedBytes(line.Timestamp), line.Line.Length);
         _flushed = isSplit ? _flushed with { Length = _flushed.Length - flushed } : default;
         var set = line.Stream == DockerStream.Stdout ? labels.Stdout : labels.Stderr;
-        if (line.Line.Length == 0) _counts.Empty++;
-        else if (flushed < line.Line.Length)
+        var isEmpty = line.Line.Length == 0;
+        if (isEmpty && !KeepsEmptyLines()) _counts.Empty++;
+        else if (isEmpty || flushed < line.Line.Length)
         {
             Add(batch, set, timestamp + flushed, line.Line[flushed..], line.Timestamp);
             if (set is not null) batch[batch.Count - 1].IsStderr = line.Stream == DockerStream.Stderr;

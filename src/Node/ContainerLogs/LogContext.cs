@@ -78,6 +78,9 @@ internal abstract record LogContext(
 {
     internal abstract OpenLogs Logs { get; }
 
+    /// <inheritdoc cref="ContainerLines.KeepsEmptyLines"/>
+    internal Func<bool> KeepsEmptyLines { get; init; } = () => false;
+
     /// <summary>Spreads the checks of many containers over time.</summary>
     internal Random Random { get; init; } = Random.Shared;
 

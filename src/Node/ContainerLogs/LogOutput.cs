@@ -35,7 +35,7 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
     private LinePrefix _unfinished;
     private long _unfinishedSince;
 
-    public ContainerLines Lines { get; } = new(start);
+    public ContainerLines Lines { get; } = new(start) { KeepsEmptyLines = context.KeepsEmptyLines };
 
     /// <summary>The place after the last batch. Any thread.</summary>
     public ContainerPlace Sent => _sent;

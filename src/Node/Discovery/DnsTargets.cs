@@ -45,7 +45,7 @@ public sealed record DnsTargetsOptions : IValidated
 
     /// <summary>How often the names are looked up.</summary>
     [Argument("refresh_interval")]
-    [Range(Min = "10ms")]
+    [Range(Min = "10ms"), Clamped]
     [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -56,7 +56,7 @@ public sealed record DnsTargetsOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Names.Count == 0) problems.Add("names", "at least one name is required");
+        if (Names.Count == 0) problems.Warn("names", "is empty, so there are no targets");
         if (Type != DnsTargetType.Srv && Port == 0)
             problems.Add("port", "required unless type is SRV");
     }

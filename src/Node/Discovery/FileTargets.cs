@@ -17,28 +17,25 @@ public sealed record FileTargetsOptions : IValidated
 {
     internal static readonly string[] Endings = [".json", ".yml", ".yaml"];
 
-    /// <summary>Paths of the files. The last part of a path may contain one <c>*</c>.</summary>
+    /// <summary>Paths of the files. They may contain <c>*</c>.</summary>
     [Argument("files", Required = true)]
     public IReadOnlyList<string> Files { get; init; } = [];
 
     /// <summary>How often the files are read. Changes are detected immediately when inotify can watch the
     /// folder.</summary>
     [Argument("refresh_interval")]
-    [Range(Min = "10ms")]
+    [Range(Min = "10ms"), Clamped]
     [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Files.Count == 0) problems.Add("files", "at least one file is required");
+        if (Files.Count == 0) problems.Warn("files", "is empty, so there are no targets");
         foreach (var file in Files)
         {
-            var name = Path.GetFileName(file);
-            var isKnown = Endings.Any(ending => name.EndsWith(ending, StringComparison.OrdinalIgnoreCase));
-            if (!isKnown || name.Count(character => character == '*') > 1 || file[..^name.Length].Contains('*'))
-                problems.Add("files",
-                    $"\"{file}\" must be the path of a .json, .yml or .yaml file, with at most one * in its name");
+            if (!Endings.Any(ending => file.EndsWith(ending, StringComparison.OrdinalIgnoreCase)))
+                problems.Warn("files", $"\"{file}\" does not end in .json, .yml or .yaml");
         }
     }
 }
@@ -72,7 +69,8 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
     /// <inheritdoc/>
     protected override async ValueTask LookAsync(FileTargetsOptions options, CancellationToken cancel)
     {
-        var folders = options.Files.Select(file => Path.GetDirectoryName(Path.GetFullPath(file)) ?? "/");
+        var folders = options.Files.Select(file => Path.GetDirectoryName(Path.GetFullPath(file)) ?? "/")
+            .Where(folder => !IsPattern(folder));
         _watch.Follow(Find(options.Files, out _), folders);
         var found = new Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>>(StringComparer.Ordinal);
         var warning = "";
@@ -125,25 +123,40 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         var files = new List<string>();
         foreach (var pattern in patterns.Select(Path.GetFullPath))
         {
-            var folder = Path.GetDirectoryName(pattern) ?? "/";
-            var name = Path.GetFileName(pattern);
             try
             {
-                if (!name.Contains('*', StringComparison.Ordinal)) files.Add(pattern);
-                else files.AddRange(Directory.GetFiles(folder, name).Order(StringComparer.Ordinal));
+                files.AddRange(IsPattern(pattern) ? Expand(pattern, Directory.GetFiles) : [pattern]);
+            }
+            catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+            {
+                problem = $"{Path.GetDirectoryName(pattern)} cannot be listed: {unlisted.Message}";
+                files.AddRange(_known.Keys.Where(
+                    file => FileSystemName.MatchesSimpleExpression(pattern, file, ignoreCase: false)));
+            }
+        }
+
+        return [.. files.Distinct(StringComparer.Ordinal)];
+    }
+
+    private static bool IsPattern(string path) => path.Contains('*', StringComparison.Ordinal);
+
+    /// <param name="list">Lists the entries of a folder that match a name.</param>
+    private static List<string> Expand(string pattern, Func<string, string, string[]> list)
+    {
+        var parent = Path.GetDirectoryName(pattern) ?? "/";
+        var paths = new List<string>();
+        foreach (var folder in IsPattern(parent) ? Expand(parent, Directory.GetDirectories) : [parent])
+        {
+            try
+            {
+                paths.AddRange(list(folder, Path.GetFileName(pattern)).Order(StringComparer.Ordinal));
             }
             catch (DirectoryNotFoundException)
             {
                 // A missing folder has no files.
             }
-            catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
-            {
-                problem = $"{folder} cannot be listed: {unlisted.Message}";
-                files.AddRange(_known.Keys.Where(file => Path.GetDirectoryName(file) == folder
-                    && FileSystemName.MatchesSimpleExpression(name, Path.GetFileName(file), ignoreCase: false)));
-            }
         }
 
-        return [.. files.Distinct(StringComparer.Ordinal)];
+        return paths;
     }
 }

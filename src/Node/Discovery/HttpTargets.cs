@@ -23,7 +23,7 @@ public sealed record HttpTargetsOptions : IValidated
 
     /// <summary>How often the server is polled.</summary>
     [Argument("refresh_interval")]
-    [Range(Min = "10ms")]
+    [Range(Min = "10ms"), Clamped]
     [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(60);
 

@@ -19,7 +19,7 @@ public sealed record ProcessTargetsOptions
 
     /// <summary>How often the processes are listed.</summary>
     [Argument("refresh_interval")]
-    [Range(Min = "10ms")]
+    [Range(Min = "10ms"), Clamped]
     [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(60);
 

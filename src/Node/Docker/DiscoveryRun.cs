@@ -55,7 +55,7 @@ internal sealed class DiscoveryRun
         _containers = same ? before!._containers : new DiscoveredContainers();
         _exported = same ? before!._exported : null;
         _filters = new Dictionary<string, IReadOnlyList<string>>(StringComparer.Ordinal);
-        foreach (var filter in options.Filters)
+        foreach (var filter in options.Filters.Where(filter => filter.Values.Count > 0))
             _filters[filter.Name] = [.. _filters.GetValueOrDefault(filter.Name, []), .. filter.Values];
     }
 

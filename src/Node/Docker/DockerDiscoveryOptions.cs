@@ -34,7 +34,7 @@ public sealed record DockerDiscoveryOptions : IValidated
     /// <summary>How often all containers are listed. Between refreshes, changes are detected from Docker
     /// events.</summary>
     [Argument("refresh_interval")]
-    [Range(Min = "1s")]
+    [Range(Min = "1s"), Clamped]
     [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -58,7 +58,10 @@ public sealed class DockerSource(
             using var engine = open(arguments.Options);
             var context = new TailContext(
                 Host, engine, positions, _metrics, () => _arguments.Current!.Options.ForwardTo, watchedSince, ownId,
-                LegacyPositions.Read(FindLegacyFile(arguments.Options), Host));
+                LegacyPositions.Read(FindLegacyFile(arguments.Options), Host))
+            {
+                KeepsEmptyLines = () => _arguments.Current!.Options.KeepsEmptyLines,
+            };
             var run = new SourceRun(context, () => _arguments.Current!.Options, () => _arguments.Current!.Targets)
             {
                 IsOptional = IsDefault()

@@ -43,10 +43,15 @@ public sealed record DockerSourceOptions : IValidated
     [Argument("events")]
     public bool Events { get; init; }
 
+    /// <summary>Whether empty lines are sent, as in Promtail. Otherwise they are skipped, as in Alloy. In a Promtail
+    /// file, it is true.</summary>
+    [Argument("keep_empty_lines")]
+    public bool KeepsEmptyLines { get; init; }
+
     /// <summary>How often the containers are compared with the targets, in case an event was missed.</summary>
     [Argument("refresh_interval")]
     [Wait]
-    [Range(Min = "1s")]
+    [Range(Min = "1s"), Clamped]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Promtail or Alloy positions file to resume from, for containers that have no position in

@@ -25,7 +25,7 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
 
     /// <summary>Timeout for DNS lookups.</summary>
     [Argument("timeout")]
-    [Range(Min = "1ms", Max = "1m")]
+    [Range(Min = "1ms", Max = "1m"), Clamped]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Has no effect: the supported detectors use no metadata service.</summary>

@@ -165,17 +165,19 @@ public sealed class FileTargetsTests
         await rig.UntilAsync(code, () => rig["discovery.file.d"].Health.Has(code, said));
     }
 
-    [Theory]
-    [InlineData("[]", "at least one file is required")]
-    [InlineData("[\"/a/b.txt\"]", "must be the path of a .json, .yml or .yaml file")]
-    [InlineData("[\"/*/b.json\"]", "with at most one * in its name")]
-    [InlineData("[\"/a/*b*.json\"]", "with at most one * in its name")]
-    public async Task Paths_that_cannot_be_are_refused(string files, string problem)
+    [Fact]
+    public async Task A_pattern_may_match_folders_and_any_ending()
     {
         await using var rig = new RunningModules();
+        foreach (var team in new[] { "a", "b", "empty" }) Directory.CreateDirectory($"{rig.Folder}/teams/{team}");
+        rig.Write("teams/a/one.json", """[{"targets": ["a:1"]}]""");
+        rig.Write("teams/b/two.yml", "- targets: [b:1]\n");
+        rig.Write("one.yml", "- targets: [y:1]\n");
 
-        var errors = await rig.LoadAsync($"discovery.file \"d\" {{ files = {files} }}");
+        var errors = await rig.LoadAsync(Configuration.Replace("*.json", "teams/*/*", StringComparison.Ordinal));
+        await rig.UntilAsync("all files", () => Addresses(rig).Count() == 3);
 
-        Assert.Contains(problem, Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Empty(errors);
+        Assert.Equal(["a:1 one.json", "b:1 two.yml", "y:1 one.yml"], Addresses(rig));
     }
 }

@@ -1,3 +1,5 @@
+using Weir.Node.Docker;
+using Weir.Node.Tests.Configuration;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Relabeling;
 using Weir.Support;
@@ -27,6 +29,28 @@ public sealed class DockerSourceTests
         Assert.All(trial.Receiver.Entries, entry =>
             Assert.Equal("""{container="wins", host="h1"}""", entry.Stream));
         Assert.Equal("""{container="wins", host="h1"}""", Assert.Single(trial.Tails).Stderr);
+    }
+
+    [Fact]
+    public async Task Empty_lines_are_sent_if_the_option_says_so()
+    {
+        await using var trial = await SourceTrial.CreateAsync();
+        trial.Engine.Put("web");
+        trial.Engine.AnswerLog("web", Sends(staysOpen: true, Out(1, "a"), Out(2, ""), Err(3, ""), Out(4, "b")));
+        var configured = ComponentText.Read<DockerSourceOptions>("""
+            loki.source.docker "d" {
+              host             = "unix:///var/run/docker.sock"
+              targets          = []
+              forward_to       = []
+              keep_empty_lines = true
+            }
+            """);
+
+        await trial.StartAsync();
+        await trial.ApplyAsync(
+            trial.Options with { Targets = [Target("web")], KeepsEmptyLines = configured.KeepsEmptyLines });
+
+        Assert.Equal(["a", "", "", "b"], await trial.Receiver.LinesAsync(4));
     }
 
     [Fact]

@@ -22,6 +22,15 @@ internal static class Configured
         return (T)options!;
     }
 
+    /// <summary>The options of a text that loads, with or without warnings.</summary>
+    public static T Loaded<T>(string text)
+    {
+        var found = new DiagnosticBag();
+        var options = Load(text, found)?.Components.Single().Evaluate(_ => null, found);
+        Assert.False(found.HasErrors, string.Join('\n', found.Items));
+        return (T)options!;
+    }
+
     /// <summary>The one finding of a text that loads all the same.</summary>
     public static Diagnostic Finding(string text)
     {

@@ -22,12 +22,12 @@ public sealed record KubernetesClientOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (ApiServer.Length > 0 && KubeconfigFile.Length > 0)
-            problems.Add("kubeconfig_file", "api_server and kubeconfig_file are mutually exclusive");
+            problems.Warn("api_server", "it is ignored, because kubeconfig_file is set", "remove one of them");
         if (ApiServer.Length > 0 && !HttpAddress.TryParse(ApiServer, out _, out var problem))
             problems.Add("api_server", problem);
         if (ApiServer.Length == 0 && (Http.IsAuthenticated || Http.Tls is not null))
         {
-            problems.Add("api_server", "credentials and tls_config require api_server",
+            problems.Warn("api_server", "it is not set, so credentials and tls_config are ignored",
                 "the in-cluster configuration and kubeconfig_file provide their own");
         }
     }

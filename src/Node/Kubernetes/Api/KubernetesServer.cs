@@ -17,9 +17,14 @@ internal sealed record KubernetesServer(Uri Address, HttpClientOptions Http, str
         KubernetesClientOptions options, Func<string, string?> environment, string accountFolder = AccountFolder)
     {
         var own = TextOf(Path.Combine(accountFolder, "namespace")) is { Length: > 0 } name ? name : DefaultNamespace;
+        // As in Prometheus, the configured credentials are only for api_server, and a kubeconfig file wins over it.
+        var anonymous = options.Http with
+        {
+            BasicAuth = null, Authorization = null, OAuth2 = null, BearerToken = null, BearerTokenFile = "",
+        };
+        if (options.KubeconfigFile.Length > 0) return Kubeconfig.Read(options.KubeconfigFile, anonymous);
         if (options.ApiServer.Length > 0)
             return new KubernetesServer(HttpAddress.Parse(options.ApiServer), options.Http, own);
-        if (options.KubeconfigFile.Length > 0) return Kubeconfig.Read(options.KubeconfigFile, options.Http);
         var (host, port) = (environment("KUBERNETES_SERVICE_HOST"), environment("KUBERNETES_SERVICE_PORT"));
         if (string.IsNullOrEmpty(host) || string.IsNullOrEmpty(port))
         {
@@ -28,7 +33,7 @@ internal sealed record KubernetesServer(Uri Address, HttpClientOptions Http, str
         }
 
         var address = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
-        return new KubernetesServer(new Uri($"https://{address}:{port}/"), options.Http with
+        return new KubernetesServer(new Uri($"https://{address}:{port}/"), anonymous with
         {
             BearerTokenFile = Path.Combine(accountFolder, "token"), // the kubelet replaces it once an hour
             Tls = new TlsOptions { CaFile = Path.Combine(accountFolder, "ca.crt") },

@@ -39,7 +39,7 @@ public sealed record KubernetesAttributesOptions : IValidated
 
     /// <summary>Maximum time to wait for metadata. After that, telemetry is forwarded without it.</summary>
     [Argument("wait_for_metadata_timeout")]
-    [Range(Min = "0s", Max = "1h")]
+    [Range(Min = "0s", Max = "1h"), Clamped]
     public TimeSpan MetadataTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Accepted for compatibility: Weir watches the cluster for changes.</summary>

@@ -57,7 +57,7 @@ public sealed record KubernetesTargetsOptions : IValidated
 
         foreach (var selector in Selectors.Where(selector => !Reads(selector.Role)))
         {
-            problems.Add("selectors", $"the role {Word(Role)} does not support {Word(selector.Role)} selectors",
+            problems.Warn("selectors", $"the role {Word(Role)} ignores {Word(selector.Role)} selectors",
                 selector.Role == KubernetesRole.Node && Role == KubernetesRole.Pod
                     ? "set node = true in attach_metadata" : $"select by the role {Word(Role)}");
         }

@@ -73,7 +73,7 @@ public abstract record MonitorOptions : IValidated, IClusteredOptions
     /// <summary>Timeout for the initial sync of resources. After it, the component reports unhealthy, scrapes the
     /// targets found so far, and keeps retrying.</summary>
     [Argument("informer_sync_timeout")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     [Wait]
     public TimeSpan SyncTimeout { get; init; } = TimeSpan.FromMinutes(1);
 

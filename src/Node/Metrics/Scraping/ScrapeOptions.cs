@@ -83,7 +83,7 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     /// <summary>Scrape timeout. Must not exceed the interval. Defaults to 10 seconds, or the interval if that is
     /// shorter.</summary>
     [Argument("scrape_timeout")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     [Wait]
     public TimeSpan? ScrapeTimeout { get; init; }
 
@@ -235,10 +235,10 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     internal bool ReadsNativeHistograms => ScrapeNativeHistograms || EnableProtobufNegotiation;
 
     /// <summary>What targets are asked for, the best first.</summary>
-    internal IReadOnlyList<ScrapeProtocol> Protocols => ReadsNativeHistograms && IsTextFirst
-        ? [ScrapeProtocol.PrometheusProto, .. TextFirst] : ScrapeProtocols;
+    internal IReadOnlyList<ScrapeProtocol> Protocols => !IsTextFirst ? ScrapeProtocols
+        : ReadsNativeHistograms ? [ScrapeProtocol.PrometheusProto, .. TextFirst] : TextFirst;
 
-    private bool IsTextFirst => ScrapeProtocols.SequenceEqual(TextFirst);
+    private bool IsTextFirst => ScrapeProtocols.Count == 0 || ScrapeProtocols.SequenceEqual(TextFirst);
 
     internal NameEscaping Escaping => MetricNameEscapingScheme
         ?? (MetricNameValidationScheme == NameValidation.Utf8 ? NameEscaping.AllowUtf8 : NameEscaping.Underscores);
@@ -265,10 +265,11 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
                 + GoDuration.Format(ScrapeInterval), "shorten it, or scrape less often");
         }
 
-        if (Scheme is not ("http" or "https")) problems.Add("scheme", "it must be \"http\" or \"https\"");
+        if (Scheme.ToLowerInvariant() is not ("http" or "https"))
+            problems.Warn("scheme", "only targets with their own __scheme__ are scraped", "use http or https");
         if (EnableProtobufNegotiation && !IsTextFirst)
             problems.Add("enable_protobuf_negotiation", "cannot be combined with custom scrape_protocols");
-        if (ScrapeProtocols.Count == 0) problems.Add("scrape_protocols", "at least one protocol is required");
+        if (ScrapeProtocols.Count == 0) problems.Warn("scrape_protocols", "is empty, so the default is used");
         if (ScrapeProtocols.Distinct().Count() < ScrapeProtocols.Count)
             problems.Add("scrape_protocols", "contains a duplicate protocol");
         if (ReadsNativeHistograms && !Protocols.Contains(ScrapeProtocol.PrometheusProto))

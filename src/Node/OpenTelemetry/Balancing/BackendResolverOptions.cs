@@ -74,13 +74,13 @@ public sealed record DnsBackendOptions : IValidated
     /// <summary>Time between two lookups.</summary>
     [Argument("interval")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Lookup timeout. After a timeout, the previous backends stay in use.</summary>
     [Argument("timeout")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>

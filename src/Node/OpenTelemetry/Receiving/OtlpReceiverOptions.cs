@@ -27,7 +27,7 @@ public sealed record OtlpReceiverOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Grpc is null && Http is null)
-            problems.AddToBlock("must specify at least one protocol", "add a block grpc { } or http { }, or both");
+            problems.Warn("http", "is missing, and so is grpc: nothing is received", "add grpc { } or http { }");
         Check("grpc", Grpc?.Endpoint);
         Check("http", Http?.Endpoint);
 
@@ -54,7 +54,7 @@ public sealed record GrpcListenerOptions : IListenerOptions
 
     /// <summary>Maximum uncompressed request size; 0 means the default.</summary>
     [Argument("max_recv_msg_size")]
-    [Range(Min = "0B", Max = "256MiB")]
+    [Range(Min = "0B", Max = "256MiB"), Clamped]
     public ByteSize MessageSizeMax { get; init; } = new(BytesDefault);
 
     [Block("tls")]
@@ -176,25 +176,25 @@ public sealed record HttpListenerOptions : IValidated, IListenerOptions
 
     /// <summary>Maximum uncompressed request size; 0 means the default.</summary>
     [Argument("max_request_body_size")]
-    [Range(Min = "0B", Max = "256MiB")]
+    [Range(Min = "0B", Max = "256MiB"), Clamped]
     public ByteSize MessageSizeMax { get; init; } = new(BytesDefault);
 
     /// <summary>Timeout for reading request headers; 0 means 30 s.</summary>
     [Argument("read_header_timeout")]
     [Wait]
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     public TimeSpan HeadTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Timeout for reading a whole request; 0 means 1 minute.</summary>
     [Argument("read_timeout")]
     [Wait]
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     public TimeSpan ReadTimeout { get; init; }
 
     /// <summary>A connection without a request for this long is closed; 0 means 2 minutes.</summary>
     [Argument("idle_timeout")]
     [Wait]
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     [Block("cors")]

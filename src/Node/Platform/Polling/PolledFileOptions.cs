@@ -17,6 +17,6 @@ public sealed record PolledFileOptions
     /// <summary>How often the file is checked for changes.</summary>
     [Argument("poll_frequency")]
     [Wait]
-    [Range(Min = "10ms")]
+    [Range(Min = "10ms"), Clamped]
     public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
 }

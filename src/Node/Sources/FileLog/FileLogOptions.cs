@@ -59,7 +59,7 @@ internal sealed record FileLogOptions : IValidated
     public TimeSpan FlushPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Maximum record size, capped at 1 MiB. Longer text is split into several records.</summary>
-    [Range(Min = "4B")]
+    [Range(Min = "4B"), Clamped]
     [Argument("max_log_size")]
     public ByteSize RecordSizeMax { get; init; } = new(FileLogSource.RecordBytesMax);
 
@@ -72,7 +72,7 @@ internal sealed record FileLogOptions : IValidated
     public bool KeepsTrailingSpace { get; init; }
 
     /// <summary>Polling interval for files that inotify cannot watch.</summary>
-    [Range(Min = "1ms", Max = "24h")]
+    [Range(Min = "1ms", Max = "24h"), Clamped]
     [Argument("poll_interval")]
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 

@@ -294,7 +294,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
         var damaged = _legacy.Damage is not null;
         if (damaged && options.OnPositionsFileError == PositionsFileError.Skip) return null;
-        var fromEnd = options.TailFromEnd
+        var fromEnd = (options.TailFromEnd && options.Decompression is not { Enabled: true })
             || (damaged && options.OnPositionsFileError == PositionsFileError.RestartFromEnd);
         if (!fromEnd) return default(StartAt);
         // The file's age decides, not when its target comes: a new file loses no line, an old one sends no past.

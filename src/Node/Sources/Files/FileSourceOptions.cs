@@ -64,7 +64,7 @@ public sealed record FileSourceOptions : IValidated
             problems.Add("encoding", $"\"{Encoding}\" is not a known encoding",
                 "use an IANA name, such as utf-16le or windows-1252");
         if (TailFromEnd && Decompression is { Enabled: true })
-            problems.Add("tail_from_end", "a compressed file cannot be read from its end", "remove one of the two");
+            problems.Warn("tail_from_end", "it has no effect: compressed files are read whole", "remove it");
     }
 }
 
@@ -79,7 +79,7 @@ public sealed record FileMatchOptions
     public bool Enabled { get; init; }
 
     /// <summary>How often the component looks for new files.</summary>
-    [Range(Min = "10ms", Max = "24h")]
+    [Range(Min = "10ms", Max = "24h"), Clamped]
     [Argument("sync_period")]
     public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -20,7 +20,7 @@ public sealed record LocalFileMatchOptions
 
     /// <summary>How often the component looks for new files. They are detected immediately when inotify can watch the
     /// directory.</summary>
-    [Range(Min = "10ms", Max = "24h")]
+    [Range(Min = "10ms", Max = "24h"), Clamped]
     [Argument("sync_period")]
     public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -18,7 +18,7 @@ public sealed record JournalSourceOptions : IValidated
     public bool FormatAsJson { get; init; }
 
     /// <summary>Entries that are older than this are not read at the first start.</summary>
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     [Argument("max_age")]
     public TimeSpan MaxAge { get; init; } = TimeSpan.FromHours(7);
 
@@ -63,7 +63,7 @@ public sealed record JournalSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Path.Length > 0 && !Path.StartsWith('/'))
-            problems.Add("path", $"\"{Path}\" is not an absolute path", "specify a path that begins with /");
+            problems.Warn("path", $"\"{Path}\" is not an absolute path", "specify a path that begins with /");
         foreach (var name in Namespaces ?? [])
         {
             if (name != "*" && (name.Length == 0 || name.AsSpan().ContainsAny("*/, ")))

@@ -22,7 +22,7 @@ public sealed record ApiHttp2Options : IValidated
     public uint StreamsMax { get; init; } = 100;
 
     /// <summary>Size of the header compression table for requests, in bytes. 0 means 4,096.</summary>
-    [Range(Max = "16777216")]
+    [Range(Max = "16777216"), Clamped]
     [Argument("max_decoder_header_table_size")]
     public uint DecoderTableBytes { get; init; } = 4096;
 

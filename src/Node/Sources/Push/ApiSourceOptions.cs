@@ -26,7 +26,7 @@ internal interface IPushListenerOptions
 public abstract record LineListenerOptions
 {
     /// <summary>How long to wait for requests in flight when the component stops, capped at 5 s.</summary>
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     [Argument("graceful_shutdown_timeout")]
     public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -61,7 +61,7 @@ public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOption
     public bool UseIncomingTimestamp { get; init; }
 
     /// <summary>Maximum uncompressed size of a push.</summary>
-    [Range(Min = "1KiB", Max = "256MiB")]
+    [Range(Min = "1KiB", Max = "256MiB"), Clamped]
     [Argument("max_send_message_size")]
     public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
 
@@ -88,7 +88,7 @@ public sealed record ApiHttpOptions : IListenerOptions
     public int Port { get; init; } = 8080;
 
     /// <summary>Maximum number of concurrent connections. Additional connections are closed. 0 means 1,024.</summary>
-    [Range(Min = "0")]
+    [Range(Min = "0"), Clamped]
     [Argument("conn_limit")]
     public int ConnectionsMax { get; init; }
 

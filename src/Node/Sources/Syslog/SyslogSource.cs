@@ -81,7 +81,7 @@ internal sealed class SyslogSource : Component<SyslogSourceOptions>, IProgressSo
     {
         if (ReferenceEquals(options, _applied)) return; // a listener's state has changed, the arguments have not
         _applied = options;
-        var wanted = options.Listeners.Select(one => new SyslogForm(one, options.RelabelRules)).ToList();
+        var wanted = options.UsedListeners.Select(one => new SyslogForm(one, options.RelabelRules)).ToList();
         var kept = new List<RunningListener>();
         foreach (var form in wanted.ToList())
         {

@@ -44,16 +44,22 @@ public sealed record SyslogSourceOptions : IValidated
     [Block("listener")]
     public IReadOnlyList<ListenerOptions> Listeners { get; init; } = [];
 
+    internal IEnumerable<ListenerOptions> UsedListeners => Listeners.Where((_, index) => !IsDuplicate(index));
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        var taken = new HashSet<(ListenerProtocol, string)>();
-        foreach (var listener in Listeners)
-        {
-            if (listener.Address.EndsWith(":0", StringComparison.Ordinal)) continue; // the system chooses a port
-            if (!taken.Add((listener.Protocol, listener.Address)))
-                problems.AddToBlock($"two listeners have the address {listener.Address}", "give each its own port");
-        }
+        foreach (var listener in Listeners.Where((_, index) => IsDuplicate(index)))
+            problems.Warn("listener", $"a second one on {listener.Address} is ignored", "give each its own port");
+    }
+
+    /// <summary>Port 0 is no duplicate, because the system chooses a port.</summary>
+    private bool IsDuplicate(int index)
+    {
+        var listener = Listeners[index];
+        return !listener.Address.EndsWith(":0", StringComparison.Ordinal)
+            && Listeners.Take(index).Any(other =>
+                other.Protocol == listener.Protocol && other.Address == listener.Address);
     }
 }
 
@@ -69,7 +75,7 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     public ListenerProtocol Protocol { get; init; }
 
     /// <summary>TCP connections without a message for this long are closed. 0 means 120 s.</summary>
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     [Argument("idle_timeout")]
     [Wait]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
@@ -84,7 +90,7 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
 
     /// <summary>Maximum message length in bytes. The rest of a longer message becomes a separate line. 0 means
     /// 8,192.</summary>
-    [Range(Min = "0", Max = "16777216")]
+    [Range(Min = "0", Max = "16777216"), Clamped]
     [Argument("max_message_length")]
     public int MessageBytesMax { get; init; } = 8192;
 
@@ -101,7 +107,7 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     public SyslogFormat Format { get; init; }
 
     /// <summary>Maximum number of UDP senders whose host names are cached.</summary>
-    [Range(Min = "1", Max = "65536")]
+    [Range(Min = "1", Max = "65536"), Clamped]
     [Argument("udp_host_cache_size")]
     public int HostCacheSize { get; init; } = 128;
 
@@ -138,6 +144,9 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     /// <summary>What ends each message, whatever it begins with; null: the sender's first byte tells.</summary>
     internal byte? Delimiter => Format != SyslogFormat.Raw ? null : Raw.UseNullTerminator ? (byte)0 : (byte)'\n';
 
+    /// <summary>As in Promtail and Alloy, a block without a certificate or CA does not turn TLS on.</summary>
+    internal TlsOptions? UsedTls => Tls is { HasCertificate: false, CaFile: "", CaPem: "" } ? null : Tls;
+
     /// <summary>Whether both take the same connections.</summary>
     internal bool ListensLike(ListenerOptions other) =>
         Address == other.Address && Protocol == other.Protocol && OptionEquality.AreEqual(Tls, other.Tls);
@@ -153,7 +162,9 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
             problems.Warn("raw_format_options", "it has no effect", "set syslog_format = \"raw\"");
         if (Tls is null) return;
         if (Protocol == ListenerProtocol.Udp)
-            problems.Add("tls_config", "TLS requires TCP", "set protocol = \"tcp\" or remove the block");
+            problems.Warn("tls_config", "it is ignored: messages over UDP are not encrypted", "use TCP, or remove it");
+        else if (UsedTls is null)
+            problems.Warn("tls_config", "it has no certificate, so TLS is off", "set cert_file and key_file");
         else if (!Tls.HasCertificate)
             problems.Add("tls_config", "a TLS listener requires a certificate", "set cert_file and key_file");
     }

@@ -41,7 +41,7 @@ internal sealed class TcpListener(
     /// <exception cref="ComponentException">The certificate cannot be used.</exception>
     public async Task RunAsync()
     {
-        var tls = form().Options.Tls is { } options ? new ListenerTls(context.Host, options) : null;
+        var tls = form().Options.UsedTls is { } options ? new ListenerTls(context.Host, options) : null;
         socket.Socket.Listen(BacklogMax);
         using var all = new CancellationTokenSource();
         try

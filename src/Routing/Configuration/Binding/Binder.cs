@@ -91,12 +91,25 @@ public sealed class Binder
         if (value is UnknownValue) return;
         if (slot.Range is { } range && converted is not null && value is not NullValue
             && RangeCheck.Problem(range, Nullable.GetUnderlyingType(slot.Type) ?? slot.Type, converted) is { } problem)
-            _diagnostics.Error(attribute.Value.Place, $"\"{slot.Name}\" {problem}");
+            BindOutOfRange(slot, record, converted, attribute.Value.Place, $"\"{slot.Name}\" {problem}");
         else if (converted is TimeSpan wait && wait > WaitAttribute.Max
             && Attribute.IsDefined(slot.Property, typeof(WaitAttribute)))
             slot.Set(record, WaitAttribute.Max);
         else
             slot.Set(record, converted);
+    }
+
+    private void BindOutOfRange(OptionSlot slot, object record, object value, SourcePlace place, string problem)
+    {
+        if (!Attribute.IsDefined(slot.Property, typeof(ClampedAttribute)))
+        {
+            _diagnostics.Error(place, problem);
+            return;
+        }
+
+        var limit = RangeCheck.FindLimit(slot.Range!, value.GetType(), value);
+        if (limit is not null) slot.Set(record, limit.Value.Value);
+        _diagnostics.Warning(place, $"{problem}, so {limit?.Text ?? "the default"} is used", code: NoEffect);
     }
 
     private void UnknownAttribute(RecordSchema schema, string name, AttributeSyntax attribute)

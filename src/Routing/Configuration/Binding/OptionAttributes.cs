@@ -63,6 +63,11 @@ public sealed class RangeAttribute : Attribute
     public string? Max { get; init; }
 }
 
+/// <summary>Promtail or Alloy runs with a value outside the option's <see cref="RangeAttribute"/>, so such a value gets
+/// a warning. Zero or less is bound as the default, and any other value as the nearest limit.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class ClampedAttribute : Attribute;
+
 /// <summary>Marks a duration that a timer waits for. A longer one than <see cref="Max"/> is bound as that: people write
 /// a year for "never", and timers throw at such a time.</summary>
 [AttributeUsage(AttributeTargets.Property)]

@@ -21,6 +21,15 @@ internal static class RangeCheck
         };
     }
 
+    /// <summary>The limit that replaces a value outside the range, as <see cref="ClampedAttribute"/> says.</summary>
+    /// <returns>Null if the default replaces it.</returns>
+    public static (object Value, string Text)? FindLimit(RangeAttribute range, Type type, object value)
+    {
+        if (Compare(value, Parse(type, type == typeof(TimeSpan) ? "0s" : "0")) <= 0) return null;
+        var text = range.Min is { } min && Compare(value, Parse(type, min)) < 0 ? min : range.Max!;
+        return (Parse(type, text), text);
+    }
+
     private static object Parse(Type type, string limit)
     {
         if (ValueTypes.IsNumber(type)) return Convert.ChangeType(limit, type, CultureInfo.InvariantCulture);

@@ -52,7 +52,7 @@ public sealed record ProxyOptions : IValidated
             problems.Add("proxy_from_environment", "proxy_from_environment and proxy_url are mutually exclusive");
         if (FromEnvironment && NoProxy.Length > 0)
             problems.Add("no_proxy", "it is mutually exclusive with proxy_from_environment", "set NO_PROXY instead");
-        if (NoProxy.Length > 0 && Url.Length == 0) problems.Add("no_proxy", "no_proxy needs a proxy_url");
+        if (NoProxy.Length > 0 && Url.Length == 0) problems.Warn("no_proxy", "it has no effect without a proxy_url");
         if (ConnectHeaders.Count > 0 && Url.Length == 0 && !FromEnvironment)
             problems.Add("proxy_connect_header", "proxy_connect_header needs a proxy_url or proxy_from_environment");
     }

@@ -24,7 +24,14 @@ internal sealed class AlloyBlock(string name, string? label = null)
 
     public bool Has(string attribute) => _attributes.Exists(set => set.Name == attribute);
 
-    public void Set(string attribute, string expression) => _attributes.Add((attribute, expression));
+    /// <returns>The expression of an attribute; null if it is not set.</returns>
+    public string? Get(string attribute) => _attributes.Find(set => set.Name == attribute).Expression;
+
+    public void Set(string attribute, string expression)
+    {
+        _attributes.RemoveAll(set => set.Name == attribute);
+        _attributes.Add((attribute, expression));
+    }
 
     public AlloyBlock Add(string blockName)
     {

@@ -15,7 +15,7 @@ internal static class DiscoveryFields
         new("refresh_interval", LongDuration) { Default = "1m" },
         new("filters", Blocks, "filter")
         {
-            Fields = [new("name", Text) { IsRequired = true }, new("values", Texts) { IsRequired = true }],
+            Fields = [new("name", Text) { IsRequired = true }, new("values", Texts) { Otherwise = "" }],
         },
         .. HttpClientFields.All,
     ];

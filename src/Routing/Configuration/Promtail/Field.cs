@@ -71,8 +71,15 @@ internal sealed record Field(string Name, FieldKind Kind, string? Target = null)
     /// <summary>The attribute's own default, as the file would spell it; a field with this value is left out.</summary>
     public string? Default { get; init; }
 
-    /// <summary>Promtail's default where the attribute's differs; written when the field is absent.</summary>
+    /// <summary>Promtail's default where the attribute's differs; written when the field is absent. For a
+    /// list, it is "", which stands for an empty one.</summary>
     public string? Otherwise { get; init; }
+
+    /// <summary>The effect of <see cref="Otherwise"/>, if it is hardly intended and gets a warning.</summary>
+    public string? IfMissing { get; init; }
+
+    /// <summary>Promtail uses the default in place of an invalid value.</summary>
+    public bool FallsBack { get; init; }
 
     public bool IsRequired { get; init; }
 

@@ -16,7 +16,10 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
     private static readonly IReadOnlyList<Field> Logging =
     [
         new("log_level", FieldKind.Word, "level") { Default = "info", Words = ["debug", "info", "warn", "error"] },
-        new("log_format", FieldKind.Word, "format") { Default = "logfmt", Words = ["logfmt", "json"] },
+        new("log_format", FieldKind.Word, "format")
+        {
+            Default = "logfmt", Words = ["logfmt", "json"], FallsBack = true,
+        },
     ];
 
     private static readonly IReadOnlyList<Field> HttpTls =
@@ -135,13 +138,13 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             var client = _file.Create("loki.write", "default");
             client.Origin = section;
             var endpoint = ConvertEndpoint(section);
-            var text = new StringBuilder();
+            if (section.Pairs("external_labels", areLabels: true) is { Count: > 0 } labels)
+                client.Set("external_labels", Literal.TextMap(labels));
+            var text = new StringBuilder(client.Get("external_labels"));
             endpoint.WriteTo(text);
             if (!texts.Add(text.ToString()))
                 diagnostics.Error(section.Place, "duplicate client",
                     "remove one, or give them different names");
-            if (section.Pairs("external_labels", areLabels: true) is { Count: > 0 } labels)
-                client.Set("external_labels", Literal.TextMap(labels));
             if (streamsMax is not null) client.Set("max_streams", streamsMax);
             client.Add(endpoint);
             section.Finish();
@@ -159,8 +162,8 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         if (section.RequiredText("url") is { Length: > 0 } url)
         {
             endpoint.Set("url", Literal.Text(url));
-            if (!url.StartsWith("http://", StringComparison.Ordinal)
-                && !url.StartsWith("https://", StringComparison.Ordinal)
+            if (!url.StartsWith("http://", StringComparison.OrdinalIgnoreCase)
+                && !url.StartsWith("https://", StringComparison.OrdinalIgnoreCase)
                 && !url.StartsWith("${", StringComparison.Ordinal)) // that has been reported
                 diagnostics.Error(section.Find("url")!.Value.Place, "the url does not begin with http:// or https://",
                     "use a URL such as http://loki:3100/loki/api/v1/push");

@@ -191,9 +191,13 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         var match = source.Add("file_match");
         match.Set("enabled", "true");
         if (surroundings.SyncPeriod is { } period) match.Set("sync_period", period);
-        job.Copy([FileFields[1]], source);
+        if (!LacksUnusedFormat()) job.Copy([FileFields[1]], source);
         if (!surroundings.FileWatch.IsEmpty) source.Add(surroundings.FileWatch);
     }
+
+    /// <summary>Promtail needs no format while decompression is off.</summary>
+    private bool LacksUnusedFormat() => job.Sub("decompression") is { } section
+        && section.Flag("enabled") != true && string.IsNullOrEmpty(section.Text("format"));
 
     private string TargetsExpression() => _fileTargets.Count == 1
         ? _fileTargets[0] : $"array.concat(\n{string.Join(",\n", _fileTargets)},\n)";
@@ -209,6 +213,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
             source.Set("forward_to", _forwardTo);
             if (_rules is not null) source.Set("relabel_rules", _rules.Export("rules"));
             section.Copy(DiscoveryFields.DockerRefresh, source);
+            source.Set("keep_empty_lines", "true");
             source.Set("legacy_positions_file", Literal.Text(surroundings.PositionsFile));
             var client = new AlloyBlock("http_client_config");
             section.Copy(HttpClientFields.All, client);

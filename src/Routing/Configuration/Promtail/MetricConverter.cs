@@ -56,7 +56,7 @@ internal static class MetricConverter
             metric.CopyAll(Common, block);
             var fields = type switch { "counter" => Counter, "gauge" => Gauge, _ => Histogram };
             if (metric.Sub("config") is { } config) config.CopyAll(fields, block);
-            else metric.Missing("config");
+            else if (type != "histogram") metric.Missing("config");
             if (type == "histogram" && !block.Has("buckets")) block.Set("buckets", BucketsOtherwise);
         }
     }

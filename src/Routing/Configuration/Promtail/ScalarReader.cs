@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Expressions.Time;
@@ -6,7 +7,7 @@ using Weir.Routing.Expressions.Time;
 namespace Weir.Routing.Configuration.Promtail;
 
 /// <summary>Reads texts of a YAML file as its fields mean them.</summary>
-internal static class ScalarReader
+internal static partial class ScalarReader
 {
     // 21 octal digits are 63 bits.
     private const int OctalDigitsMax = 22;
@@ -35,16 +36,17 @@ internal static class ScalarReader
                 if (!GoRegex.TryCompile(text, out _, out var error)) problem = "invalid regular expression: " + error;
                 break;
             case FieldKind.Flag:
-                if (Flag(text) is { } flag) expression = canonical = flag ? "true" : "false";
+                if ((Flag(text) ?? ShortFlag(text)) is { } flag) expression = canonical = flag ? "true" : "false";
                 else problem = "expected true or false";
                 break;
             case FieldKind.Integer:
-                if (Integer(text) is { } integer)
+                // Promtail also accepts 1e3, and drops a fraction.
+                if ((Integer(text) ?? (long?)Number(text)) is { } integer)
                     expression = canonical = integer.ToString(CultureInfo.InvariantCulture);
                 else problem = "expected a whole number";
                 break;
             case FieldKind.Number:
-                if (Number(text) is { } number)
+                if ((Number(text) ?? Integer(text)) is { } number)
                     expression = canonical = number.ToString("0.#############", CultureInfo.InvariantCulture);
                 else problem = "expected a number";
                 break;
@@ -52,7 +54,7 @@ internal static class ScalarReader
                 ReadDuration(field.Kind, text, out expression, out canonical, out problem);
                 break;
             case FieldKind.Size or FieldKind.ByteCount:
-                if (!ByteSize.TryParse(text, out var size, out problem)) break;
+                if (!ByteSize.TryParse(SpelledUnit().Replace(text, ""), out var size, out problem)) break;
                 canonical = size.ToString();
                 expression = field.Kind == FieldKind.Size
                     ? Literal.Text(canonical) : size.Bytes.ToString(CultureInfo.InvariantCulture);
@@ -68,6 +70,18 @@ internal static class ScalarReader
         "false" or "False" or "FALSE" or "no" or "No" or "NO" or "n" or "N" or "off" or "Off" or "OFF" => false,
         _ => null,
     };
+
+    /// <summary>The further spellings that Promtail accepts in stages.</summary>
+    private static bool? ShortFlag(string text) => text switch
+    {
+        "1" or "t" or "T" => true,
+        "0" or "f" or "F" => false,
+        _ => null,
+    };
+
+    /// <summary>The letters by which <c>kilobytes</c> is longer than <c>kb</c>.</summary>
+    [GeneratedRegex("ilo|ega|iga|era|ytes?$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SpelledUnit();
 
     /// <summary>Decimal, with underscores as YAML 1.1 allows, hexadecimal, octal (<c>010</c>, <c>0o10</c>) or binary;
     /// null for others.</summary>

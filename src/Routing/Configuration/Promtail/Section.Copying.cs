@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Promtail;
@@ -24,13 +25,16 @@ internal sealed partial class Section
             else if (field.IsRequired) Missing(field.Name);
             else if (field.IsImplied)
                 CopyBlock(new Section(new YamlMap(place, []), field.Name, place, diagnostics), field, block);
-            else if (field.Otherwise is { } standIn && !block.Has(field.Attribute)) CopyText(field, standIn, block);
+            else if (field.Otherwise is { } standIn && !block.Has(field.Attribute)) CopyStandIn(field, standIn, block);
         }
     }
 
-    private static void CopyText(Field field, string text, AlloyBlock block)
+    private void CopyStandIn(Field field, string text, AlloyBlock block)
     {
-        if (ScalarReader.TryRead(field, text, out var expression, out _, out _))
+        if (field.IfMissing is { } effect)
+            diagnostics.Warning(place, $"{Title} has no \"{field.Name}\", so {effect}", $"add {field.Name}: …");
+        if (field.Kind == FieldKind.Texts) block.Set(field.Attribute, Literal.Texts([]));
+        else if (ScalarReader.TryRead(field, text, out var expression, out _, out _))
             block.Set(field.Attribute, expression);
     }
 
@@ -89,10 +93,14 @@ internal sealed partial class Section
                 return TextListMap(field, entry);
         }
         if (TextOf(entry.Value, field.Name) is not { } text) return null;
+        // A quoted variable that is not set leaves an empty text.
+        if (text.Length == 0 && field is { Kind: FieldKind.Word or FieldKind.Duration, Default: not null }) return null;
         WarnOfBareDuration(field, entry.Value, text);
         if (!ScalarReader.TryRead(field, text, out var expression, out var canonical, out var problem))
         {
-            diagnostics.Error(entry.Value.Place, $"invalid {PathOf(field.Name)}: {problem}");
+            var message = $"invalid {PathOf(field.Name)}: {problem}";
+            if (field.FallsBack) diagnostics.Warning(entry.Value.Place, $"{message}; {field.Default} is used");
+            else diagnostics.Error(entry.Value.Place, message);
             return null;
         }
         if (field.Default is not { } standard) return expression;
@@ -114,13 +122,14 @@ internal sealed partial class Section
 
     /// <summary>The texts of the section itself by their names, which are labels; nothing in it is unknown
     /// then.</summary>
-    public IReadOnlyList<(string Key, string? Text)> OwnPairs()
+    /// <param name="isStrict">Promtail accepts only the label names that Loki accepts.</param>
+    public IReadOnlyList<(string Key, string? Text)> OwnPairs(bool isStrict)
     {
         var pairs = new List<(string, string?)>();
         foreach (var entry in map.Entries)
         {
             _known.Add(entry.Key.Text);
-            CheckLabel(entry.Key, name);
+            CheckLabel(entry.Key, name, isStrict);
             if (entry.Value is YamlScalar scalar) pairs.Add((entry.Key.Text, scalar.IsNull ? null : scalar.Text));
             else diagnostics.Error(entry.Value.Place, $"invalid {PathOf(entry.Key.Text)}: expected a string");
         }
@@ -143,18 +152,19 @@ internal sealed partial class Section
         var texts = new List<(string, string)>();
         foreach (var entry in pairs.Entries)
         {
-            if (areLabels) CheckLabel(entry.Key, path);
+            if (areLabels) CheckLabel(entry.Key, path, isStrict: false);
             if (entry.Value is YamlScalar scalar) texts.Add((entry.Key.Text, scalar.IsNull ? "" : scalar.Text));
             else diagnostics.Error(entry.Value.Place, $"invalid {path}.{entry.Key.Text}: expected a string");
         }
         return texts;
     }
 
-    private void CheckLabel(YamlScalar label, string path)
+    private void CheckLabel(YamlScalar label, string path, bool isStrict)
     {
         if (LabelText.IsName(label.Text)) return;
-        diagnostics.Error(label.Place, $"\"{label.Text}\" in {path} is not a valid label name",
-            "use letters, digits and underscores, and do not start with a digit");
+        var severity = isStrict || label.Text.Length == 0 ? DiagnosticSeverity.Error : DiagnosticSeverity.Warning;
+        diagnostics.Add(new Diagnostic(severity, label.Place, $"\"{label.Text}\" in {path} is not a valid label name",
+            "use letters, digits and underscores, and do not start with a digit"));
     }
 
     /// <summary>The texts of a list, or one text; null with a report when it is neither.</summary>
@@ -172,7 +182,8 @@ internal sealed partial class Section
         if (TextsOf(node, field) is not { } texts) return null;
         var number = new Field(field, FieldKind.Number);
         var expressions = new List<string>();
-        foreach (var text in texts)
+        // These are the bounds of buckets, and every histogram has the infinite one.
+        foreach (var text in texts.Where(text => text.TrimStart('+') is not (".inf" or ".Inf" or ".INF")))
         {
             if (ScalarReader.TryRead(number, text, out var expression, out _, out _)) expressions.Add(expression);
             else diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected a list of numbers");

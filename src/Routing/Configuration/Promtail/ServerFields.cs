@@ -16,6 +16,7 @@ internal static class ServerFields
             "grpc_server_max_connection_age_grace", "grpc_server_keepalive_time", "grpc_server_keepalive_timeout",
             "grpc_server_min_time_between_pings", "grpc_server_ping_without_stream_allowed", "grpc_tls_config",
             "grpc_server_num_workers", "grpc_server_stats_tracking_enabled", "grpc_server_recv_buffer_pools_enabled",
+            "grpc_collect_max_streams_by_conn",
         }.Select(name => new Field(name, Needless)),
     ];
 
@@ -32,7 +33,8 @@ internal static class ServerFields
             "log_source_ips_enabled", "log_source_ips_full", "log_source_ips_header", "log_source_ips_regex",
             "log_request_headers", "log_request_at_info_level_enabled", "log_request_exclude_headers_list",
             "proxy_protocol_enabled", "http_server_read_header_timeout",
-            "http_log_closed_connections_without_response_enabled",
+            "http_log_closed_connections_without_response_enabled", "trace_request_headers",
+            "trace_request_exclude_headers_list", "cluster_validation",
         }.Select(name => new Field(name, Missed) { Hint = AdminHint }),
         new("register_instrumentation", Missed)
         {

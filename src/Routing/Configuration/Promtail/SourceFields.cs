@@ -46,7 +46,7 @@ internal static class SourceFields
         new("idle_timeout", Duration) { Default = "120s" },
         new("label_structured_data", Flag) { Default = "false" }, Labels, Incoming,
         new("use_rfc5424_message", Flag) { Default = "false" },
-        new("syslog_format", Word) { Default = "rfc5424", Words = ["rfc5424", "rfc3164"] },
+        new("syslog_format", Word) { Default = "rfc5424", Words = ["rfc5424", "rfc3164"], FallsBack = true },
         new("max_message_length", Integer) { Default = "8192" },
         HttpClientFields.TlsConfig,
     ];

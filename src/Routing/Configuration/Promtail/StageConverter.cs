@@ -1,6 +1,7 @@
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Expressions.Templates;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Promtail;
@@ -16,7 +17,12 @@ internal static class StageConverter
     private const string FormerMetadata = "non_indexed_labels";
 
     // They may have no fields at all, and are then often written without a body.
-    private static readonly HashSet<string> Bodiless = ["docker", "cri", "decolorize", "eventlogmessage"];
+    private static readonly HashSet<string> Bodiless =
+        ["docker", "cri", "decolorize", "eventlogmessage", "pack", "sampling"];
+
+    private static readonly string[] TenantFields = ["label", "source", "value"];
+    private static readonly string[] DropConditions = ["source", "expression", "older_than", "longer_than"];
+    private static readonly string?[] EmptyValues = [Literal.Text(""), Literal.Text("0s"), Literal.Text("0B")];
 
     private static readonly IReadOnlyList<string> Names =
     [
@@ -47,7 +53,10 @@ internal static class StageConverter
             case YamlMap { Entries: [var only] }:
                 Convert(only.Key, only.Value, parent, diagnostics);
                 break;
-            case YamlMap { Entries: [] } or YamlScalar { IsNull: true }:
+            case YamlMap { Entries: [] }:
+                diagnostics.Warning(stage.Place, "this stage is empty", "specify a stage, or remove it");
+                break;
+            case YamlScalar { IsNull: true }:
                 diagnostics.Error(stage.Place, "this stage is empty", "specify a stage, or remove the -");
                 break;
             case YamlMap several:
@@ -90,6 +99,11 @@ internal static class StageConverter
             }
             body = new YamlMap(key.Place, []);
         }
+        if (body is not YamlMap && name is "docker" or "decolorize")
+        {
+            diagnostics.Warning(body.Place, $"stage {name} takes no value; Promtail ignores it", $"write {name}: {{}}");
+            body = new YamlMap(key.Place, []);
+        }
         if (body is not YamlMap map)
         {
             diagnostics.Error(body.Place, $"stage \"{name}\" expects a map of fields");
@@ -110,20 +124,62 @@ internal static class StageConverter
     private static void ConvertByFields(string name, Section section, AlloyBlock parent)
     {
         var (target, fields) = StageFields.All[name];
-        var block = parent.Add("stage." + target);
+        var block = new AlloyBlock("stage." + target);
         section.CopyAll(fields, block);
         // Promtail's stage sets labels by itself, and Alloy's does not.
         if (name == "geoip" && !block.Has("set_labels")) block.Set("set_labels", Literal.Text("auto"));
-        if (name == "drop" && block.Has("value") && block.Has("expression"))
-            section.Diagnostics.Error(section.Place, "drop has both a value and an expression", "remove one of them");
-        if (name == "tenant" && new[] { "label", "source", "value" }.Count(block.Has) != 1)
+        if (name == "docker") block.Set("parse_any_json", "true");
+        if (name == "tenant" && TenantFields.Count(field => section.Text(field) is { Length: > 0 }) != 1)
             section.Diagnostics.Error(section.Place, "tenant needs exactly one of label, source and value");
+        if (name == "drop") ConvertEmptyConditions(section, block);
+
+        if (FindIdleCause(name, section, block) is not var (cause, hint)) parent.Add(block);
+        else
+        {
+            section.Diagnostics.Warning(
+                section.Place, $"stage {name} does nothing, as in Promtail: {cause}", hint, Section.LeftOut);
+        }
+    }
+
+    /// <summary>Promtail takes an empty or zero value for a condition, and Alloy takes it for none.</summary>
+    private static void ConvertEmptyConditions(Section drop, AlloyBlock block)
+    {
+        if (block.Has("value") && block.Has("expression"))
+            drop.Diagnostics.Error(drop.Place, "drop has both a value and an expression", "remove one of them");
+        else if (drop.Text("value") == "" && block.Has("source")) block.Set("expression", Literal.Text("^$"));
+
+        var given = DropConditions.Where(block.Has).ToList();
+        if (given.Count == 0 || !given.TrueForAll(condition => EmptyValues.Contains(block.Get(condition)))) return;
+        if (HasEmptySource(drop)) return;
+        drop.Diagnostics.Warning(drop.Place, $"drop.{given[0]} is empty or 0, so every line is dropped, as in Promtail",
+            "give it a value, or remove the stage");
+        block.Set("expression", Literal.Text(block.Has("longer_than") ? "(?s)." : "^"));
+    }
+
+    private static bool HasEmptySource(Section drop) => drop.Find("source")?.Value is YamlScalar { Text: "" };
+
+    /// <summary>Finds the mistakes that Promtail meets only at each line, which it then passes on unchanged.</summary>
+    private static (string Cause, string Hint)? FindIdleCause(string name, Section section, AlloyBlock block)
+    {
+        switch (name)
+        {
+            case "drop" when HasEmptySource(section) && DropConditions.Count(block.Has) == 1:
+                return ("its source is empty", "specify an extracted value, or remove the stage");
+            case "geoip" when section.Find("source") is null:
+                return ("it has no source", "specify the extracted value with the address");
+            case "geoip" when section.Text("db_type") is not (null or "" or "city" or "asn" or "country"):
+                return ("its db_type is unknown", "use city or asn");
+            case "replace" when GoTemplate.FindMistake(section.Text("replace") ?? "") is { } mistake:
+                return (mistake, "correct the template; until then, the matching text is sent unchanged");
+            default:
+                return null;
+        }
     }
 
     private static void ConvertNames(Section section, AlloyBlock block)
     {
         block.Origin = section;
-        var sources = section.OwnPairs().Select(pair =>
+        var sources = section.OwnPairs(isStrict: true).Select(pair =>
             (pair.Key, pair.Text is null ? Literal.Null : Literal.Text(pair.Text)));
         block.Set("values", Literal.Map([.. sources]));
     }
@@ -138,7 +194,7 @@ internal static class StageConverter
     private static void ConvertStaticLabels(Section section, AlloyBlock block)
     {
         block.Origin = section;
-        var set = section.OwnPairs().Where(pair => pair.Text is not null);
+        var set = section.OwnPairs(isStrict: false).Where(pair => pair.Text is not null);
         block.Set("values", Literal.TextMap(set.Select(pair => (pair.Key, pair.Text!))));
     }
 

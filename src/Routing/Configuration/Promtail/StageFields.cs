@@ -27,7 +27,8 @@ internal static class StageFields
                 new("drop_malformed", Flag) { Default = "false" },
             ]),
             ["logfmt"] = ("logfmt", [new("mapping", TextMap) { IsRequired = true }, Source]),
-            ["template"] = ("template", [NeededSource, new("template", Text) { IsRequired = true }]),
+            ["template"] = ("template",
+                [NeededSource, new("template", Text) { Otherwise = "", IfMissing = "it removes the value" }]),
             ["timestamp"] = ("timestamp",
             [
                 NeededSource, new("format", Text) { IsRequired = true }, new("fallback_formats", Texts),
@@ -56,14 +57,14 @@ internal static class StageFields
                 new("max_lines", Integer) { Default = "128" },
             ]),
             ["pack"] = ("pack",
-                [new("labels", Texts) { IsRequired = true }, new("ingest_timestamp", Flag) { Default = "true" }]),
+                [new("labels", Texts) { Otherwise = "" }, new("ingest_timestamp", Flag) { Default = "true" }]),
             ["sampling"] = ("sampling",
             [
-                new("rate", Number) { IsRequired = true },
+                new("rate", Number) { Otherwise = "0", IfMissing = "every line is dropped, as in Promtail" },
                 new("drop_counter_reason", Text) { Default = "sampling_stage" },
             ]),
             ["geoip"] = ("geoip",
-                [new("db", Text) { IsRequired = true }, NeededSource, new("db_type", Text), new("set_labels", Text)]),
+                [new("db", Text) { IsRequired = true }, Source, new("db_type", Text), new("set_labels", Text)]),
             ["eventlogmessage"] = ("eventlogmessage",
             [
                 new("source", Text) { Default = "message" }, new("overwrite_existing", Flag) { Default = "false" },

@@ -14,12 +14,6 @@ internal static partial class UnexpandedVariables
     // There a $ has a meaning of its own.
     private static readonly HashSet<string> Exempt = ["relabel_configs", "pipeline_stages"];
 
-    public static void Report(YamlMap root, DiagnosticBag diagnostics)
-    {
-        foreach (var entry in root.Entries)
-            Report(entry.Value, entry.Key.Text is "client" or "clients", diagnostics);
-    }
-
     /// <returns>A client's address that holds a variable; null when there is none.</returns>
     public static SourcePlace? InAddress(YamlMap root) => root.Entries
         .Where(entry => entry.Key.Text is "client" or "clients")
@@ -29,21 +23,19 @@ internal static partial class UnexpandedVariables
         .Where(field => field.Key.Text == "url" && field.Value is YamlScalar url && Variable().IsMatch(url.Text))
         .Select(field => (SourcePlace?)field.Value.Place).FirstOrDefault();
 
-    private static void Report(YamlNode node, bool isClient, DiagnosticBag diagnostics)
+    public static void Report(YamlNode node, DiagnosticBag diagnostics)
     {
         switch (node)
         {
             case YamlScalar scalar when Variable().Match(scalar.Text) is { Success: true } found:
-                var message = $"{found.Value}}} is not expanded and is used literally";
-                if (isClient) diagnostics.Error(scalar.Place, message, Hint);
-                else diagnostics.Warning(scalar.Place, message, Hint);
+                diagnostics.Warning(scalar.Place, $"{found.Value}}} is not expanded and is used literally", Hint);
                 break;
             case YamlList list:
-                foreach (var item in list.Items) Report(item, isClient, diagnostics);
+                foreach (var item in list.Items) Report(item, diagnostics);
                 break;
             case YamlMap map:
                 foreach (var entry in map.Entries)
-                    if (!Exempt.Contains(entry.Key.Text)) Report(entry.Value, isClient, diagnostics);
+                    if (!Exempt.Contains(entry.Key.Text)) Report(entry.Value, diagnostics);
                 break;
         }
     }

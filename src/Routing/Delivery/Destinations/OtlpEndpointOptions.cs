@@ -83,7 +83,7 @@ public sealed record OtlpRetryOptions : IValidated
     /// <summary>Backoff after the first failure. Default 500 ms. Data stays in the spool meanwhile.</summary>
     [Argument("initial_interval")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan InitialInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Accepted for compatibility: the backoff always has jitter.</summary>
@@ -97,7 +97,7 @@ public sealed record OtlpRetryOptions : IValidated
     /// <summary>Maximum backoff.</summary>
     [Argument("max_interval")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan MaxInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Traces per second at which the backlog of an outage is sent, by all writers together, or twice the
@@ -120,7 +120,8 @@ public sealed record OtlpRetryOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (MaxInterval < InitialInterval) problems.Add("max_interval", "must not be shorter than initial_interval");
+        if (MaxInterval < InitialInterval)
+            problems.Warn("max_interval", "is shorter than initial_interval, and limits every wait");
     }
 }
 

@@ -95,7 +95,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
 
     /// <summary>Request timeout.</summary>
     [Argument("remote_timeout")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     [Wait]
     public TimeSpan RemoteTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -201,37 +201,37 @@ public sealed record RemoteWriteQueueOptions : IValidated
 {
     /// <summary>Has no effect: the queue in front of the spool is limited in bytes.</summary>
     [Argument("capacity")]
-    [Range(Min = "1")]
+    [Range(Min = "1"), Clamped]
     public int Capacity { get; init; } = 10_000;
 
     /// <summary>Number of lanes that series are divided among. Each sends one push at a time.</summary>
     [Argument("min_shards")]
-    [Range(Min = "1", Max = "1024")]
+    [Range(Min = "1", Max = "1024"), Clamped]
     public int MinShards { get; init; } = 1;
 
     /// <summary>Has no effect: the number of lanes does not change by itself.</summary>
     [Argument("max_shards")]
-    [Range(Min = "1")]
+    [Range(Min = "1"), Clamped]
     public int MaxShards { get; init; } = 50;
 
     /// <summary>Maximum samples per push. When it is not set, as many as fit into 1 MiB before compression.</summary>
     [Argument("max_samples_per_send")]
-    [Range(Min = "1")]
+    [Range(Min = "1"), Clamped]
     public int? MaxSamplesPerSend { get; init; }
 
     /// <summary>Maximum time to wait for more samples, at most one second.</summary>
     [Argument("batch_send_deadline")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan BatchSendDeadline { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Backoff after the first failed push. It doubles with each retry.</summary>
     [Argument("min_backoff")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan MinBackoff { get; init; } = TimeSpan.FromMilliseconds(30);
 
     /// <summary>Maximum backoff between retries.</summary>
     [Argument("max_backoff")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether a push is retried after status 429. Otherwise it becomes a dead letter.</summary>
@@ -247,7 +247,7 @@ public sealed record RemoteWriteQueueOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (MaxBackoff < MinBackoff) problems.Add("max_backoff", "must not be shorter than min_backoff");
+        if (MaxBackoff < MinBackoff) problems.Warn("max_backoff", "is shorter than min_backoff, and limits every wait");
     }
 }
 
@@ -260,7 +260,7 @@ public sealed record RemoteWriteMetadataOptions
 
     /// <summary>How often the metadata of each metric is sent.</summary>
     [Argument("send_interval")]
-    [Range(Min = "1s")]
+    [Range(Min = "1s"), Clamped]
     public TimeSpan SendInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Has no effect: a push is limited in bytes.</summary>

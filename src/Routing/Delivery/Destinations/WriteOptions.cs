@@ -29,7 +29,7 @@ public sealed record WriteOptions : IValidated
     /// <summary>Maximum streams per fragment. Entries of additional streams are dropped and counted. 0: no
     /// limit.</summary>
     [Argument("max_streams")]
-    [Range(Min = "0")]
+    [Range(Min = "0"), Clamped]
     public int MaxStreams { get; init; }
 
     /// <summary>Maximum number of active tenants. Entries of additional tenants go to the default tenant, or become
@@ -97,18 +97,18 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     /// <summary>Maximum time to wait for more lines before a push.</summary>
     [Argument("batch_wait")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan BatchWait { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum push size, in bytes of lines.</summary>
     [Argument("batch_size")]
-    [Range(Min = "1B")]
+    [Range(Min = "1B"), Clamped]
     public ByteSize BatchSize { get; init; } = new(1024 * 1024);
 
     /// <summary>Request timeout.</summary>
     [Argument("remote_timeout")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan RemoteTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Tenant of entries that have none.</summary>
@@ -123,19 +123,19 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     /// <summary>Backoff after the first failed push. It doubles with each retry.</summary>
     [Argument("min_backoff_period")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan MinBackoffPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Maximum backoff between retries.</summary>
     [Argument("max_backoff_period")]
     [Wait]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan MaxBackoffPeriod { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Failed pushes after which the lines become a dead letter. 0 or not set: they are retried until they are
     /// accepted.</summary>
     [Argument("max_backoff_retries")]
-    [Range(Min = "0")]
+    [Range(Min = "0"), Clamped]
     public int? MaxBackoffRetries { get; init; }
 
     /// <summary>Whether a push is retried after status 429. Otherwise it becomes a dead letter.</summary>
@@ -187,7 +187,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
         }
 
         if (MaxBackoffPeriod < MinBackoffPeriod)
-            problems.Add("max_backoff_period", "must not be shorter than min_backoff_period");
+            problems.Warn("max_backoff_period", "is shorter than min_backoff_period, and limits every wait");
     }
 }
 
@@ -225,12 +225,12 @@ public sealed record QueueOptions
 {
     /// <summary>Maximum bytes of buffered lines.</summary>
     [Argument("capacity")]
-    [Range(Min = "1B")]
+    [Range(Min = "1B"), Clamped]
     public ByteSize Capacity { get; init; } = new(10 * 1024 * 1024);
 
     /// <summary>Number of lanes that streams are divided among. Each sends one push at a time.</summary>
     [Argument("min_shards")]
-    [Range(Min = "1", Max = "1024")]
+    [Range(Min = "1", Max = "1024"), Clamped]
     public int MinShards { get; init; } = 1;
 
     /// <summary>How long shutdown waits for pushes that make progress. The rest stays in the spool.</summary>

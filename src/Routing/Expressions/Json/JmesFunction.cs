@@ -41,14 +41,27 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
         new("values", 1, 1, call => JmesValue.Of(call.Members(0).Select(member => member.Value).ToList())),
     }.ToDictionary(function => function.Name, StringComparer.Ordinal);
 
+    /// <summary>The functions that JMESPath Community adds, which Alloy evaluates.</summary>
+    private static readonly string[] OnlyInAlloy =
+    [
+        "find_first", "find_last", "from_items", "group_by", "items", "lower", "pad_left", "pad_right", "replace",
+        "split", "trim", "trim_left", "trim_right", "upper", "zip",
+    ];
+
     /// <exception cref="JmesException">Unknown, or not with that many arguments.</exception>
     public static JmesFunction Find(string name, int arguments)
     {
         if (!Known.TryGetValue(name, out var function))
-            throw new JmesException($"unknown function \"{name}\"; available: {string.Join(", ", Known.Keys)}");
+        {
+            throw new JmesException($"unknown function \"{name}\"; available: {string.Join(", ", Known.Keys)}")
+            {
+                IsLateInGo = !OnlyInAlloy.Contains(name),
+            };
+        }
+
         if (arguments >= function.Least && arguments <= function.Most) return function;
         throw new JmesException($"{name} takes {function.Least}{(function.Most > function.Least ? " or more" : "")} "
-            + $"arguments, not {arguments}");
+            + $"arguments, not {arguments}") { IsLateInGo = true };
     }
 
     public JmesValue Invoke(JmesValue[] values, JmesBudget budget) => Body(new JmesArguments(Name, values, budget));

@@ -237,4 +237,8 @@ internal sealed class JmesBudget
 }
 
 /// <summary>An expression cannot be read or does not fit the values it meets.</summary>
-internal sealed class JmesException(string message) : Exception(message);
+internal sealed class JmesException(string message) : Exception(message)
+{
+    /// <summary>Go compiles the expression, and meets this mistake only when it evaluates it.</summary>
+    public bool IsLateInGo { get; init; }
+}

@@ -199,7 +199,7 @@ internal sealed class JmesParser
 
         _at++;
         if (part == 0) return new JmesNode.Chain(left, new JmesNode.Index(parts[0]!.Value), PassesNull: false);
-        if (parts[2] == 0) throw new JmesException("a slice's step must not be 0");
+        if (parts[2] == 0) throw new JmesException("a slice's step must not be 0") { IsLateInGo = true };
         var slice = new JmesNode.Chain(left, new JmesNode.Slice(parts[0], parts[1], parts[2] ?? 1), PassesNull: false);
         return Project(slice, null, StarPower, ofValues: false);
     }

@@ -35,8 +35,14 @@ public sealed class JmesPath
     /// <param name="expression">JMESPath.</param>
     /// <param name="path">Null when refused.</param>
     /// <param name="error">Why, and at what offset.</param>
-    public static bool TryCompile(string expression, [NotNullWhen(true)] out JmesPath? path, out string error)
+    public static bool TryCompile(string expression, [NotNullWhen(true)] out JmesPath? path, out string error) =>
+        TryCompile(expression, out path, out error, out _);
+
+    /// <param name="isLateInGo">As <see cref="JmesException.IsLateInGo"/>.</param>
+    internal static bool TryCompile(
+        string expression, [NotNullWhen(true)] out JmesPath? path, out string error, out bool isLateInGo)
     {
+        isLateInGo = false;
         path = null;
         error = "";
         try
@@ -47,6 +53,7 @@ public sealed class JmesPath
         catch (JmesException refused)
         {
             error = $"JMESPath \"{expression}\": {refused.Message}";
+            isLateInGo = refused.IsLateInGo;
             return false;
         }
     }

@@ -48,6 +48,11 @@ public sealed class GoTemplate
     public static bool TryCompile(string text, [NotNullWhen(true)] out GoTemplate? template, out string error) =>
         TryCompile(text, TemplateFunctions.Find, out template, out error);
 
+    /// <returns>Why Go cannot parse the text either; null if it can, even with a function that Weir does not offer.
+    /// </returns>
+    internal static string? FindMistake(string text) =>
+        TryCompile(text, TemplateFunctions.FindInSprig, out _, out var error) ? null : error;
+
     /// <param name="find">Gives a function by its name, or throws.</param>
     internal static bool TryCompile(
         string text, Func<string, TemplateFunction> find, [NotNullWhen(true)] out GoTemplate? template,

@@ -75,6 +75,11 @@ internal static class TemplateFunctions
         : throw new TemplateException(RefusalOf(name) ?? $"function \"{name}\" not defined: "
             + (Suggestion.DidYouMean(name, Known.Keys) ?? "docs/reference/templates.md lists all functions"));
 
+    /// <summary>For parsing only: a function that is not offered is found too, and gives nothing.</summary>
+    /// <exception cref="TemplateException">Sprig has no such function.</exception>
+    public static TemplateFunction FindInSprig(string name) =>
+        RefusalOf(name) is null ? Find(name) : new TemplateFunction(name, 0, Any, _ => null);
+
     /// <summary>Why a function that Sprig has is not offered; null when Sprig has none of that name.</summary>
     private static string? RefusalOf(string name) => name switch
     {

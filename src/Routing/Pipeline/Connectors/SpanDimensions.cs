@@ -28,7 +28,7 @@ internal sealed class SpanDimensions
     private readonly Dimension[] _ofEvents;
     private readonly byte[][] _scopes;
     private readonly byte[] _instance;
-    private readonly bool _hasGlob;
+    private readonly bool _mayRepeat;
     private readonly bool _hasService;
     private readonly bool _hasName;
     private readonly bool _hasKind;
@@ -39,7 +39,12 @@ internal sealed class SpanDimensions
         _all = Compile(options.Dimensions);
         _ofCalls = Compile(options.CallsDimensions);
         _ofEvents = Compile(options.Events.Dimensions);
-        _hasGlob = _all.Concat(_ofCalls).Concat(_ofEvents).Any(one => one.Glob is not null);
+        List<string> names =
+        [
+            .. Defaults, .. options.Dimensions.Concat(options.CallsDimensions).Select(dimension => dimension.Name),
+        ];
+        _mayRepeat = names.Distinct().Count() < names.Count
+            || _all.Concat(_ofCalls).Concat(_ofEvents).Any(one => one.Glob is not null);
         _scopes = [.. options.IncludedScopes.Select(Encoding.UTF8.GetBytes)];
         _instance = options.IncludesInstance && !options.ExcludedDimensions.Contains(Instance)
             ? Encoding.ASCII.GetBytes(Guid.NewGuid().ToString()) : [];
@@ -113,7 +118,7 @@ internal sealed class SpanDimensions
     {
         foreach (var dimension in dimensions)
         {
-            if (_hasGlob && IsWritten(dimension.Name)) continue;
+            if (_mayRepeat && IsWritten(dimension.Name)) continue;
             if (dimension.Glob is { } glob)
             {
                 AddMatching(glob, span, occurrence);

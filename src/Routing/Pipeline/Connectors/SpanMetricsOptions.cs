@@ -62,7 +62,7 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     /// With <c>DELTA</c>: number of series per metric whose last timestamp is cached as the start of the next report.
     /// </summary>
     [Argument("metric_timestamp_cache_size")]
-    [Range(Min = "1")]
+    [Range(Min = "1"), Clamped]
     public int TimestampsMax { get; init; } = 1000;
 
     /// <summary>Scopes whose name and version become attributes.</summary>
@@ -124,7 +124,7 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
         void CheckNames(string block, IReadOnlyList<SpanDimensionOptions> dimensions)
         {
             foreach (var dimension in dimensions.Where(one => one.Name.Length > 0))
-                if (!names.Add(dimension.Name)) problems.Add(block, $"duplicate dimension {dimension.Name}");
+                if (!names.Add(dimension.Name)) problems.Warn(block, $"the duplicate {dimension.Name} is ignored");
         }
     }
 }

@@ -30,7 +30,7 @@ public sealed record EnrichOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (TargetMatchLabel.Length == 0) problems.Add("target_match_label", "a label name is required");
+        if (TargetMatchLabel.Length == 0) problems.Warn("target_match_label", "is empty, so no target matches");
     }
 }
 

@@ -13,7 +13,7 @@ public sealed record LokiRelabelOptions
 
     /// <summary>Maximum number of cached label sets per source.</summary>
     [Argument("max_cache_size")]
-    [Range(Min = "0", Max = "1000000")]
+    [Range(Min = "0", Max = "1000000"), Clamped]
     public int MaxCacheSize { get; init; } = 10_000;
 
     /// <summary>A rule. Rules are applied in order.</summary>

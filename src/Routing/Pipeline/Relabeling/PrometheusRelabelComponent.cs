@@ -13,7 +13,7 @@ public sealed record PrometheusRelabelOptions
 
     /// <summary>Maximum number of cached label sets per source.</summary>
     [Argument("max_cache_size")]
-    [Range(Min = "1", Max = "1000000")]
+    [Range(Min = "0", Max = "1000000"), Clamped]
     public int MaxCacheSize { get; init; } = 100_000;
 
     /// <summary>How long a result is cached; 0 for no limit.</summary>

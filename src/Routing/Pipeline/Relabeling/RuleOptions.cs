@@ -69,8 +69,10 @@ public sealed record RuleOptions : IValidated
         if (Action == RelabelAction.HashMod && Modulus == 0)
             problems.Add("modulus", "hashmod requires a modulus above 0", "set modulus to the number of shards");
         if (NeedsTarget) CheckTarget(problems);
-        if (Action == RelabelAction.LabelMap && !TemplateOfName.IsMatch(Replacement))
-            problems.Add("replacement", $"\"{Replacement}\" is not a valid label name");
+        if (Action == RelabelAction.LabelMap && Replacement.Length == 0)
+            problems.Add("replacement", "is empty", "specify the new label name, such as $1");
+        else if (Action == RelabelAction.LabelMap && !TemplateOfName.IsMatch(Replacement))
+            problems.Warn("replacement", $"\"{Replacement}\" is not a valid label name");
         CheckUnused(problems);
     }
 
@@ -93,10 +95,9 @@ public sealed record RuleOptions : IValidated
             return;
         }
 
-        // As in Prometheus, a name may be any text, and one with groups only letters, digits and
-        // underscores beside them.
+        // Alloy rejects such a name, but Promtail accepts any text.
         if (Action == RelabelAction.Replace && IsTemplate(TargetLabel) && !TemplateOfName.IsMatch(TargetLabel))
-            problems.Add("target_label", $"\"{TargetLabel}\" is not a valid label name",
+            problems.Warn("target_label", $"\"{TargetLabel}\" is not a valid label name",
                 "use letters, digits, underscores and groups such as ${1}, and do not start with a digit");
     }
 

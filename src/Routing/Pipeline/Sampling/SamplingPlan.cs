@@ -124,7 +124,8 @@ public sealed class SamplingPlan
     /// <summary>The first part that wants a trace decides, within its share of the rate.</summary>
     private TracePolicy OfParts(CompositePolicyOptions composite)
     {
-        var names = composite.Order.Union(composite.Policies.Select(one => one.Name), StringComparer.Ordinal);
+        var defined = composite.Policies.Select(policy => policy.Name).ToList();
+        var names = composite.Order.Where(defined.Contains).Union(defined, StringComparer.Ordinal);
         (TracePolicy Policy, RateBudget Budget)[] parts = [.. names.Select(name =>
         {
             var allocation = composite.Allocations.FirstOrDefault(one => one.Policy == name);

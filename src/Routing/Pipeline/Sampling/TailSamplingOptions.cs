@@ -12,12 +12,12 @@ public sealed record TailSamplingOptions : IValidated
 
     /// <summary>Time from the first span of a trace until the sampling decision.</summary>
     [Argument("decision_wait")]
-    [Range(Min = "1ms", Max = "1h")]
+    [Range(Min = "1ms", Max = "1h"), Clamped]
     public TimeSpan DecisionWait { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Time from the root span until the decision, if that is earlier; 0 disables it.</summary>
     [Argument("decision_wait_after_root_received")]
-    [Range(Min = "0s", Max = "1h")]
+    [Range(Min = "0s", Max = "1h"), Clamped]
     public TimeSpan RootWait { get; init; }
 
     /// <summary>Maximum undecided traces. When there are more, the oldest is decided early.</summary>

@@ -201,7 +201,7 @@ public sealed record CompositePolicyOptions : IValidated
         foreach (var name in Order.Concat(Allocations.Select(one => one.Policy)).Distinct())
         {
             if (!Policies.Any(policy => policy.Name == name))
-                problems.Add("policy_order", $"there is no policy \"{name}\"", "add it as a composite_sub_policy");
+                problems.Warn("policy_order", $"there is no policy \"{name}\"", "add it as a composite_sub_policy");
         }
     }
 }
@@ -215,6 +215,6 @@ public sealed record RateAllocationOptions
 
     /// <summary>Percentage of <c>max_total_spans_per_second</c>; 0 for an equal share.</summary>
     [Argument("percent", Required = true)]
-    [Range(Min = "0", Max = "100")]
+    [Range(Min = "0", Max = "100"), Clamped]
     public long Percent { get; init; }
 }

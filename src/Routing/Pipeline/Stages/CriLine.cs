@@ -19,15 +19,9 @@ internal readonly record struct CriLine(
         if (time <= 0) return false;
         var stream = time + 1;
         var flags = stream + StreamLength;
-        if (line.Length < flags) return false;
+        if (line.Length <= flags) return false;
         var name = line.Slice(stream, StreamLength);
         if (!name.SequenceEqual("stdout"u8) && !name.SequenceEqual("stderr"u8)) return false;
-        if (line.Length == flags)
-        {
-            parsed = new CriLine(CriFlag.Full, time, stream, flags, 0, flags);
-            return true;
-        }
-
         if (line[flags++] != ' ') return false;
         var rest = line[flags..];
         var length = rest.IndexOf((byte)' ');

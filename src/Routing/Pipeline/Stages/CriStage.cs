@@ -12,6 +12,7 @@ public sealed record CriOptions : IStageOptions, IValidated
 {
     /// <summary>Maximum streams with a partial line. When it is exceeded, all partial lines are flushed.</summary>
     [Argument("max_partial_lines")]
+    [Range(Min = "1"), Clamped]
     public int PartialLinesMax { get; init; } = 100;
 
     /// <summary>Maximum size of a joined line in bytes, if truncation is enabled.</summary>
@@ -24,7 +25,6 @@ public sealed record CriOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (PartialLinesMax <= 0) problems.Add("max_partial_lines", "must be greater than 0");
         if (PartialLineBytesMax < 0) problems.Add("max_partial_line_size", "must not be negative");
     }
 
@@ -108,16 +108,21 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
         var line = batch.Lines.Line(target);
         if (!CriLine.TryParse(line, out var parsed)) return CriFlag.None;
 
+        var isTimed = _times.TryParse(line[..parsed.TimeLength], out var time);
+        // Without a time and flags, it is a sentence such as "Redirecting stdout to a file".
+        if (!isTimed && parsed.FlagsLength == 0) return CriFlag.None;
         var start = target.LineStart;
         batch.Set(entry, plan.Time, ExtractedValue.Text(start, parsed.TimeLength));
         batch.Set(entry, plan.Stream, ExtractedValue.Text(start + parsed.StreamStart, CriLine.StreamLength));
-        batch.Set(entry, plan.Flags, ExtractedValue.Text(start + parsed.FlagsStart, parsed.FlagsLength));
         var content = ExtractedValue.Text(start + parsed.ContentStart, line.Length - parsed.ContentStart);
         batch.Set(entry, plan.Content, content);
-        if (_times.TryParse(line[..parsed.TimeLength], out var time)) target.Timestamp = time;
+        if (isTimed) target.Timestamp = time;
         target.Labels = plan.Label.Apply(target.Labels, line.Slice(parsed.StreamStart, CriLine.StreamLength));
         target.LineStart = content.Start;
         target.LineLength = content.Length;
+        batch.Set(entry, plan.Flags, parsed.FlagsLength > 0
+            ? ExtractedValue.Text(start + parsed.FlagsStart, parsed.FlagsLength)
+            : ExtractedValue.Text(batch.Lines.Append("F"u8), 1));
         return parsed.Flag;
     }
 

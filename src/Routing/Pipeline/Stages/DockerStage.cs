@@ -10,16 +10,21 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.docker")]
 public sealed record DockerOptions : IStageOptions
 {
+    /// <summary>Whether it works as in Promtail, which takes <c>stream</c> and <c>time</c> from any JSON object.
+    /// Otherwise it reads only objects with a <c>log</c>, as Alloy does. In a Promtail file, it is true.</summary>
+    [Argument("parse_any_json")]
+    public bool ParsesAnyJson { get; init; }
+
     public Stage Compile(StageCompiler compiler) => new DockerStage(
-        compiler.Slots.Add("output"), compiler.Slots.Add("stream"), compiler.Slots.Add("timestamp"),
+        compiler.Slots.Add("output"), compiler.Slots.Add("stream"), compiler.Slots.Add("timestamp"), ParsesAnyJson,
         compiler.Transitions("stream"), compiler.Failed("docker", "malformed"));
 }
 
-/// <summary>
-/// The line becomes <c>log</c>, its time <c>time</c>; <c>stream</c> becomes a label. A line without a <c>log</c>, and
-/// one that is no such object, is left alone. Parts of a line that Docker has split are not joined.
-/// </summary>
-internal sealed class DockerStage(int output, int stream, int timestamp, LabelTransitions label, Metric failed) : Stage
+/// <summary>The line becomes <c>log</c>, its time <c>time</c>, and <c>stream</c> becomes a label. Parts of a line that
+/// Docker has split are not joined.</summary>
+/// <remarks>The stage also gets the JSON lines of applications, which must keep their text and their label.</remarks>
+internal sealed class DockerStage(
+    int output, int stream, int timestamp, bool parsesAnyJson, LabelTransitions label, Metric failed) : Stage
 {
     private static readonly JsonPaths Paths = JsonPaths.Build([["log"], ["stream"], ["time"]]);
     private static readonly int Log = Paths.LeafOf(["log"]);
@@ -33,38 +38,50 @@ internal sealed class DockerStage(int output, int stream, int timestamp, LabelTr
         var times = new Rfc3339Reader();
         var malformed = 0;
         foreach (var entry in batch.Live)
-            if (!TryExtract(batch, entry, tokens, keys, ref times)) malformed++;
+        {
+            var line = batch.Lines.Line(batch.Lines[entry]);
+            if (!new JsonScanner(line, tokens, keys).TryScan(Paths.Root) && !JsonValues.IsNull(line)) malformed++;
+            else if (parsesAnyJson || IsRecord(tokens)) Extract(batch, entry, tokens, ref times);
+        }
+
         if (malformed > 0) failed.Add(malformed);
     }
 
-    private bool TryExtract(
-        StageBatch batch, int entry, Span<JsonToken> tokens, Span<JsonKey> keys, ref Rfc3339Reader times)
+    /// <summary>Alloy needs a text in <c>log</c>, and nothing but text in the other two fields.</summary>
+    private static bool IsRecord(ReadOnlySpan<JsonToken> tokens)
     {
-        var line = batch.Lines[entry].LineStart;
-        if (!new JsonScanner(batch.Lines.Line(batch.Lines[entry]), tokens, keys).TryScan(Paths.Root)) return false;
         foreach (ref readonly var token in tokens)
             if (token.Kind is not (JsonTokenKind.String or JsonTokenKind.Missing or JsonTokenKind.Null)) return false;
+        return tokens[Log].Kind == JsonTokenKind.String && tokens[Log].Length > 0;
+    }
 
+    private void Extract(StageBatch batch, int entry, ReadOnlySpan<JsonToken> tokens, ref Rfc3339Reader times)
+    {
+        var line = batch.Lines[entry].LineStart;
         var log = Take(batch, line, tokens[Log]);
         var name = Take(batch, line, tokens[Stream]);
         var time = Take(batch, line, tokens[Time]);
         batch.Set(entry, output, log);
-        batch.Set(entry, stream, name);
         batch.Set(entry, timestamp, time);
-        ref var target = ref batch.Lines[entry];
-        if (log.Length > 0)
-        {
-            target.LineStart = log.Start;
-            target.LineLength = log.Length;
-        }
+        // Alloy extracts an empty stream, with which a later stage.labels would remove the label.
+        if (parsesAnyJson || name.Length > 0 || !batch.Get(entry, stream).HasText) batch.Set(entry, stream, name);
 
+        ref var target = ref batch.Lines[entry];
         if (name.Length > 0) target.Labels = label.Apply(target.Labels, batch.Text(name));
-        if (times.TryParse(batch.Text(time), out var at)) target.Timestamp = at;
-        return true;
+        var isTimed = times.TryParse(batch.Text(time), out var at);
+        if (isTimed) target.Timestamp = at;
+
+        // Promtail would also replace an application's line by its number, object or empty text under "log".
+        var isWholeRecord = isTimed && name.Length > 0;
+        if (tokens[Log].Kind != JsonTokenKind.String || (log.Length == 0 && !isWholeRecord)) return;
+        target.LineStart = log.Start;
+        target.LineLength = log.Length;
     }
 
-    /// <summary>A missing text is an empty one, as in Go.</summary>
+    /// <summary>A missing field has no value in Promtail, and is an empty text in Alloy.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ExtractedValue Take(StageBatch batch, int line, in JsonToken token) =>
-        token.Kind == JsonTokenKind.String ? JsonValues.Take(batch, line, token) : ExtractedValue.Text(line, 0);
+    private ExtractedValue Take(StageBatch batch, int line, in JsonToken token) =>
+        parsesAnyJson || token.Kind == JsonTokenKind.String
+            ? JsonValues.Take(batch, line, token)
+            : ExtractedValue.Text(line, 0);
 }

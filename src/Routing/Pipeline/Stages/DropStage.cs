@@ -51,8 +51,8 @@ public sealed record DropOptions : IStageOptions, IValidated
             problems.Add("value", "conflicts with expression", "keep one of the two");
         if (Value.Length > 0 && Source.Length == 0)
             problems.Add("value", "requires a source", "specify the extracted value to compare: source = \"…\"");
-        if (!StagePatterns.CheckTemplate("expression", Expression, problems))
-            StagePatterns.Check("expression", Expression, problems);
+        StagePatterns.WarnOfTemplate("expression", Expression, problems);
+        StagePatterns.Check("expression", Expression, problems);
     }
 
     public Stage Compile(StageCompiler compiler) => new DropStage(

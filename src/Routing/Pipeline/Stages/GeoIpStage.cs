@@ -62,9 +62,8 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
         var lookups = new List<(int Slot, JmesPath Path)>();
         foreach (var (name, expression) in CustomLookups.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
-            if (!JmesPath.TryCompile(expression.Length == 0 ? name : expression, out var path, out var error))
-                throw new ComponentException($"stage.geoip: {error}");
-            lookups.Add((compiler.Slots.Add(name), path));
+            var path = JsonOptions.CompileExpression("stage.geoip", expression.Length == 0 ? name : expression);
+            if (path is not null) lookups.Add((compiler.Slots.Add(name), path));
         }
 
         // Promtail has no db_type "country".

@@ -42,10 +42,19 @@ public sealed record JsonOptions : IStageOptions, IValidated
     {
         var hint = expression.Length <= JmesParser.LengthMax && UnquotedKeys.Quote(expression) is { } quoted
             ? $"to extract the key, quote it: `{quoted}`" : null;
-        if (!JmesPath.TryCompile(expression, out _, out var error)) problems.Add(argument, error, hint);
+        var isCompiled = JmesPath.TryCompile(expression, out _, out var error, out var isLateInGo);
+        if (isLateInGo) problems.Warn(argument, $"nothing is extracted by {error}");
+        else if (!isCompiled) problems.Add(argument, error, hint);
         else if (hint is not null)
             problems.Warn(argument, $"JMESPath reads \"{expression}\" as arithmetic, not as a key", hint);
     }
+
+    /// <returns>Null for an expression that fails at every line in Promtail and Alloy.</returns>
+    /// <exception cref="ComponentException">It is invalid.</exception>
+    internal static JmesPath? CompileExpression(string stage, string expression) =>
+        JmesPath.TryCompile(expression, out var path, out var error, out var isLateInGo) || isLateInGo
+            ? path
+            : throw new ComponentException($"{stage}: {error}");
 
     public Stage Compile(StageCompiler compiler)
     {
@@ -54,8 +63,8 @@ public sealed record JsonOptions : IStageOptions, IValidated
         foreach (var (name, expression) in Expressions.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             var slot = compiler.Slots.Add(name);
-            if (!JmesPath.TryCompile(string.IsNullOrEmpty(expression) ? name : expression, out var path, out var error))
-                throw new ComponentException($"stage.json: {error}");
+            var path = CompileExpression("stage.json", string.IsNullOrEmpty(expression) ? name : expression);
+            if (path is null) continue;
             if (path.KeyPath is { } keys) plain.Add((slot, [.. keys]));
             else searches.Add((slot, path));
         }

@@ -1,5 +1,4 @@
 using System.Text;
-using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Metrics;
@@ -70,7 +69,11 @@ public abstract record MetricOptions : IValidated
     [Argument("value")]
     public string Value { get; init; } = "";
 
-    internal string FullName => (Prefix.Length == 0 ? DefaultPrefix : Prefix) + Name;
+    /// <summary>Other characters become underscores, which is how Promtail and Alloy expose them.</summary>
+    internal string FullName => string.Concat(GivenName.Select((letter, i) =>
+        char.IsAsciiLetter(letter) || letter == ':' || (i > 0 && char.IsAsciiDigit(letter)) ? letter : '_'));
+
+    private string GivenName => (Prefix.Length == 0 ? DefaultPrefix : Prefix) + Name;
 
     internal MetricKind Kind => this switch
     {
@@ -82,9 +85,9 @@ public abstract record MetricOptions : IValidated
     public virtual void Validate(OptionProblems problems)
     {
         if (Name.Length == 0) problems.Add("name", "is empty", "specify the metric name");
-        else if (!LabelText.IsName(FullName.Replace(':', '_')))
+        else if (FullName != GivenName)
         {
-            problems.Add("name", $"\"{FullName}\" is not a valid metric name",
+            problems.Warn("name", $"\"{GivenName}\" is not a valid metric name, and becomes {FullName}",
                 "use letters, digits, underscores and colons, and do not start with a digit");
         }
 
@@ -168,12 +171,12 @@ public sealed record HistogramOptions : MetricOptions, IMetricOptions
         for (var i = 1; i < Buckets.Count; i++)
         {
             if (Buckets[i] > Buckets[i - 1]) continue;
-            problems.Add("buckets", "must be in increasing order", "sort them and remove duplicates");
+            problems.Warn("buckets", "are not in increasing order", "sort them and remove duplicates");
             return;
         }
     }
 
     MetricRule IMetricOptions.Compile(StageCompiler compiler) => Compile(
-        compiler, Buckets.Count == 0 ? DefaultBuckets : [.. Buckets.Where(double.IsFinite)],
+        compiler, Buckets.Count == 0 ? DefaultBuckets : [.. Buckets.Where(double.IsFinite).Order().Distinct()],
         MetricAction.Observe, MetricInput.Value);
 }

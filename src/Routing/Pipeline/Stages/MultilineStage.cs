@@ -15,10 +15,12 @@ public sealed record MultilineOptions : IStageOptions, IValidated
 
     /// <summary>Maximum lines per block. 0: no limit except 1 MiB.</summary>
     [Argument("max_lines")]
+    [Range(Min = "0"), Clamped]
     public int LinesMax { get; init; } = 128;
 
     /// <summary>How long a block waits for its next line. Time that Weir spends waiting does not count.</summary>
     [Argument("max_wait_time")]
+    [Range(Min = "1ms"), Clamped]
     public TimeSpan WaitMax { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Whether the line breaks at the end of lines are removed.</summary>
@@ -28,10 +30,8 @@ public sealed record MultilineOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (FirstLine.Length == 0)
-            problems.Add("firstline", "is empty", "specify a pattern for the line that begins a block");
+            problems.Warn("firstline", "is empty, so no lines are joined", "specify a pattern for the first line");
         StagePatterns.Check("firstline", FirstLine, problems);
-        if (WaitMax <= TimeSpan.Zero) problems.Add("max_wait_time", "must be greater than 0");
-        if (LinesMax < 0) problems.Add("max_lines", "must not be negative");
     }
 
     public Stage Compile(StageCompiler compiler) => new MultilineStage(

@@ -20,7 +20,7 @@ public sealed record PackOptions : IStageOptions, IValidated
     {
         if (Labels.Contains(PackStage.EntryKey))
         {
-            problems.Add("labels", $"contains \"{PackStage.EntryKey}\"",
+            problems.Warn("labels", $"contains \"{PackStage.EntryKey}\"",
                 "that key is reserved for the line; rename the value");
         }
     }

@@ -122,7 +122,14 @@ public sealed class StageCompiler(
     /// <exception cref="ComponentException">The name is taken by another kind of metric.</exception>
     public StreamMetric StreamMetric(string name, string help, MetricKind kind, double[] bounds, TimeSpan maxIdle)
     {
-        var known = _streamMetrics.Find(metric => metric.Name == name);
+        if (_streamMetrics.Exists(metric => metric.Name == name && metric.Kind != kind))
+        {
+            throw new ComponentException(
+                $"stage.metrics: the metric {name} is defined twice, with different types; rename one");
+        }
+
+        // The streams of two stage.match blocks can have different buckets.
+        var known = _streamMetrics.Find(metric => metric.Name == name && metric.Bounds.SequenceEqual(bounds));
         if (known is null)
         {
             known = new StreamMetric(name, help, kind, component, bounds, time) { MaxIdle = maxIdle };
@@ -130,12 +137,6 @@ public sealed class StageCompiler(
                 throw new ComponentException($"stage.metrics: {problem}; choose another name or prefix");
             _streamMetrics.Add(known);
             return known;
-        }
-
-        if (known.Kind != kind || !known.Bounds.SequenceEqual(bounds))
-        {
-            throw new ComponentException(
-                $"stage.metrics: the metric {name} is defined twice, with different types or buckets; rename one");
         }
 
         if (maxIdle > known.MaxIdle) known.MaxIdle = maxIdle;

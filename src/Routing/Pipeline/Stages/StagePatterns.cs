@@ -13,16 +13,14 @@ internal static class StagePatterns
             problems.Add(argument, error, "the syntax is RE2's, as in Go: no look-around, no back-references");
     }
 
-    /// <summary>Reports a template in place of a pattern.</summary>
-    /// <returns>Whether it is one.</returns>
-    public static bool CheckTemplate(string argument, string pattern, OptionProblems problems)
+    /// <summary>Warns about a template in place of a pattern. Most templates are valid patterns too.</summary>
+    public static void WarnOfTemplate(string argument, string pattern, OptionProblems problems)
     {
         var open = pattern.IndexOf("{{", StringComparison.Ordinal);
-        if (open < 0 || pattern.IndexOf("}}", open, StringComparison.Ordinal) < 0) return false;
-        problems.Add(argument, "contains a Go template, {{ … }}, but is a regular expression",
+        if (open < 0 || pattern.IndexOf("}}", open, StringComparison.Ordinal) < 0) return;
+        problems.Warn(argument, "contains a Go template, {{ … }}, but is a regular expression",
             "match the text itself: expression = \"level=(debug|trace)\"; or build the text with stage.template and "
             + "use it as the source; escape literal braces as \\\\{\\\\{");
-        return true;
     }
 
     /// <summary>Reports a source that is given and empty.</summary>

@@ -100,7 +100,8 @@ public sealed class ConvertCommandTests : IDisposable
         var plain = await RunAsync(Text);
         var expanded = await RunAsync(Text, "--config.expand-env");
 
-        Assert.Equal(1, plain.Code);
+        Assert.Contains("tenant_id = \"${WEIR_NO_SUCH_VARIABLE", plain.Output, StringComparison.Ordinal);
+        Assert.Contains("--config.expand-env", plain.Error, StringComparison.Ordinal);
         Assert.Contains("tenant_id = \"t\"", expanded.Output, StringComparison.Ordinal);
     }
 

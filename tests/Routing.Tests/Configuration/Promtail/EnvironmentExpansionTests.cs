@@ -95,7 +95,7 @@ public sealed class EnvironmentExpansionTests
         [
             "1:39: error: unknown field \"urll\" in clients (did you mean \"url\"?)",
             "2:47: error: unknown field \"jornal\" in scrape_configs (did you mean \"journal\"?)",
-            "2:89: error: \"b-c\" in journal.labels is not a valid label name (use letters, digits and underscores, "
+            "2:89: warning: \"b-c\" in journal.labels is not a valid label name (use letters, digits and underscores, "
             + "and do not start with a digit)",
         ], found);
     }

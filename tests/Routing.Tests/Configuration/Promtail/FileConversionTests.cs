@@ -242,7 +242,7 @@ public sealed class FileConversionTests
     [InlineData(Job + "clients: [{url: loki:3100}]", "2:17: error: the url does not begin with http:// or https:// "
         + "(use a URL such as http://loki:3100/loki/api/v1/push)")]
     [InlineData(Job + "clients: [{url: 'http://a', tenant_id: '${P}'}]",
-        "2:40: error: ${P} is not expanded and is used literally "
+        "2:40: warning: ${P} is not expanded and is used literally "
         + "(Promtail expands variables with -config.expand-env=true, Weir with --config.expand-env)")]
     [InlineData(Client + "scrape_configs: [{job_name: a, journal: {}}, {job_name: a, journal: {}}]",
         "2:57: error: job_name \"a\" is used twice (the first is on line 2; give each scrape config a unique name)")]

@@ -184,7 +184,9 @@ public sealed class JobConversionTests
             loki.process "j" {
             	forward_to = [loki.write.default.receiver]
 
-            	stage.docker { }
+            	stage.docker {
+            		parse_any_json = true
+            	}
             }
 
             loki.source.docker "j" {
@@ -193,6 +195,7 @@ public sealed class JobConversionTests
             	forward_to            = [loki.process.j.receiver]
             	relabel_rules         = discovery.relabel.j.rules
             	refresh_interval      = "5s"
+            	keep_empty_lines      = true
             	legacy_positions_file = "/var/log/positions.yaml"
 
             	http_client_config {

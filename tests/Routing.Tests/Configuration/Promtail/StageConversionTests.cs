@@ -3,8 +3,8 @@ namespace Weir.Routing.Tests.Configuration.Promtail;
 public sealed class StageConversionTests
 {
     [Theory]
-    [InlineData("- docker: {}", "stage.docker { }")]
-    [InlineData("- docker:", "stage.docker { }")]
+    [InlineData("- docker: {}", "stage.docker { | parse_any_json = true | }")]
+    [InlineData("- docker:", "stage.docker { | parse_any_json = true | }")]
     [InlineData("- cri:", "stage.cri { }")]
     [InlineData("- cri: {max_partial_lines: 5, max_partial_line_size: 1024, max_partial_line_size_truncate: yes}",
         "stage.cri { | max_partial_lines = 5 | max_partial_line_size = 1024 "
@@ -48,7 +48,7 @@ public sealed class StageConversionTests
     [InlineData("- drop: {source: [a, b], separator: ',', expression: x}",
         "stage.drop { | source = \"a,b\" | separator = \",\" | expression = \"x\" | }")]
     [InlineData("- drop: {source: a, value: '', drop_counter_reason: r}",
-        "stage.drop { | source = \"a\" | value = \"\" | drop_counter_reason = \"r\" | }")]
+        "stage.drop { | source = \"a\" | value = \"\" | drop_counter_reason = \"r\" | expression = \"^$\" | }")]
     [InlineData("- drop: {older_than: 24h, longer_than: 8kb}",
         "stage.drop { | older_than = \"24h\" | longer_than = \"8KiB\" | }")]
     [InlineData("- drop: {longer_than: 1000}", "stage.drop { | longer_than = \"1000B\" | }")]

@@ -242,7 +242,8 @@ public sealed class SpanMetricsTests
         new SpanEventsOptions { IsEnabled = true }.Validate(problems);
         (Plain with { Dimensions = [new() { Name = "span.name" }] }).Validate(problems);
 
-        Assert.Equal([null, null, "dimension"], problems.Items.Select(item => item.Name));
+        Assert.Equal([null, null], problems.Items.Select(item => item.Name));
+        Assert.Equal("dimension", Assert.Single(problems.Warnings).Name);
     }
 
     [Fact]

@@ -104,14 +104,9 @@ public sealed class RelabelRulesTests
         { new() { Regex = "(a", TargetLabel = "b" }, "regex" },
         { new() { SourceLabels = ["a"] }, null },
         { new() { TargetLabel = "" }, null },
-        { new() { TargetLabel = "-${1}" }, "target_label" },
-        { new() { TargetLabel = "0${1}" }, "target_label" },
-        { new() { TargetLabel = "a.${1}" }, "target_label" },
-        { new() { TargetLabel = "${" }, "target_label" },
         { new() { Action = RelabelAction.HashMod, TargetLabel = "b" }, "modulus" },
-        { new() { Action = RelabelAction.LabelMap, Replacement = "-${1}" }, "replacement" },
+        { new() { Action = RelabelAction.LabelMap, Replacement = "" }, "replacement" },
         { new() { Action = RelabelAction.Lowercase, TargetLabel = "a", Replacement = "x" }, "replacement" },
-        { new() { Action = RelabelAction.LabelMap, Replacement = "a-b" }, "replacement" },
         { new() { Action = RelabelAction.LabelDrop, SourceLabels = ["a"] }, "source_labels" },
         { new() { Action = RelabelAction.KeepEqual, TargetLabel = "a", Regex = "x" }, "regex" },
     };
@@ -125,6 +120,22 @@ public sealed class RelabelRulesTests
         rule.Validate(problems);
 
         Assert.Equal(argument, Assert.Single(problems.Items).Name);
+    }
+
+    [Theory]
+    [InlineData("-${1}")]
+    [InlineData("0${1}")]
+    [InlineData("a.${1}")]
+    [InlineData("${")]
+    public void A_name_that_only_Promtail_accepts_gets_a_warning(string name)
+    {
+        var problems = new OptionProblems();
+
+        new RuleOptions { TargetLabel = name }.Validate(problems);
+        new RuleOptions { Action = RelabelAction.LabelMap, Replacement = name }.Validate(problems);
+
+        Assert.Empty(problems.Items);
+        Assert.Equal(["target_label", "replacement"], problems.Warnings.Select(warning => warning.Name));
     }
 
     [Fact]

@@ -17,8 +17,8 @@ public sealed class ContainerStagesTests
     [InlineData("{\"log\":\"x\",\"time\":\"" + Time + "\"}", "x", "", true)]
     [InlineData("{\"log\":\"x\"}", "x", "", false)]
     [InlineData("{\"log\":\"\\u001b[31mred\",\"attrs\":{\"tag\":\"t\"}}", "\u001b[31mred", "", false)]
-    [InlineData("{\"log\":\"\",\"stream\":\"stdout\"}", "{\"log\":\"\",\"stream\":\"stdout\"}", "stream=stdout", false)]
-    [InlineData("{\"stream\":\"stdout\"}", "{\"stream\":\"stdout\"}", "stream=stdout", false)]
+    [InlineData("{\"log\":\"\",\"stream\":\"stdout\"}", "{\"log\":\"\",\"stream\":\"stdout\"}", "", false)]
+    [InlineData("{\"stream\":\"stdout\"}", "{\"stream\":\"stdout\"}", "", false)]
     [InlineData("{\"log\":null}", "{\"log\":null}", "", false)]
     [InlineData("{\"log\":1,\"stream\":\"stdout\"}", "{\"log\":1,\"stream\":\"stdout\"}", "", false)]
     [InlineData("{\"log\":\"x\",\"stream\":[]}", "{\"log\":\"x\",\"stream\":[]}", "", false)]
@@ -88,7 +88,7 @@ public sealed class ContainerStagesTests
     [InlineData(Time + " stdout F:tag content", "content", "stream=stdout", true)]
     [InlineData(Time + " stdout Free content", "Free content", "stream=stdout", true)]
     [InlineData(Time + " stdout content", "content", "stream=stdout", true)]
-    [InlineData(Time + " stdout", "", "stream=stdout", true)]
+    [InlineData(Time + " stdout", Time + " stdout", "", false)]
     [InlineData("when stdout F content", "content", "stream=stdout", false)]
     [InlineData(Time + " stdin F content", Time + " stdin F content", "", false)]
     [InlineData(Time + " stdouts F content", Time + " stdouts F content", "", false)]
@@ -208,16 +208,14 @@ public sealed class ContainerStagesTests
         Assert.Equal("pod=1 flags=F k=v", rig.Probed);
     }
 
-    [Theory]
-    [InlineData(0, 0, "max_partial_lines")]
-    [InlineData(1, -1, "max_partial_line_size")]
-    public void Arguments_that_cannot_work_are_refused(int lines, int size, string argument)
+    [Fact]
+    public void A_negative_size_is_refused()
     {
         var problems = new OptionProblems();
 
-        new CriOptions { PartialLinesMax = lines, PartialLineBytesMax = size }.Validate(problems);
+        new CriOptions { PartialLineBytesMax = -1 }.Validate(problems);
 
-        Assert.Equal(argument, Assert.Single(problems.Items).Name);
+        Assert.Equal("max_partial_line_size", Assert.Single(problems.Items).Name);
     }
 
     [Fact]

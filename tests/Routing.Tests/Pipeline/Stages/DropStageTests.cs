@@ -109,8 +109,6 @@ public sealed class DropStageTests
     [InlineData("a", "x", "y", "value")]
     [InlineData("", "x", "", "value")]
     [InlineData("", "", "(", "expression")]
-    [InlineData("", "", "{{ .level }}", "expression")]
-    [InlineData("a", "", "{{ if eq .Value \"x\" }}x{{ end }}", "expression")]
     public void Arguments_that_cannot_work_are_refused(string source, string value, string expression, string argument)
     {
         var problems = new OptionProblems();
@@ -142,7 +140,8 @@ public sealed class DropStageTests
 
         new DropOptions { Expression = "{{ .level }}" }.Validate(problems);
 
-        Assert.Contains("stage.template", Assert.Single(problems.Items).Hint, StringComparison.Ordinal);
+        Assert.Empty(problems.Items);
+        Assert.Contains("stage.template", Assert.Single(problems.Warnings).Hint, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -237,7 +237,6 @@ public sealed class MetricsStageTests
 
     [Theory]
     [InlineData("", 300, false, false, "", "name")]
-    [InlineData("a-b", 300, false, false, "", "name")]
     [InlineData("n", 0, false, false, "", "max_idle_duration")]
     [InlineData("n", 300, true, false, "v", "value")]
     [InlineData("n", 300, true, true, "", "count_entry_bytes")]
@@ -255,16 +254,35 @@ public sealed class MetricsStageTests
         Assert.Equal(argument, Assert.Single(problems.Items).Name);
     }
 
-    [Theory]
-    [InlineData(1, 1)]
-    [InlineData(2, 1)]
-    public void Buckets_that_do_not_rise_are_refused(double first, double second)
+    [Fact]
+    public void A_doubtful_name_and_buckets_are_corrected_with_a_warning()
     {
+        var histogram = new HistogramOptions { Name = "a-b", Source = "n", Buckets = [2, 1, 1] };
         var problems = new OptionProblems();
+        var rig = new StageRig(new Extract("n", "1.5"), Metrics(histogram));
 
-        new HistogramOptions { Name = "h", Buckets = [first, second] }.Validate(problems);
+        histogram.Validate(problems);
+        rig.Lines("line");
 
-        Assert.Equal("buckets", Assert.Single(problems.Items).Name);
+        Assert.Empty(problems.Items);
+        Assert.Equal(["name", "buckets"], problems.Warnings.Select(warning => warning.Name));
+        Assert.Equal("0", Shown(rig, Custom + "a_b_bucket", ",le=\"1\""));
+        Assert.Equal("1", Shown(rig, Custom + "a_b_bucket", ",le=\"2\""));
+    }
+
+    [Fact]
+    public void Two_streams_can_have_one_histogram_with_different_buckets()
+    {
+        MatchOptions Match(int bound) => new()
+        {
+            Selector = $"{{a=\"{bound}\"}}", Stages = [Metrics(new HistogramOptions { Name = "a", Buckets = [bound] })],
+        };
+        var rig = new StageRig(Match(1), Match(2));
+
+        rig.Run(rig.Batch(("line", "a=1"), ("line", "a=2")));
+
+        Assert.Equal("1", Shown(rig, Custom + "a_bucket", ",a=\"1\",le=\"1\""));
+        Assert.Equal("1", Shown(rig, Custom + "a_bucket", ",a=\"2\",le=\"2\""));
     }
 
     [Fact]

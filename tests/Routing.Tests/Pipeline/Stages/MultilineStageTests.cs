@@ -102,19 +102,14 @@ public sealed class MultilineStageTests
         Assert.Single(rig.Lines("# a", half, half, "b"));
     }
 
-    [Theory]
-    [InlineData("", 3, 128, "firstline")]
-    [InlineData("(", 3, 128, "firstline")]
-    [InlineData("x", 0, 128, "max_wait_time")]
-    [InlineData("x", 3, -1, "max_lines")]
-    public void Arguments_that_cannot_work_are_refused(string first, int seconds, int lines, string argument)
+    [Fact]
+    public void An_invalid_pattern_is_refused()
     {
         var problems = new OptionProblems();
 
-        new MultilineOptions { FirstLine = first, WaitMax = TimeSpan.FromSeconds(seconds), LinesMax = lines }
-            .Validate(problems);
+        new MultilineOptions { FirstLine = "(" }.Validate(problems);
 
-        Assert.Equal(argument, Assert.Single(problems.Items).Name);
+        Assert.Equal("firstline", Assert.Single(problems.Items).Name);
     }
 
     [Fact]

@@ -48,13 +48,13 @@ public sealed class PackStageTests
     }
 
     [Fact]
-    public void The_key_of_the_line_is_refused_as_a_label()
+    public void The_key_of_the_line_gets_a_warning_as_a_label()
     {
         var problems = new OptionProblems();
 
         new PackOptions { Labels = ["_entry"] }.Validate(problems);
 
-        Assert.Equal("labels", Assert.Single(problems.Items).Name);
+        Assert.Equal("labels", Assert.Single(problems.Warnings).Name);
     }
 
     [Fact]

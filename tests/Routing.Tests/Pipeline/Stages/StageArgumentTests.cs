@@ -23,6 +23,7 @@ public sealed class StageArgumentTests
     private const string ShowFields = "\nstage.structured_metadata { regex = \"^a$|_\" }";
 
     [Theory]
+    [InlineData("stage.docker { parse_any_json = true }", """{"stream":"a"}""", """{"stream":"a"} {stream=a}""")]
     [InlineData("stage.json { expressions = {x = \"a.b\"} }" + ShowX, """{"a":{"b":7}}""", """{"a":{"b":7}} {x=7}""")]
     [InlineData("stage.json { regex = \"^x$\" }" + ShowX, """{"x":"v"}""", """{"x":"v"} {x=v}""")]
     [InlineData("stage.json {\n expressions = {x = \"\"}\n drop_malformed = true\n}", "plain|{}", "{}")]

@@ -20,7 +20,7 @@ public sealed record BlackboxOptions : IValidated
 
     /// <summary>Offset subtracted from the scrape timeout to get the probe timeout. Default 0.5 s.</summary>
     [Argument("probe_timeout_offset")]
-    [Range(Min = "0s")]
+    [Range(Min = "0s"), Clamped]
     public TimeSpan TimeoutMargin { get; init; } = TimeSpan.FromSeconds(0.5);
 
     [Block("target")]

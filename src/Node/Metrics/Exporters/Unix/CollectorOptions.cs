@@ -116,7 +116,7 @@ public sealed record FilesystemOptions : IValidated
 
     /// <summary>Timeout for querying a mount. The statistics of a mount that times out are omitted.</summary>
     [Argument("mount_timeout")]
-    [Range(Min = "1ms")]
+    [Range(Min = "1ms"), Clamped]
     [Wait]
     public TimeSpan MountTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

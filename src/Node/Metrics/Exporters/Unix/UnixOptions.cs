@@ -134,7 +134,7 @@ public sealed record UnixOptions : IValidated
 
         void CheckPath(string name, string path)
         {
-            if (!path.StartsWith('/')) problems.Add(name, $"\"{path}\" is not an absolute path");
+            if (!path.StartsWith('/')) problems.Warn(name, $"\"{path}\" is not an absolute path");
         }
     }
 }

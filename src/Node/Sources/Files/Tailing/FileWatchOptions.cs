@@ -7,18 +7,18 @@ namespace Weir.Node.Sources.Files.Tailing;
 public sealed record FileWatchOptions : IValidated
 {
     /// <summary>Interval while a file changes.</summary>
-    [Range(Min = "1ms", Max = "1h")]
+    [Range(Min = "1ms", Max = "1h"), Clamped]
     [Argument("min_poll_frequency")]
     public TimeSpan MinPollFrequency { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Interval when a file has not changed for a long time.</summary>
-    [Range(Min = "1ms", Max = "1h")]
+    [Range(Min = "1ms", Max = "1h"), Clamped]
     [Argument("max_poll_frequency")]
     public TimeSpan MaxPollFrequency { get; init; } = TimeSpan.FromMilliseconds(250);
 
     public void Validate(OptionProblems problems)
     {
         if (MaxPollFrequency < MinPollFrequency)
-            problems.Add("max_poll_frequency", "must be at least min_poll_frequency", "raise it, or lower the other");
+            problems.Warn("max_poll_frequency", "is shorter than min_poll_frequency, and limits every wait");
     }
 }

@@ -107,7 +107,7 @@ public sealed class UnixExporterComponentTests : IDisposable
     [Theory]
     [InlineData("procfs_path", "proc")]
     [InlineData("rootfs_path", "host")]
-    public void A_path_must_be_absolute(string argument, string path)
+    public void A_relative_path_gets_a_warning(string argument, string path)
     {
         var options = new UnixOptions { ProcfsPath = "/proc", RootfsPath = "/" };
         options = argument == "procfs_path" ? options with { ProcfsPath = path } : options with { RootfsPath = path };
@@ -115,7 +115,7 @@ public sealed class UnixExporterComponentTests : IDisposable
 
         options.Validate(problems);
 
-        Assert.Equal((argument, $"\"{path}\" is not an absolute path", null), Assert.Single(problems.Items));
+        Assert.Equal((argument, $"\"{path}\" is not an absolute path", null), Assert.Single(problems.Warnings));
     }
 
     [Fact]
