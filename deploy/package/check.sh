@@ -17,7 +17,7 @@ trap 'rm -rf "$work"' EXIT
 writer=${WEIR_WRITER_BINARY:-src/Node/bin/Release/net10.0/weir}
 WEIR_BUILD=$(dirname "$WEIR_BINARY") WEIR_WRITER_BUILD=$(dirname "$writer") \
   deploy/package/build.sh --output "$work" > /dev/null
-trials="fleet sandbox settings service server notify finish"
+trials="fleet sandbox settings service server notify finish remedies"
 
 # The last release's own script packs its own units, maintainer scripts and configuration.
 commit=$(cat tests/Cluster.Tests/Releases/last/commit)

@@ -1,11 +1,13 @@
 """Follows the guide for notifications after a takeover, and then runs a second Weir on purpose. See ../test.sh."""
 import http.server
+import os
 import shutil
 import threading
 
 from trial import attempt, check, check_refusal, end, run, wait, write
 
 ENVIRONMENT = "/etc/weir/environment"
+DROP_INS = "/etc/systemd/system/promtail.service.d"
 
 PROMTAIL = """
 server: {http_listen_port: 9080, grpc_listen_port: 0}
@@ -78,6 +80,51 @@ def follow_the_guide():
     notifies("the steps can be repeated", "/plum2")
 
 
+def take_over_again():
+    """Returns what the takeover prints."""
+    run("weir", "giveback", "promtail")
+    check("a giveback leaves no variables", not os.listdir(DROP_INS))
+    return run("weir", "takeover", "promtail")
+
+
+def read_variables():
+    process = run("systemctl", "show", "--value", "-p", "MainPID", "promtail").strip()
+    with open(f"/proc/{process}/environ") as variables:
+        return variables.read()
+
+
+def keep_notifications():
+    set_receiver("/plum4")
+    with open(ENVIRONMENT, "a") as file:
+        file.write("PASSWORD=plum\n")
+    said = take_over_again()
+    run("weir", "alerts", "test")
+    check("a second takeover notifies", "/plum4" in Receiver.paths)
+    check("it names another variable, and does not apply it",
+          "PASSWORD" in said and "plum" not in said and "PASSWORD" not in read_variables())
+    check("other users cannot read the URL",
+          "plum" not in attempt("runuser", "-u", "nobody", "--", "sh", "-c", f"cat {DROP_INS}/*; systemctl show promtail")[1])
+    write(ENVIRONMENT, "WEIR_OPTIONS=--store.enabled\nPASSWORD=plum\n")
+    run("systemctl", "restart", "weir")
+    check("a restart applies the whole file, also a removal", "PASSWORD" in read_variables() and "WEIR_NOTIFY" not in read_variables())
+    set_receiver("/plum2")
+
+
+def keep_a_second_weir():
+    """It is not enabled, and has only a drop-in."""
+    write("/etc/systemd/system/weir.service.d/limits.conf", "[Service]\nNice=1\n")
+    run("systemctl", "enable", "--now", "weir")
+    run("systemctl", "disable", "weir")
+    run("systemctl", "stop", "weir.socket")
+    said = take_over_again()
+    check("a takeover leaves the file of a running weir.service alone",
+          "WEIR_NOTIFY_URL" in said and "WEIR_NOTIFY" not in read_variables())
+    run("systemctl", "restart", "weir")
+    check("and that service stays after a restart", is_active("weir") and "WEIR_NOTIFY" not in read_variables())
+    os.remove("/etc/systemd/system/weir.service.d/limits.conf")
+    run("systemctl", "daemon-reload")
+
+
 def run_both():
     run("systemctl", "enable", "--now", "weir")
     check_warning("a command names the other Weir", "promtail.service (--addr 127.0.0.1:9080)", "weir", "status", "--check")
@@ -108,6 +155,8 @@ def finish():
 threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", 3100), Receiver).serve_forever, daemon=True).start()
 take_over()
 follow_the_guide()
+keep_notifications()
+keep_a_second_weir()
 run_both()
 finish()
 end()

@@ -19,11 +19,14 @@ internal static class UnitRemedy
     /// <summary>Replaces the result of an enabled server that is inactive although nobody stopped it.</summary>
     public const string LeftDown = "left-down";
 
+    /// <summary>The fix is often an edit of the unit file or of fstab, which systemd does not read by itself.</summary>
+    private const string Reload = "sudo systemctl daemon-reload && ";
+
     public static string ForAbsence(string unit) => "It is not enabled. To start it now and at each boot, run "
         + $"`sudo systemctl enable --now {ShellWord.Quote(unit)}`.";
 
     public static string ForCrashes(string unit) =>
-        $"Fix the cause, and run `sudo systemctl restart {ShellWord.Quote(unit)}`.";
+        $"Fix the cause, and run `{Reload}sudo systemctl restart {ShellWord.Quote(unit)}`.";
 
     public static string ForFailure(string unit, string result)
     {
@@ -31,14 +34,14 @@ internal static class UnitRemedy
         return result switch
         {
             UnitRules.Dependency => $"Find the dependency with `systemctl list-dependencies {quoted}`, fix it, and run "
-                + $"`sudo systemctl start {quoted}`.",
-            EarlierBoot => $"It failed before the last reboot. Fix the cause, and run `sudo systemctl start {quoted}`; "
-                + "if it is no longer needed, stop and disable its timer, or remove the unit.",
+                + $"`{Reload}sudo systemctl start {quoted}`.",
+            EarlierBoot => "It failed before the last reboot. Fix the cause, and run "
+                + $"`{Reload}sudo systemctl start {quoted}`; if it is no longer needed, stop and disable its timer, or "
+                + "remove the unit.",
             NotRunning => $"Read its state with `systemctl status {quoted}`. {ForCrashes(unit)}",
             Unloadable => $"Find the error with `sudo systemd-analyze verify {quoted}`. Fix it, and run "
-                + $"`sudo systemctl daemon-reload` and `sudo systemctl start {quoted}`. If it is no longer needed, "
-                + "disable it.",
-            LeftDown => $"Fix the cause, and run `sudo systemctl start {quoted}`. If it should stay down, run "
+                + $"`{Reload}sudo systemctl start {quoted}`. If it is no longer needed, disable it.",
+            LeftDown => $"Fix the cause, and run `{Reload}sudo systemctl start {quoted}`. If it should stay down, run "
                 + $"`sudo systemctl stop {quoted}`.",
             _ when TriggerFacts.IsTrigger(result) =>
                 $"Find the cause with `sudo systemctl status {ShellWord.Quote(result)}`. {ForCrashes(result)}",

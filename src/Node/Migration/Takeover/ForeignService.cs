@@ -28,6 +28,15 @@ internal sealed class ForeignService(string name) : IForeignService
 
     public string Unit => _unit;
 
+    /// <summary>The variables that <see cref="InstallAsync"/> adds to the service.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>No other Weir ran at the takeover, so a drop-in of <c>weir.service</c> does not ask for one.</summary>
+    public bool IsAlone { get; init; }
+
+    /// <summary>Unlike a drop-in, only root can read it. The URL of a webhook is a secret.</summary>
+    private string VariablesFile => $"{Installation.UnitFolder}/{_unit}.d/{Installation.TakeoverVariables}";
+
     public bool StartsWeir => File.Exists(DropIn);
 
     public bool IsFinished => File.Exists(FinishedDropIn);
@@ -58,6 +67,14 @@ internal sealed class ForeignService(string name) : IForeignService
         var state = needsStateDirectory && await ShowAsync("StateDirectory") is ""
             ? $"StateDirectory=weir-{Path.GetFileNameWithoutExtension(_unit).Replace('\\', '_').Replace(':', '_')}\n"
             : "";
+        var variables = Variables.Count > 0 ? $"EnvironmentFile=-{VariablesFile}\n" : "";
+        if (Variables.Count > 0)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(VariablesFile)!);
+            await WholeFile.ReplaceAsync(VariablesFile, UnitText.WriteEnvironment(Variables), WholeFile.Private);
+        }
+
+        var alone = IsAlone ? "X-WeirIsAlone=yes\n" : "";
         var problem = await WriteAsync(DropIn, $"""
             # Weir runs in place of this service's program. To undo this: weir giveback {name}
             [Service]
@@ -66,14 +83,18 @@ internal sealed class ForeignService(string name) : IForeignService
             Type=notify
             NotifyAccess=all
             TimeoutStopSec=45
-            {state}
+            {state}{variables}{alone}
             """);
         if (problem.Length > 0) return problem;
         return (await ShowAsync("ExecStart")).Contains(Environment.ProcessPath!, StringComparison.Ordinal) ? ""
             : $"another drop-in overrides ExecStart (see `systemctl cat {name}`): rename it to sort before weir.conf";
     }
 
-    public Task<string> UninstallAsync() => DeleteAsync(DropIn);
+    public Task<string> UninstallAsync()
+    {
+        if (File.Exists(VariablesFile)) File.Delete(VariablesFile);
+        return DeleteAsync(DropIn);
+    }
 
     public async Task<string> RestartAsync()
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
+using Weir.Node.Platform.LocalService;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
 
@@ -13,14 +14,10 @@ internal sealed record RunningCommand(
     IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Variables, string Folder)
 {
     /// <summary><c>promtail</c> or <c>alloy</c>; null for any other program.</summary>
-    public string? Dialect => GetDialect(Arguments[0]);
+    public string? Dialect => PackagedService.GetCollector(Arguments[0]);
 
     /// <summary>The arguments as Weir's own command line, without the program.</summary>
     public IReadOnlyList<string> Translated => ForeignCommandLine.Translate(Dialect ?? "", [.. Arguments.Skip(1)]);
-
-    /// <remarks>The binary of a release is called promtail-linux-amd64.</remarks>
-    public static string? GetDialect(string program) =>
-        Path.GetFileName(program).Split('-')[0] is ("alloy" or "promtail") and var dialect ? dialect : null;
 
     /// <param name="process">Its folder below <c>/proc</c>.</param>
     /// <exception cref="IOException">It has ended.</exception>

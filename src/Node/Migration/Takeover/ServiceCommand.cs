@@ -17,7 +17,7 @@ internal static class ServiceCommand
         var unit = found.Unit;
         if (found.Others.Count > 0)
             warnings.WriteLine($"weir: {found.DescribeOthers("is checked", _ => "pass its PATH to check it")}");
-        var environment = new UnitEnvironment(unit);
+        var environment = await UnitEnvironment.ReadAsync(unit);
         foreach (var file in environment.DeniedFiles)
             warnings.WriteLine($"weir: checking without the options and variables in {file}: use sudo to read it");
         var idle = environment.FindIdleSettings(isAlone: found.Others.Count == 0);
@@ -32,7 +32,7 @@ internal static class ServiceCommand
         }
 
         command.Adopt();
-        var advice = unit.Name == ServiceUnit.Packaged ? "\nCheck WEIR_OPTIONS in /etc/weir/environment." : "";
+        var advice = $"\nCheck {unit.Installation.FlagsPlace}.";
         return command.TryParse(out var settings, out var problem)
             ? new ServiceSettings(settings, command.Variables, findings)
             : throw new IOException($"cannot use the command line of {unit.Name}: {problem}{advice}");

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Weir.Node.Platform.LocalService;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -43,7 +44,7 @@ internal static partial class StartCommand
             return ReplaceInScript(path, arguments, running, weir);
         List<string> words = [path, .. Split(arguments, running)];
         // A launcher such as env or nice passes the program's name on as it is.
-        var program = RunningCommand.GetDialect(path) is null ? words.LastIndexOf(running.Arguments[0]) : 0;
+        var program = PackagedService.GetCollector(path) is null ? words.LastIndexOf(running.Arguments[0]) : 0;
         return program < 0 ? null : [.. words[..program], weir, running.Dialect!, .. words[(program + 1)..]];
     }
 

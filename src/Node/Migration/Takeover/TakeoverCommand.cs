@@ -108,7 +108,12 @@ internal static class TakeoverCommand
         if (isTemporary && positions.Contains("/tmp/", StringComparison.Ordinal)
             && await service.HasDisconnectedTmpAsync())
             return $"a restart of {name} deletes {positions} (PrivateTmp=disconnected): move it to a StateDirectory";
-        problem = await CreateSwitch(service, output)
+        var packaged = await ServiceUnit.ShowAsync(ServiceUnit.Packaged);
+        var isAlone = packaged.Phase is ServicePhase.Stopped or ServicePhase.Failed;
+        var isPackagedInUse = !isAlone || await PackagedService.IsInUseAsync();
+        var variables = TakeoverVariables.Select(
+            TakeoverVariables.ReadPackagedFile(), running.Variables, isPackagedInUse);
+        problem = await CreateSwitch(new ForeignService(name) { Variables = variables, IsAlone = isAlone }, output)
             .TakeOverAsync(command, needsStateDirectory: isTemporary && settings.StoragePath.Length == 0);
         if (problem.Length > 0) return problem;
 
@@ -120,7 +125,18 @@ internal static class TakeoverCommand
         output.WriteLine(
             $"{name} runs Weir, from where {settings.Dialect} stopped.{delivery}\nTo undo: weir giveback {name}");
         output.WriteLine($"Before you remove the package of {settings.Dialect}: weir takeover {name} --finish");
+        await PrintVariablesAsync(service.Unit, variables.Keys, isPackagedInUse, output);
         return "";
+    }
+
+    private static async Task PrintVariablesAsync(
+        string unit, IReadOnlyCollection<string> applied, bool isPackagedInUse, TextWriter output)
+    {
+        if (applied.Count > 0)
+            output.WriteLine($"Copied from {UnitEnvironment.PackagedFile}: {string.Join(", ", applied)}");
+        var environment = new UnitEnvironment(await ServiceUnit.ShowAsync(unit)) { IsPackagedInUse = isPackagedInUse };
+        foreach (var setting in environment.FindUnread())
+            output.WriteLine(Readable.Line($"Warning: {setting.Cause}: {setting.Remedy}"));
     }
 
     private static async Task<string> GiveAsync(string name, bool isForced, TextWriter output)

@@ -30,7 +30,8 @@ internal static class ReloadCommand
     {
         var found = await ServiceFinder.FindAsync(hasAddress ? client.Address : null);
         if (found?.Unit.Phase != ServicePhase.Running) return;
-        foreach (var setting in new UnitEnvironment(found.Unit).FindIdleSettings(isAlone: found.Others.Count == 0))
+        var environment = await UnitEnvironment.ReadAsync(found.Unit);
+        foreach (var setting in environment.FindIdleSettings(isAlone: found.Others.Count == 0))
             client.Errors.WriteLine(Readable.Line($"weir: warning: {setting.Cause}: {setting.Remedy}"));
     }
 }

@@ -20,7 +20,7 @@ internal static class OwnInstallation
         // A container that has booted systemd counts as a host.
         var hasSystemd = Directory.Exists(Path.Join(root, "run/systemd/system"));
         var service = hasSystemd ? FindService(root, variable) : null;
-        if (service is not null) return service with { User = Environment.UserName, DropIns = FindDropIns() };
+        if (service is not null) return service with { User = FindUser(), DropIns = FindDropIns() };
 
         // The kubelet sets this variable even for a pod without a token or service links.
         if (!string.IsNullOrEmpty(variable("KUBERNETES_SERVICE_HOST"))) return new(InstallationKind.Pod);
@@ -69,6 +69,14 @@ internal static class OwnInstallation
         line.StartsWith("EnvironmentFile=", StringComparison.Ordinal)
         && (line.EndsWith(Installation.PackagedEnvironmentFile, StringComparison.Ordinal)
             || line.EndsWith($"/{Installation.TakeoverVariables}", StringComparison.Ordinal));
+
+    /// <returns>"" for a user that <c>usermod</c> cannot change, such as that of <c>DynamicUser</c>.</returns>
+    private static string FindUser()
+    {
+        var users = new UserNames();
+        users.Refresh();
+        return users.Find(LibC.EffectiveUser()) ?? "";
+    }
 
     private static string FindDropIns()
     {

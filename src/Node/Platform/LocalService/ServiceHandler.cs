@@ -43,9 +43,12 @@ internal sealed class ServiceHandler : DelegatingHandler
         if (found is null) return null;
         var standard = ServiceFinder.DefaultAddress;
         // While the service is down, a node in a terminal or a container may have the default address.
-        var isPortFree = found.Unit.Phase != ServicePhase.Running && !found.HasSocket;
-        if (isPortFree && TcpListeners.Find(TcpListeners.GetEndpoint(standard)).Count > 0) return null;
-        var unit = await ServiceWait.UntilRunningAsync(found.Unit, within, cancel);
+        var isDown = found.Unit.Phase != ServicePhase.Running && !found.HasSocket;
+        var isPortTaken = isDown && TcpListeners.Find(TcpListeners.GetEndpoint(standard)).Count > 0;
+        if (isPortTaken && await NodeProbe.IsNodeAsync(standard, cancel)) return null;
+        var hint = isPortTaken && found.Unit.Name == ServiceUnit.Packaged
+            ? $"\nThe address {standard.Authority} is in use by another program, which `sudo ss -tlpn` names." : "";
+        var unit = await ServiceWait.UntilRunningAsync(found.Unit, within, cancel, hint);
         return new ServiceHandler(unit, given ?? unit.Address ?? standard, usesToken);
     }
 

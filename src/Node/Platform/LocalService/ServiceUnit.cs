@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.LocalService;
 
@@ -33,6 +34,10 @@ internal sealed class ServiceUnit(string shown)
         .Where(parts => parts.Length == 2).ToLookup(parts => parts[0], parts => parts[1]);
 
     public string Name => this["Id"];
+
+    /// <summary>For the commands in messages about a service.</summary>
+    public Installation Installation => Name == Packaged ? Installation.Package
+        : new(InstallationKind.TakenOver) { Unit = Path.GetFileNameWithoutExtension(Name) };
 
     public bool HasFile => this["LoadState"] is not ("not-found" or "masked");
 

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Platform.LocalService;
 
@@ -17,17 +18,18 @@ internal static class ServiceWait
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(250);
 
+    /// <param name="hint">Follows the description of a service that is down.</param>
     /// <returns>The unit when it runs.</returns>
     /// <exception cref="ServiceDownException">It is stopped, cannot start, or takes too long.</exception>
     public static async Task<ServiceUnit> UntilRunningAsync(
-        ServiceUnit first, TimeSpan within, CancellationToken cancel)
+        ServiceUnit first, TimeSpan within, CancellationToken cancel, string hint = "")
     {
         var deadline = new Deadline(TimeProvider.System, within);
         var unit = first;
         while (unit.Phase != ServicePhase.Running)
         {
             if (!MayComeUp(first, unit) || deadline.Left <= TimeSpan.Zero)
-                throw new ServiceDownException($"{Describe(unit)}{await ReadLogAsync(unit)}");
+                throw new ServiceDownException(await ExplainAsync(unit, hint));
             await Task.Delay(AskEvery, cancel);
             unit = await ServiceUnit.ShowAsync(unit.Name);
         }
@@ -55,13 +57,24 @@ internal static class ServiceWait
         return "\nIts log ends with:" + string.Concat(log.Split('\n').Select(line => $"\n  {TerminalText.Line(line)}"));
     }
 
+    private static async Task<string> ExplainAsync(ServiceUnit unit, string hint)
+    {
+        // Before a takeover and after a giveback, the packaged service would only be a second collector.
+        var isIdle = unit is { Name: ServiceUnit.Packaged, Phase: ServicePhase.Stopped }
+            && unit["UnitFileState"] != "enabled";
+        var collector = isIdle ? PackagedService.FindCollectorUnit() : null;
+        if (collector is null) return $"{Describe(unit)}{hint}{await ReadLogAsync(unit)}";
+        return $"no Weir runs on this host, and {collector}.service runs its own binary: to switch it to Weir, run "
+            + $"`sudo weir takeover {ShellWord.Quote(collector)}`";
+    }
+
     private static string Describe(ServiceUnit unit) => unit.Phase switch
     {
         _ when !unit.HasFile => $"the unit file of {unit.Name} is gone, so Weir does not run: restore it or reinstall "
             + $"its package, start it, and run `sudo weir takeover {unit.Name} --finish`",
         ServicePhase.Stopped => $"{unit.Name} is stopped: start it with `sudo systemctl start {unit.Name}`",
         ServicePhase.Changing => $"{unit.Name} is still starting or stopping: try again in a moment",
-        _ => $"{unit.Name} has failed: fix the cause, and run `sudo systemctl restart {unit.Name}`",
+        _ => $"{unit.Name} has failed: fix the cause, and run `{unit.Installation.ReloadAndRestartCommand}`",
     };
 
     private static async Task<string> QueryAsync(int lines, string match)

@@ -21,7 +21,7 @@ internal sealed record IdleSetting(IdleReason Reason, string Cause, string Remed
 /// <summary>The variables with which a unit would start now, from its settings and its environment files.</summary>
 internal sealed class UnitEnvironment
 {
-    public const string PackagedFile = "/etc/weir/environment";
+    public const string PackagedFile = Installation.PackagedEnvironmentFile;
 
     /// <summary>The value of <c>WEIR_OPTIONS</c> in the package.</summary>
     private const string PackagedOptions = "--store.enabled";
@@ -65,7 +65,14 @@ internal sealed class UnitEnvironment
     /// <summary>The environment files that this user cannot read.</summary>
     public IReadOnlyList<string> DeniedFiles => _denied;
 
-    private string Restart => $"run `sudo systemctl restart {_unit.Name}`";
+    /// <inheritdoc cref="PackagedService.IsInUseAsync"/>
+    public bool IsPackagedInUse { get; init; }
+
+    private string Restart => $"run `{_unit.Installation.RestartCommand}`";
+
+    /// <summary>Asks whether <c>weir.service</c> is in use only where that matters.</summary>
+    public static async Task<UnitEnvironment> ReadAsync(ServiceUnit unit) =>
+        new(unit) { IsPackagedInUse = unit.Name == ServiceUnit.Packaged || await PackagedService.IsInUseAsync() };
 
     /// <param name="isAlone">No other unit runs Weir, so the packaged file is meant for this one.</param>
     public List<IdleSetting> FindIdleSettings(bool isAlone)
@@ -94,7 +101,7 @@ internal sealed class UnitEnvironment
         var place = formerSource == UnitSetting ? $"the {UnitSetting} of {_unit.Name} or of a drop-in" : formerSource;
         _overridden.Add(new IdleSetting(
             IdleReason.Overridden, $"{name} in {place} has no effect, because {source} has another value for it",
-            $"keep it in only one of the two places, and {Restart}"));
+            $"keep it in only one of the two places, and run `{_unit.Installation.ReloadAndRestartCommand}`"));
     }
 
     private IEnumerable<IdleSetting> FindStale()
@@ -137,8 +144,10 @@ internal sealed class UnitEnvironment
         }
     }
 
-    private IEnumerable<IdleSetting> FindUnread()
+    /// <summary>The settings of the packaged file that a unit which was taken over does not get.</summary>
+    public IEnumerable<IdleSetting> FindUnread()
     {
+        var node = _unit.Installation;
         var packaged = UnitText.ReadEnvironment(ReadFile(PackagedFile) ?? "")
             .Where(variable => HasValue(variable.Value)).ToList();
         var options = packaged.LastOrDefault(variable => variable.Key == WeirVariables.Options).Value;
@@ -147,15 +156,34 @@ internal sealed class UnitEnvironment
         {
             yield return new IdleSetting(
                 IdleReason.NotRead, $"{WeirVariables.Options} has no effect, because {_unit.Name} has its own command",
-                $"add the flags to ExecStart in {Installation.UnitFolder}/{_unit.Name}.d/"
-                + $"{Installation.TakeoverDropIn}, or run `sudo weir takeover {_unit.Name} --finish`");
+                $"add the flags to {node.FlagsPlace} and run `{node.ReloadAndRestartCommand}`, or run "
+                + $"`sudo weir takeover {node.Unit} --finish`");
         }
 
-        var names = packaged.Select(variable => variable.Key).Where(name => name != WeirVariables.Options).ToList();
-        if (names.Count == 0 || _texts.ContainsKey(PackagedFile)) yield break;
-        yield return new IdleSetting(
-            IdleReason.NotRead, $"{_unit.Name} does not read {PackagedFile}, which sets {JoinNames(names)}",
-            "run `sudo systemctl restart weir`");
+        var copy = $"{node.DropInFolder}/{Installation.TakeoverVariables}";
+        if (_texts.ContainsKey(PackagedFile) || _denied.Contains(copy)) yield break;
+        var wanted = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in packaged) wanted[name] = value;
+        var names = wanted.Keys.Where(name => name != WeirVariables.Options)
+            .Where(name => wanted[name] != _variables.GetValueOrDefault(name)).ToList();
+        var removed = UnitText.ReadEnvironment(_texts.GetValueOrDefault(copy, ""))
+            .Where(variable => HasValue(variable.Value) && !wanted.ContainsKey(variable.Key))
+            .Select(variable => variable.Key).ToList();
+        var remedy = IsPackagedInUse
+            ? $"that file belongs to {ServiceUnit.Packaged}; to set variables for {_unit.Name}, run "
+                + $"`sudo systemctl edit {node.Unit}`, and then `{node.RestartCommand}`"
+            : $"to apply the whole file, run `{Installation.Package.RestartCommand}`";
+        if (names.Count > 0)
+        {
+            yield return new IdleSetting(
+                IdleReason.NotRead, $"{_unit.Name} does not get {JoinNames(names)} from {PackagedFile}", remedy);
+        }
+        else if (removed.Count > 0 && !IsPackagedInUse)
+        {
+            yield return new IdleSetting(
+                IdleReason.NotRead, $"{_unit.Name} still has {JoinNames(removed)}, which {PackagedFile} no longer sets",
+                remedy);
+        }
     }
 
     /// <returns>"" if the file does not exist; null if this user cannot read it.</returns>

@@ -40,6 +40,8 @@ internal sealed record Installation(InstallationKind Kind)
     /// <summary>The file beside it with the variables that the takeover has copied from the packaged file.</summary>
     public const string TakeoverVariables = "weir.env";
 
+    public const string ReloadCommand = "sudo systemctl daemon-reload";
+
     private const string KindFact = "runs_as", UnitFact = "service_unit", UserFact = "service_user";
     private const string FileFact = "environment_file", DropInsFact = "drop_ins", PodmanFact = "in_podman";
 
@@ -56,7 +58,7 @@ internal sealed record Installation(InstallationKind Kind)
     /// <summary>The name of the service without <c>.service</c>; "" outside systemd.</summary>
     public string Unit { get; init; } = "";
 
-    /// <summary>The user of the process; "" if it is unknown.</summary>
+    /// <summary>The user of the process; "" unless it is in <c>/etc/passwd</c>.</summary>
     public string User { get; init; } = "";
 
     /// <summary>The file that has the node's variables; "" if Weir does not know of one.</summary>
@@ -77,6 +79,9 @@ internal sealed record Installation(InstallationKind Kind)
     public string DropInFolder => $"{UnitFolder}/{Unit}.service.d";
 
     public string RestartCommand => $"sudo systemctl restart {ShellWord.Quote(Unit)}";
+
+    /// <summary>Also applies an edit of the unit or of its drop-ins.</summary>
+    public string ReloadAndRestartCommand => $"{ReloadCommand} && {RestartCommand}";
 
     /// <summary>Where the flags of <c>weir run</c> are; "" if Weir does not know.</summary>
     public string FlagsPlace => Kind switch

@@ -8,8 +8,6 @@ internal static class InstallationSteps
 {
     public const string Prefix = "step_";
 
-    private const string Reload = "sudo systemctl daemon-reload";
-
     public static string Find(string name, Fault fault)
     {
         var node = Installation.Read(fault);
@@ -41,11 +39,14 @@ internal static class InstallationSteps
     public static string GetInstallCommand(Installation node, Privilege privilege)
     {
         var file = ShellWord.Quote($"{node.DropIns}/{privilege.DropIn}");
-        return $"sudo install -Dm644 -t {ShellWord.Quote(node.DropInFolder)} {file} && {Reload}";
+        return $"sudo install -Dm644 -t {ShellWord.Quote(node.DropInFolder)} {file} && {Installation.ReloadCommand}";
     }
 
     private static string Restart(Installation node) =>
         node.HasUnit ? $"restart Weir with `{node.RestartCommand}`" : "restart Weir";
+
+    private static string Edit(Installation node) =>
+        $"`sudo systemctl edit {ShellWord.Quote(node.Unit)}`, and {Restart(node)}";
 
     /// <summary>Follows a step that changes a variable.</summary>
     private static string ApplyVariables(Installation node)
@@ -63,7 +64,7 @@ internal static class InstallationSteps
     /// <summary>A plain restart would keep the former definition of the unit or the container.</summary>
     private static string Redefine(Installation node)
     {
-        if (node.HasUnit) return $"run `{Reload} && {node.RestartCommand}`";
+        if (node.HasUnit) return $"run `{node.ReloadAndRestartCommand}`";
         return node.Kind == InstallationKind.Container ? "recreate Weir's container" : "restart Weir";
     }
 
@@ -78,6 +79,7 @@ internal static class InstallationSteps
             return $"add Weir's user to the {group} group with `{join} && {node.RestartCommand}`";
         }
 
+        if (node.HasUnit) return $"set SupplementaryGroups={group} with {Edit(node)}";
         var flag = id.Length > 0 ? $"--group-add {id}" : $"--group-add and the ID of the host's {group} group";
         if (node.Kind == InstallationKind.Container)
             return $"recreate Weir's container with {flag} (in Compose, group_add)";
@@ -98,8 +100,7 @@ internal static class InstallationSteps
 
     private static string RaiseOpenFiles(Installation node)
     {
-        if (node.HasUnit)
-            return $"raise LimitNOFILE with `sudo systemctl edit {ShellWord.Quote(node.Unit)}` and {Restart(node)}";
+        if (node.HasUnit) return $"raise LimitNOFILE with {Edit(node)}";
         return node.Kind == InstallationKind.Container
             ? "recreate Weir's container with a higher --ulimit nofile (in Compose, ulimits)"
             : "raise the limit of open files (ulimit -n)";

@@ -78,6 +78,31 @@ public sealed class UnitEnvironmentTests : IDisposable
         AssertNames(Find($"Id=promtail.service\n{shown}", isAlone), IdleReason.NotRead, name);
     }
 
+    [Theory]
+    [InlineData("WEIR_NOTIFY_URL=plum", null)]
+    [InlineData("WEIR_NOTIFY_URL=plum\nWEIR_TOKEN=plum", "WEIR_TOKEN")]
+    [InlineData("WEIR_NOTIFY_URL=plum2", "WEIR_NOTIFY_URL")]
+    [InlineData("#WEIR_NOTIFY_URL=plum", "WEIR_NOTIFY_URL")]
+    public void The_copy_of_a_takeover_is_compared_with_the_file(string file, string? name)
+    {
+        const string Copy = "/etc/systemd/system/promtail.service.d/weir.env";
+        Write(Copy, "WEIR_NOTIFY_URL=plum");
+        Write(UnitEnvironment.PackagedFile, file);
+
+        AssertNames(Find($"Id=promtail.service\nEnvironmentFiles={Copy}"), IdleReason.NotRead, name);
+    }
+
+    [Theory]
+    [InlineData(false, "restart weir`")]
+    [InlineData(true, "restart promtail`")]
+    public void No_remedy_starts_a_packaged_service_that_is_in_use(bool isInUse, string command)
+    {
+        Write(UnitEnvironment.PackagedFile, "WEIR_TOKEN=plum");
+        var environment = new UnitEnvironment(new("Id=promtail.service"), _root.FullName) { IsPackagedInUse = isInUse };
+
+        Assert.EndsWith(command, environment.FindUnread().Single().Remedy, StringComparison.Ordinal);
+    }
+
     private static void AssertNames(List<IdleSetting> found, IdleReason reason, string? name)
     {
         Assert.Equal(name is null ? [] : [reason], found.Select(setting => setting.Reason));

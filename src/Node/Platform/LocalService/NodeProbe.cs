@@ -1,0 +1,40 @@
+using System.Net;
+using Weir.Node.Platform.Http.Clients;
+
+namespace Weir.Node.Platform.LocalService;
+
+/// <summary>Tells a Weir node from another server at the same address. It sends no credentials.</summary>
+internal static class NodeProbe
+{
+    /// <summary>Every release has this route.</summary>
+    private const string NodesPath = "/api/v1/nodes";
+
+    /// <summary>Far more than the list of the largest fleet.</summary>
+    private const int BytesMax = 64 << 20;
+
+    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(5);
+
+    public static async Task<bool> IsNodeAsync(Uri address, CancellationToken cancel)
+    {
+        var handler = Dialer.CreateHandler();
+        handler.UseProxy = false;
+        handler.AllowAutoRedirect = false;
+        using var http = new HttpClient(handler);
+        http.Timeout = TimeMax;
+        http.MaxResponseContentBufferSize = BytesMax;
+        try
+        {
+            using var answer = await http.GetAsync(new Uri(address, NodesPath), cancel);
+            if (answer.StatusCode == HttpStatusCode.Unauthorized)
+                return answer.Headers.WwwAuthenticate.Any(challenge => challenge.Parameter == "realm=\"weir\"");
+            // Alloy has the same port, and answers any path with its web page.
+            var body = await answer.Content.ReadAsByteArrayAsync(cancel);
+            return answer.IsSuccessStatusCode && body is [(byte)'[', ..] && body.AsSpan().IndexOf("\"id\""u8) > 0;
+        }
+        catch (Exception other) when (other is HttpRequestException
+            || (other is TaskCanceledException && !cancel.IsCancellationRequested))
+        {
+            return false;
+        }
+    }
+}
