@@ -59,6 +59,7 @@ internal sealed class ClusterJoin
 
     private TimeSpan _enteredAt;
     private Introduction? _target; // a member of the cluster that this actor system has asked to join
+    private List<string> _seeds = []; // all that it has asked
     private int _timeouts; // of joins, in a row
     private string[] _members = [];
     private int _waits; // since the state or the members changed
@@ -103,12 +104,8 @@ internal sealed class ClusterJoin
         {
             _target = best;
             Enter(JoinState.Joining, now);
-
-            // Any member can admit a writer, so one closed port does not keep it out.
-            var seeds = others.Where(ClusterChoice.IsMember)
-                .Where(other => other.Id == best.Id || ClusterChoice.AreTogether(other, best))
-                .Select(other => other.ActorAddress).Except([self.ActorAddress]).ToList();
-            return new JoinStep.Join(seeds);
+            _seeds = ListSeeds(self, best, others);
+            return new JoinStep.Join(_seeds);
         }
 
         // Of the writers that start together, the one with the lowest id founds the cluster.
@@ -126,17 +123,29 @@ internal sealed class ClusterJoin
             return new JoinStep.Restart(RestartReason.JoinTimedOut);
         }
 
-        if (facts.Status == SystemStatus.Outside && _target is not null && IsObsolete(_target, others))
-            return new JoinStep.Restart(RestartReason.OtherCluster);
-        return Pause(OutsidePause);
+        if (facts.Status != SystemStatus.Outside || _target is null) return Pause(OutsidePause);
+        var heir = ClusterChoice.FindBest(others.Where(other => ClusterChoice.Overlap(other, _target)));
+        if (heir is null)
+        {
+            // Silence alone is no reason to give up a cluster: its actor ports may still work.
+            var isObsolete = others.Exists(other => ClusterChoice.IsMember(other) || other.Id == _target.Id);
+            return isObsolete ? new JoinStep.Restart(RestartReason.OtherCluster) : Pause(OutsidePause);
+        }
+
+        // Members that were silent or had yet to join may be the only ones with an open port.
+        var seeds = ListSeeds(facts.Self, heir, others);
+        if (seeds.TrueForAll(_seeds.Contains)) return Pause(OutsidePause);
+        _seeds = [.. _seeds.Union(seeds)];
+        return new JoinStep.Join(seeds);
     }
 
-    /// <summary>Silence alone is no reason to give up a cluster: its actor ports may still work.</summary>
-    private static bool IsObsolete(Introduction target, List<Introduction> others)
-    {
-        if (others.Exists(other => ClusterChoice.IsMember(other) && ClusterChoice.Overlap(other, target))) return false;
-        return others.Exists(other => ClusterChoice.IsMember(other) || other.Id == target.Id);
-    }
+    /// <summary>Any member can admit a writer, so one closed port does not keep it out.</summary>
+    private static List<string> ListSeeds(Introduction self, Introduction member, List<Introduction> others) =>
+    [
+        .. others.Where(ClusterChoice.IsMember)
+            .Where(other => other.Id == member.Id || ClusterChoice.AreTogether(other, member))
+            .Select(other => other.ActorAddress).Except([self.ActorAddress]),
+    ];
 
     private JoinStep Stay(JoinFacts facts, List<Introduction> others, TimeSpan now)
     {

@@ -31,12 +31,24 @@ public sealed class ClusterJoinTests
     [InlineData("", 25, "JoinTimedOut")]
     [InlineData("a:a", 25, "JoinTimedOut")]
     [InlineData("a:a,b", 1, "wait")]
+    [InlineData("a:a,c c:a,c", 1, "join a c")]
+    [InlineData("c:a,c", 1, "join c")]
     [InlineData("a:", 1, "OtherCluster")]
     [InlineData("c:c", 1, "OtherCluster")]
     public void An_actor_system_tries_one_cluster(string others, int seconds, string step)
     {
         Assert.Equal("join a", Next("b:", "a:a", seconds: 0));
         Assert.Equal(step, Next("b:", others, seconds));
+    }
+
+    [Fact]
+    public void Further_seeds_are_tried_once_and_do_not_extend_the_attempt()
+    {
+        Next("b:", "a:a", seconds: 0);
+        Next("b:", "a:a,c c:a,c", seconds: 20);
+
+        Assert.Equal("wait", Next("b:", "a:a,c c:a,c", seconds: 21));
+        Assert.Equal("JoinTimedOut", Next("b:", "a:a,c c:a,c", seconds: 25));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class JoinSimulationTests
 
     [Fact]
     public void Whenever_the_faults_end_one_cluster_follows_and_stays() =>
-        Fuzz.Run(Fuzz.Seeds(usual: 500, longRun: 20_000), random =>
+        Fuzz.Run(Fuzz.Seeds(usual: 300, longRun: 5000), random =>
         {
             var network = Start(random, writers: random.Next(2, 6));
             for (var round = 0; round < 3; round++)

@@ -13,7 +13,7 @@ internal sealed class JoinWriter
     private ulong _incarnation;
     private bool _isRunning;
     private TimeSpan _pausedUntil;
-    private bool _hasTried; // with the current actor system
+    private JoinStep? _attempt; // of the current actor system
     private bool _isChanged;
     private object? _wait; // identifies the wait in progress
 
@@ -73,7 +73,7 @@ internal sealed class JoinWriter
     private void StartSystem()
     {
         System = new JoinSystem(this, _network);
-        _hasTried = false;
+        _attempt = null;
         _join.OnStarted(_network.Now);
         System.Tick();
         Ask();
@@ -138,8 +138,9 @@ internal sealed class JoinWriter
     {
         if (step is JoinStep.Join or JoinStep.Found)
         {
-            Assert.False(_hasTried, $"{Id} tries a second cluster with one actor system");
-            _hasTried = true;
+            var isMoreSeeds = _attempt is JoinStep.Join && step is JoinStep.Join;
+            Assert.True(_attempt is null || isMoreSeeds, $"{Id} joins and founds with one actor system");
+            _attempt = step;
         }
 
         switch (step)
