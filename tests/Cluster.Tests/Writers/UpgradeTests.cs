@@ -52,6 +52,43 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
     });
 
+    [Fact]
+    public Task Three_writers_are_upgraded_one_by_one_without_an_alarm() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        using var receiver = new WebhookSink();
+        await fleet.GrowAsync(writers: 3, hosts: 1);
+        foreach (var writer in fleet.Writers)
+        {
+            writer.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+            writer.Machine.LetOut(receiver.Port);
+            writer.Variables.AddRange($"WEIR_NOTIFY_URL={receiver.Url}", "WEIR_NOTIFY_TYPE=webhook");
+        }
+
+        await fleet.StartAsync(writers: 3, hosts: 1);
+
+        await fleet.Lines.WriteDuringAsync(fleet.Hosts, UpgradeWritersAsync());
+
+        await fleet.Lines.ArrivedOnceAsync();
+        foreach (var writer in fleet.Writers) await writer.HealthyAsync();
+        Assert.DoesNotContain(receiver.Events, sent => sent.Contains("fleet.") || sent.Contains("node."));
+
+        async Task UpgradeWritersAsync()
+        {
+            foreach (var writer in fleet.Writers)
+            {
+                // The last one first restarts as it is, so that each release joins a cluster of the other.
+                if (writer == fleet.Writers[^1]) await RestartAsync(writer, writer.Program);
+                await RestartAsync(writer, FleetNode.OrdinaryBuild);
+            }
+        }
+
+        async Task RestartAsync(FleetNode writer, string program)
+        {
+            await UpgradeAsync(writer, program);
+            await TrialFleet.UnitedAsync(fleet.Writers);
+        }
+    });
+
     /// <summary>The host h2 has died, h3 is revoked, and one lane is paused.</summary>
     private static async Task<(string OperatorToken, string Lane)> StartLastReleaseAsync(TrialFleet fleet)
     {
