@@ -147,12 +147,9 @@ public sealed class JobConversionTests
     {
         var text = Converting.Job("""
             docker_sd_configs:
-            - host: tcp://docker:2376
-              refresh_interval: 5s
-              port: 80
-              filters: [{name: label, values: [logging=yes]}]
-              tls_config: {ca_file: /ca}
-            pipeline_stages: [{docker: {}}]
+            - {host: 'tcp://docker:2376', refresh_interval: 5s, port: 80,
+               filters: [{name: label, values: [logging=yes]}], tls_config: {ca_file: /ca}}
+            pipeline_stages: [{decolorize: {}}]
             relabel_configs:
             - {source_labels: [__meta_docker_container_log_stream], target_label: stream}
             """);
@@ -184,9 +181,7 @@ public sealed class JobConversionTests
             loki.process "j" {
             	forward_to = [loki.write.default.receiver]
 
-            	stage.docker {
-            		parse_any_json = true
-            	}
+            	stage.decolorize { }
             }
 
             loki.source.docker "j" {
