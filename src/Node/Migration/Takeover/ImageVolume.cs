@@ -25,19 +25,21 @@ internal sealed class ImageVolume(string folder, IReadOnlyList<string> mounts)
     /// <param name="positions">The absolute path at which the replaced program keeps its positions.</param>
     public StorageChoice Choose(StorageChoice usual, string positions)
     {
-        if (PromtailStorage.HasSpool(usual.Path)) return usual;
         var inVolume = Path.Combine(folder, PromtailStorage.GetFolderName(positions));
-        var hasSpool = PromtailStorage.HasSpool(inVolume);
-        var hasJoined = Directory.Exists(Path.Combine(usual.Path, Membership.FolderName));
-        if (!hasSpool && (hasJoined || OutlivesContainer(usual.Path))) return usual;
-
-        var exists = Directory.Exists(inVolume);
-        if (IsWritable(exists ? inVolume : folder)) return new(inVolume);
+        var isDurable = OutlivesContainer(usual.Path);
         // A folder that another user has left may hold a backlog, so the status shows it.
-        if (usual.Warning is not null && !exists) return usual;
-        var warning = NodeFaults.VolumeDenied.Create(exists ? inVolume : folder).With("storage", usual.Path);
-        return new(usual.Path, warning, IsScratch: !exists);
+        if (Directory.Exists(inVolume) && !IsWritable(inVolume))
+            return isDurable ? usual : new(usual.Path, DescribeDenial(inVolume, usual));
+        if (PromtailStorage.HasSpool(usual.Path)) return usual;
+        if (PromtailStorage.HasSpool(inVolume)) return new(inVolume);
+        var hasJoined = Directory.Exists(Path.Combine(usual.Path, Membership.FolderName));
+        if (isDurable || hasJoined) return usual;
+        if (IsWritable(folder)) return new(inVolume);
+        return usual.Warning is null ? new(usual.Path, DescribeDenial(folder, usual), IsScratch: true) : usual;
     }
+
+    private static Fault DescribeDenial(string denied, StorageChoice used) =>
+        NodeFaults.VolumeDenied.Create(denied).With("storage", used.Path);
 
     private bool OutlivesContainer(string path) => FindMount(path) is (not "/", not "tmpfs");
 

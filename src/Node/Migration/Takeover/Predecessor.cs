@@ -69,7 +69,7 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
-            log.Write(LogSeverity.Warn, Part, "cannot write the positions file", new LogField("error", failed.Message));
+            LogUnwritten(failed);
         }
     }
 
@@ -77,6 +77,23 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
     /// <param name="last">The configuration that was in force last.</param>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public async Task PrecedeAsync(ReadConfiguration? last)
+    {
+        try
+        {
+            await WritePositionsAsync(last);
+        }
+        // With the image's volume, a node also runs where its user cannot write to the folder of the positions.
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException
+            && ImageVolume.Find() is not null)
+        {
+            LogUnwritten(failed);
+        }
+    }
+
+    private void LogUnwritten(Exception failed) =>
+        log.Write(LogSeverity.Warn, Part, "cannot write the positions file", new LogField("error", failed.Message));
+
+    private async Task WritePositionsAsync(ReadConfiguration? last)
     {
         await JournalJobs.AddAsync(settings.SpoolPath, last);
         if (settings.Dialect == Dialect.Weir) return;

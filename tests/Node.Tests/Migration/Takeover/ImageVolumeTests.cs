@@ -55,9 +55,12 @@ public sealed class ImageVolumeTests : CommandTrial
         var empty = Choose(null, isWritable: false);
         CreateSpool(InVolume);
         var used = Choose(null, isWritable: false);
+        CreateSpool(Usual);
+        var restarted = Choose(null, isWritable: false);
 
         Assert.Equal((Usual, "node.volume_denied", true), (empty.Path, empty.Warning?.Code, empty.IsScratch));
         Assert.Equal((Usual, "node.volume_denied", false), (used.Path, used.Warning?.Code, used.IsScratch));
+        Assert.Equal((Usual, "node.volume_denied"), (restarted.Path, restarted.Warning?.Code));
     }
 
     private string At(string name) => Path.Combine(Folder.FullName, name);
