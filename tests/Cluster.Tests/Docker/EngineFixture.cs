@@ -13,7 +13,7 @@ namespace Weir.Cluster.Tests.Docker;
 /// <summary>A Docker engine of the tests' own, started by <c>tests/docker-engine.sh</c>.</summary>
 public sealed class EngineFixture : IAsyncLifetime, IDisposable
 {
-    private const string Image = "weir-test:busybox";
+    public const string Image = "weir-test:busybox";
     private static readonly string Script = Path.Combine(Repository.Root, "tests", "docker-engine.sh");
 
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"weir-engine-{Environment.ProcessId}");

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Text;
 using Weir.Cluster.Tests.Docker;
 using Weir.Cluster.Tests.Journal;
 using Weir.Cluster.Tests.Prometheus;
@@ -11,8 +9,8 @@ namespace Weir.Cluster.Tests.Setups;
 /// <summary>All that a host has, in one file: its lines go to Loki and its metrics to a real Prometheus.</summary>
 [Collection(EngineCollection.Name)]
 [Needs(Need.Docker, Need.Journald, Need.JournalRemote, Need.Prometheus, Need.RabbitMq)]
-public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
-    : SetupTrial(engine), IClassFixture<JournaldFixture>
+public sealed class HostTests(EngineFixture engine, JournaldFixture journald, QueriedLoki loki)
+    : SetupTrial(engine, loki), IClassFixture<JournaldFixture>
 {
     private const string Host = """environment="lab", hostname="puck", """;
 
@@ -28,18 +26,41 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
         ($$"""{{{Host}}job="systemd"}""", "of nginx"),
     ];
 
+    private readonly Dictionary<string, int> _syslogPorts =
+        SyslogServices.ToDictionary(service => service, _ => LoopbackPort.Pick());
+
     [Fact]
-    public async Task One_node_delivers_the_lines_and_the_metrics_of_a_host()
+    public async Task A_host_with_Alloy_as_its_service_passes_every_check_of_its_manual()
     {
         await using var prometheus = await PrometheusServer.StartAsync();
         await WriteAsync();
-        await using var weir = WeirProcess.Start(await CopyAsync("host.alloy", prometheus), Data);
+        // The command of Debian's unit.
+        var command = $"alloy run --server.http.listen-addr=127.0.0.1:{Port} --storage.path={Data} "
+            + await CopyAsync("host.alloy", prometheus);
+        // Docker's syslog driver needs the listener before the container starts.
+        Assert.NotEqual(0, await RunWithSyslogDriverAsync("kairos"));
+        await using var weir = await StartAsAsync(command);
 
+        await AssertProbeAsync("/-/ready", "Alloy is ready.");
         await DeliverAsync(weir, prometheus, () => weir.Log);
+        await AssertProbeAsync("/-/healthy", "All Alloy components are healthy.");
+        await AssertQueryAsync("""{service="athena", component="app"}""", "of compose");
+        await AssertQueryAsync("""{job="kairos"}""", "of kairos");
+        await AssertQueryAsync("""{service="pallas"}""", "of kottos");
 
         // What should not come would have come before the end of an orderly stop.
         Assert.Equal(0, await weir.StopAsync());
         Assert.Equal(Lines.Order(), Delivered());
+
+        await LogAsync("athena-app-1", "event=superuser_login");
+        await using var restarted = await StartAsAsync(command);
+        await StartContainerAsync("daedalus-web-1", "echo ERROR in a new project", Project, "daedalus", Service, "web");
+
+        await AssertQueryAsync("""{service="athena"} |= "event=superuser_login" """, "event=superuser_login");
+        await AssertQueryAsync(
+            """{hostname="puck", service="daedalus", component="web"} |~ "(?i)error" """, "ERROR in a new project");
+        Assert.Equal(0, await restarted.StopAsync());
+        Assert.Equal(Lines.Length + 2, Delivered().Count);
     }
 
     [Fact]
@@ -66,11 +87,11 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
 
     private Task<string> CopyAsync(string setup, PrometheusServer prometheus) => CopyAsync(
         setup,
-        ("http://prometheus:9090/", $"{prometheus.Address}"),
+        ("http://prometheus:9090/", $"{prometheus.Address}"), ("\"15s\"", "\"3s\""),
         ("loki.source.journal \"systemd_logs\" {",
             $"loki.source.journal \"systemd_logs\" {{\n\tpath = \"{journald.Folder}\""),
-        ("127.0.0.1:51401", "127.0.0.1:0"), ("127.0.0.1:51402", "127.0.0.1:0"),
-        ("127.0.0.1:51403", "127.0.0.1:0"), ("127.0.0.1:51404", "127.0.0.1:0"));
+        (":51401\"", $":{_syslogPorts["kairos"]}\""), (":51402\"", $":{_syslogPorts["angelia"]}\""),
+        (":51403\"", $":{_syslogPorts["spelunker"]}\""), (":51404\"", $":{_syslogPorts["jupyterlab"]}\""));
 
     /// <summary>What is there before a node starts.</summary>
     private async Task WriteAsync()
@@ -96,7 +117,12 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
     /// <summary>Waits for all lines and for whole scrapes of all exporters.</summary>
     private async Task DeliverAsync(WeirProcess collector, PrometheusServer prometheus, Func<string> log)
     {
-        foreach (var service in SyslogServices) await SendAsync(collector, service);
+        foreach (var service in SyslogServices)
+        {
+            await collector.ListenerAsync($"loki.source.syslog.{service}_logs");
+            Assert.Equal(0, await RunWithSyslogDriverAsync(service));
+        }
+
         await ArrivedAsync(Lines.Length, log);
         // A scrape counts its samples, and sends five of its own with them.
         const string Whole = """
@@ -106,19 +132,16 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
         string[] expected =
         [
             """node_uname_info{instance="puck", job="integrations/unix"}""",
-            """namedprocess_namegroup_num_procs{instance="puck", job="integrations/process", groupname="weir"} > 0""",
+            """namedprocess_namegroup_num_procs{instance="puck", job="integrations/process", groupname="dockerd"}""",
             """container_last_seen{instance="puck", job="integrations/cadvisor", name="athena-app-1"}""",
         ];
         foreach (var query in expected) Assert.Equal(1, await prometheus.NumberAsync($"count({query})"));
     }
 
-    /// <summary>As Docker's syslog driver writes.</summary>
-    private static async Task SendAsync(WeirProcess weir, string service)
-    {
-        var listener = await weir.ListenerAsync($"loki.source.syslog.{service}_logs");
-        using var client = new TcpClient();
-        await client.ConnectAsync(listener.Host, listener.Port);
-        await client.GetStream().WriteAsync(
-            Encoding.UTF8.GetBytes($"<30>Nov 21 10:00:00 puck {service}[7]: of {service}\n"));
-    }
+    /// <summary>Runs a container that logs one line through Docker's syslog driver.</summary>
+    /// <returns>The exit code.</returns>
+    private async Task<int> RunWithSyslogDriverAsync(string service) => (await RunDockerAsync(
+        "run", "--rm", "--network=none", "--log-driver=syslog", "--log-opt=syslog-format=rfc3164",
+        $"--log-opt=syslog-address=tcp://127.0.0.1:{_syslogPorts[service]}", "--log-opt=cache-disabled=true",
+        EngineFixture.Image, "echo", $"of {service}")).ExitCode;
 }

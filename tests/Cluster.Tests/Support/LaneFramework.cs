@@ -16,7 +16,7 @@ public sealed class LaneFramework(IMessageSink messages) : SkippingFramework(mes
     [
         ".SoakTests", Docker.EngineCollection.Name, ".ConfigRolloutTests", ".WriterRecoveryTests", ".FleetChaosTests",
         ".RolloutControlTests", ".RolloutOutcomeTests", ".ShadowTests", ".Docker20Tests", ".Docker26Tests",
-        ".PodmanTests", ".ComposeExampleTests", ".BehaviourTests", ".OldLinesTests",
+        ".PodmanTests", ".ComposeExampleTests", ".BehaviourTests", ".OldLinesTests", ".ReplacementImageTests",
     ];
 
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
