@@ -83,7 +83,8 @@ class ChartTests(unittest.TestCase):
         }
         for source in '', '--set agents.preset=promtail':
             self.assertNotIn('service_name', str(render(source)))
-            text = render(f'{source} --set agents.podLogs.workloadAsServiceName=true')['ConfigMap', 'weir-agent']['data']['config.alloy']
+            objects = render(f'{source} --set agents.podLogs.workloadAsServiceName=true')
+            text = ''.join(one['data']['config.alloy'] for one in objects.values() if one['kind'] == 'ConfigMap')
             [(start, end)] = re.findall(r'regex += "(.*)" \+ sys.env\("NODE_NAME"\) \+ "(.*)"\n +target_label += "service_name"', text)
             matches = {pod: re.fullmatch(f'{start}node1{end}', pod) for pod in names}
             self.assertEqual(names, {pod: match and match[1] for pod, match in matches.items()})
