@@ -50,6 +50,14 @@ clients: [{url: "http://loki:3100/loki/api/v1/push"}]
 scrape_configs: [{job_name: app, static_configs: [{labels: {job: "${JOB}", __path__: "/input/${JOB}.log"}}]}]
 END
 cat > "$work/input/config.alloy" << 'END'
+// Only this block, a habit from Promtail, opens the port to other containers.
+server {
+	http {
+		listen_address = "0.0.0.0"
+		listen_port    = 12345
+	}
+}
+
 loki.source.file "app" {
 	targets    = [{__path__ = "/input/alloy.log", job = "alloy"}]
 	forward_to = [loki.write.default.receiver]
@@ -83,7 +91,7 @@ services:
     <<: *promtail
     image: weir:alloy
     user: "473"
-    command: run /input/config.alloy --server.http.listen-addr=0.0.0.0:12345
+    command: run /input/config.alloy
   loki: {<<: *promtail, image: "weir:alloy", command: run /input/store.alloy --store.enabled}
 volumes: {tmp: {}, lib: {}}
 END

@@ -62,8 +62,8 @@ internal sealed record ReadConfiguration(
     /// when its server is off, null when it says nothing.</summary>
     public string? ListenAddress { get; init; }
 
-    /// <summary>The <c>host:port</c> of a <c>server</c> block in Alloy's syntax; null if there is none.</summary>
-    internal string? ServerBlockAddress { get; init; }
+    /// <summary>A <c>server</c> block in Alloy's syntax asks for 0.0.0.0:12345.</summary>
+    internal bool OpensDefaultPort { get; init; }
 
     /// <summary>The <c>server.http_path_prefix</c> of a Promtail file; "" if there is none.</summary>
     internal string PathPrefix { get; init; } = "";
@@ -200,7 +200,7 @@ internal sealed class ConfigurationReader
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted()) with
         {
             Plan = exportsOf => Plan(loader, trees, exportsOf), Disabled = loaded?.Disabled ?? [],
-            Digest = DigestOf(files), ServerBlockAddress = PromtailServer.FindListener(trees),
+            Digest = DigestOf(files), OpensDefaultPort = PromtailServer.OpensDefaultPort(trees),
             AdminTls = loaded?.Settings.FirstOrDefault(block => block.Name == "http")?.Preview()
                 is HttpBlockOptions { Tls: { IsComplete: true } tls } ? tls : null,
             Places = understood.GroupBy(block => block.Id)

@@ -74,12 +74,14 @@ internal sealed class AdminListener(NodeSettings settings, ReadConfiguration? ea
         return endpoint;
     }
 
-    /// <summary>Files that were ported from Promtail keep its <c>server</c> block, and their Compose files publish that
-    /// port. The block is not Alloy's, so a useless address in it must not prevent the start.</summary>
+    /// <summary>Files that were ported from Promtail keep its <c>server</c> block, and their Compose files publish the
+    /// port. The block is not Alloy's, so it must not prevent the start if the port is in use on another address.
+    /// </summary>
     private IPEndPoint? FindServerBlockEndpoint()
     {
-        if (settings.Dialect != Dialect.Alloy || early?.ServerBlockAddress is not { } text) return null;
-        return ListenEndpoint.TryParse(text, IPAddress.Any, out var endpoint) && CanBind(endpoint) ? endpoint : null;
+        if (settings.Dialect != Dialect.Alloy || early is not { OpensDefaultPort: true }) return null;
+        var endpoint = new IPEndPoint(IPAddress.Any, ListenEndpoint.Default.Port);
+        return CanBind(endpoint) ? endpoint : null;
     }
 
     private static bool CanBind(IPEndPoint address)

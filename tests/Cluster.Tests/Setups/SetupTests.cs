@@ -172,10 +172,11 @@ public sealed class SetupTests(EngineFixture engine, QueriedLoki loki) : SetupTr
         var web = await StartContainerAsync(
             "shop-web-1", $"echo out; echo '{Json}' >&2", Project, "shop", Service, "web");
         var single = await StartContainerAsync("single", "echo alone");
-        var file = await CopyAsync("river.alloy", ("= 12345", $"= {Port}"));
+        var file = await CopyAsync("river.alloy");
+        // The flag gives the test a free port. ReplacementImageTests has the port of the server block.
+        var command = $"alloy run --config.file={file} --server.http.listen-addr=0.0.0.0:{Port}";
 
-        await using var weir = await StartAsAsync($"alloy run --config.file={file}");
-        Assert.False((await weir.AddressAsync()).IsLoopback); // Docker could not publish such a port
+        await using var weir = await StartAsAsync(command);
         await AssertProbeAsync("/metrics", "alloy_build_info");
         await AssertQueryAsync("""{job="docker"}""", "out", Json, "alone");
         await AssertQueryAsync("""{compose_service="web"}""", "out", Json);
@@ -186,9 +187,9 @@ public sealed class SetupTests(EngineFixture engine, QueriedLoki loki) : SetupTr
 
         // The manual's filter for noisy services is a template, which matches no line as a regular expression.
         const string Drop = """stage.drop { expression = "{{ .container_name | contains(\"debug\") }}" }""";
-        await CopyAsync("river.alloy", ("= 12345", $"= {Port}"), ("stage.docker {}", $"stage.docker {{}}\n{Drop}"));
+        await CopyAsync("river.alloy", ("stage.docker {}", $"stage.docker {{}}\n{Drop}"));
         await LogAsync(single, "later");
-        await using var restarted = await StartAsAsync($"alloy run --config.file={file} --log.level=debug");
+        await using var restarted = await StartAsAsync($"{command} --log.level=debug");
         await AssertQueryAsync("""{container="single"}""", "alone", "later");
 
         Assert.Equal(0, await restarted.StopAsync());

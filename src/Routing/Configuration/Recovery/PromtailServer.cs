@@ -45,7 +45,7 @@ internal static class PromtailServer
         }
 
         var (address, port) = ReadListener(server);
-        var exception = address.Length > 0 && port.Length > 0 ? ", except on the address of `weir alloy run`" : "";
+        var exception = OpensDefaultPort(server) ? ", except on the address of `weir alloy run`" : "";
         diagnostics.Warning(server.NamePlace, $"block \"server\" is a Promtail setting and has no effect{exception}",
             port.Length == 0 && address.Length == 0
                 ? $"remove it; the flag {Address} sets the listen address"
@@ -53,15 +53,13 @@ internal static class PromtailServer
                     + $":{(port.Length == 0 ? "80" : port)}", code);
     }
 
-    /// <returns><c>host:port</c>; null unless a <c>server</c> block has both.</returns>
-    public static string? FindListener(IEnumerable<SyntaxTree> trees)
-    {
-        var server = trees.SelectMany(tree => tree.Body.Statements).OfType<BlockSyntax>()
-            .FirstOrDefault(block => block.Name == "server");
-        if (server is null) return null;
-        var (address, port) = ReadListener(server);
-        return address.Length > 0 && port.Length > 0 ? $"{address}:{port}" : null;
-    }
+    /// <summary>Whether a <c>server</c> block asks for Alloy's default port on all addresses. No other address is
+    /// followed, because clients that use the default, 127.0.0.1:12345, must still reach the node.</summary>
+    public static bool OpensDefaultPort(IEnumerable<SyntaxTree> trees) =>
+        trees.SelectMany(tree => tree.Body.Statements).OfType<BlockSyntax>()
+            .Any(block => block.Name == "server" && OpensDefaultPort(block));
+
+    private static bool OpensDefaultPort(BlockSyntax server) => ReadListener(server) is ("0.0.0.0", "12345");
 
     private static (string Address, string Port) ReadListener(BlockSyntax server)
     {

@@ -43,6 +43,17 @@ public sealed class SyntaxRecoveryTests
     }
 
     [Theory]
+    [InlineData("0.0.0.0", 12345, true)]
+    [InlineData("0.0.0.0", 9080, false)]
+    [InlineData("10.0.0.1", 12345, false)]
+    public void A_server_block_never_moves_the_node_from_its_default_address(string address, int port, bool opens)
+    {
+        var text = $"server {{\n  http {{\n    listen_address = \"{address}\"\n    listen_port = {port}\n  }}\n}}\n";
+
+        Assert.Equal(opens, PromtailServer.OpensDefaultPort([Parser.Parse(new SourceFile("c.alloy", text))]));
+    }
+
+    [Theory]
     [InlineData("log_level = \"warn\"", "\"log_level\"", "write logging { level = \"warn\" }")]
     [InlineData("log_format = \"json\"", "\"log_format\"", "write logging { format = \"json\" }")]
     [InlineData("log_level = sys.env(\"L\")", "\"log_level\"", "write logging { level = … }")]
