@@ -2,8 +2,8 @@ using Microsoft.CodeAnalysis;
 
 namespace Weir.Generators;
 
-/// <summary>Lists the records of an assembly that stand for blocks of a configuration. To look for them among all
-/// types would take half of a node's start.</summary>
+/// <summary>Generates the list of an assembly's records that represent configuration blocks. Searching all types for
+/// them at run time would take half of a node's startup time.</summary>
 [Generator]
 public sealed class BlockListGenerator : IIncrementalGenerator
 {

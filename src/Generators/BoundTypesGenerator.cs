@@ -4,21 +4,21 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Weir.Generators;
 
-/// <summary>Tells the compiler of the native build what the binder of options reaches by reflection: the records, the
-/// lists, maps and enums of their properties, and the parsers of values that are written as text. All else of an
-/// assembly stays in the program only where code uses it.</summary>
+/// <summary>Tells the native AOT compiler to keep everything that the options binder reaches by reflection: the option
+/// records, the lists, maps and enums of their properties, and the parsers of values that are written as text. The
+/// compiler trims any other member that no code uses.</summary>
 [Generator]
 public sealed class BoundTypesGenerator : IIncrementalGenerator
 {
     private const string Members = "DynamicallyAccessedMemberTypes";
 
-    // Methods, because a record is copied by one that C# cannot name.
+    // Methods are kept too, because a record is copied by its clone method, which C# cannot name.
     private const string OfRecord =
         $"{Members}.PublicParameterlessConstructor | {Members}.PublicProperties | {Members}.PublicMethods";
 
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        // By symbols: the search for attributes does not find those on the parameters of a record.
+        // Inspects the symbol of every type, because Roslyn's attribute search misses attributes on record parameters.
         var records = context.SyntaxProvider.CreateSyntaxProvider(
             (node, _) => node is TypeDeclarationSyntax,
             (found, cancel) => (INamedTypeSymbol)found.SemanticModel.GetDeclaredSymbol(found.Node, cancel)!);
@@ -54,12 +54,13 @@ public sealed class BoundTypesGenerator : IIncrementalGenerator
         INamedTypeSymbol { TypeArguments: [var element] } => [KeepArray(element), .. DescribeValue(element)],
         INamedTypeSymbol { TypeArguments: [{ SpecialType: SpecialType.System_String }, var member] } =>
             [KeepMap(member), .. DescribeValue(member)],
-        // A record may have all its arguments from the one that it extends, or none.
+        // A record may inherit all its arguments, or have none, so it may have no marked property of its own.
         { IsRecord: true, IsAbstract: false } => [Keep(OfRecord, type)],
         _ => [],
     };
 
-    /// <summary>Arrays of references are made at run time, all from one form.</summary>
+    /// <summary>Only arrays of value types must be kept. Arrays of reference types share code, and can be created at
+    /// run time.</summary>
     private static string KeepArray(ITypeSymbol element) =>
         element.IsValueType ? $"System.GC.KeepAlive(typeof({Name(element)}[]));" : "";
 
@@ -72,7 +73,7 @@ public sealed class BoundTypesGenerator : IIncrementalGenerator
 
     private static string Name(ITypeSymbol type) => type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);
 
-    // An initializer, because the compiler looks only at what is called.
+    // The attributes go on a module initializer, because the AOT compiler only analyzes methods that are called.
     private static void Write(SourceProductionContext output, string kind, ImmutableArray<string> lines)
     {
         var byIsAttribute = lines.Distinct().Order(StringComparer.Ordinal).ToLookup(line => line.StartsWith('['));

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Fleet;
 
-/// <summary>Watches a revision that its host had no lines to plan with, until the first line passes it.</summary>
+/// <summary>Detects a revision that drops every line. Used when the host had no sample lines to check the revision
+/// with, and ends when the first line is spooled.</summary>
 /// <param name="start">The counters when the revision was loaded.</param>
 internal sealed class DropWatch(HostTraffic start)
 {
@@ -10,7 +11,7 @@ internal sealed class DropWatch(HostTraffic start)
 
     private DateTimeOffset? _firstDrop;
 
-    /// <summary>Null until everything has been dropped for ten minutes.</summary>
+    /// <summary>The time of the first drop, once all lines have been dropped for ten minutes; otherwise null.</summary>
     public DateTimeOffset? DroppingSince { get; private set; }
 
     public bool IsOver { get; private set; }

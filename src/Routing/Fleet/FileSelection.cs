@@ -1,8 +1,9 @@
 namespace Weir.Routing.Fleet;
 
-/// <summary>Which file a node gets, by the names of the files alone.</summary>
-/// <remarks><c>HOST.alloy</c> is that of a host. <c>role=web,env=live.alloy</c> is for nodes with these attributes; of
-/// several that fit, the one with the most. <c>default.alloy</c> is for all others.</remarks>
+/// <summary>Selects the configuration file for a node, using only the names of the files.</summary>
+/// <remarks><c>HOST.alloy</c> is for one host. <c>role=web,env=live.alloy</c> is for nodes with these attributes; if
+/// several such files match, the one with the most attributes wins. <c>default.alloy</c> is for all other
+/// nodes.</remarks>
 public static class FileSelection
 {
     public const string Extension = ".alloy";
@@ -12,10 +13,10 @@ public static class FileSelection
 
     private const string Default = "default" + Extension;
 
-    /// <summary>Finds the file by the names as they are, as servers up to 0.11.0 do.</summary>
+    /// <summary>Finds a node's file without shortening its host name, as servers up to Weir 0.11.0 do.</summary>
     /// <param name="files">Names without folders.</param>
-    /// <param name="names">What the node is called: its id, the name of its host.</param>
-    /// <returns>Null: there is none for it.</returns>
+    /// <param name="names">The node's names: its id and its host name.</param>
+    /// <returns>Null if no file matches the node.</returns>
     public static string? Find(
         IReadOnlyCollection<string> files, IReadOnlyCollection<string> names,
         IReadOnlyDictionary<string, string> attributes) =>
@@ -23,7 +24,7 @@ public static class FileSelection
 
     /// <summary>Finds the file by the host's whole name, and then by the name up to the first dot. The same holds for
     /// <see cref="HostAttribute"/>.</summary>
-    /// <returns>Null: there is none for it.</returns>
+    /// <returns>Null if no file matches the host.</returns>
     internal static string? FindForHost(
         IReadOnlyCollection<string> files, string id, string host, IReadOnlyDictionary<string, string> attributes) =>
         FindOwn(files, [id, host]) ?? FindOwn(files, [Shorten(host)])
@@ -40,7 +41,8 @@ public static class FileSelection
     private static string? FindOwn(IReadOnlyCollection<string> files, IReadOnlyCollection<string> names) =>
         files.FirstOrDefault(file => names.Contains(StemOf(file)) && file != Default);
 
-    /// <param name="shortened">A file may match these instead, unless another file names the host in full.</param>
+    /// <param name="shortened">The attributes with the short host name. Files are matched against these, unless some
+    /// file names the host in full.</param>
     private static string? FindShared(
         IReadOnlyCollection<string> files, IReadOnlyDictionary<string, string> attributes,
         IReadOnlyDictionary<string, string> shortened)

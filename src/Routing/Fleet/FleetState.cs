@@ -2,48 +2,50 @@ using Weir.Protocol.Collectors;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>A node that asks for its configuration. Versions are hashes of texts; "" for none.</summary>
+/// <summary>A node that polls the server for its configuration. A version is the hash of a file's text, or "" for
+/// none.</summary>
 public sealed record FleetNode(string Id)
 {
-    /// <summary>For people.</summary>
+    /// <summary>The node's display name.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>The file that is selected for it.</summary>
+    /// <summary>The name of the file that is selected for the node.</summary>
     public string File { get; init; } = "";
 
-    /// <summary>The version that it is to run.</summary>
+    /// <summary>The version that the node should run.</summary>
     public string Given { get; init; } = "";
 
-    /// <summary>The version that it has, whatever became of it.</summary>
+    /// <summary>The version that the node last received, whether or not it was applied.</summary>
     public string Has { get; init; } = "";
 
     public ConfigurationOutcome Outcome { get; init; }
 
-    /// <summary>Why it refused the version; "" otherwise.</summary>
+    /// <summary>The reason why the node rejected the version; "" if it did not.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>What is wrong with the node; "" while all is well.</summary>
+    /// <summary>The node's health problem; "" while it is healthy.</summary>
     public string Trouble { get; init; } = "";
 
-    /// <summary>It was in trouble already when it was given the version, which is not to blame then.</summary>
+    /// <summary>Whether the node was already unhealthy when it was given the version. The version is then not
+    /// blamed.</summary>
     public bool WasTroubled { get; init; }
 
-    /// <summary>Since when it runs what it was given; null: it does not yet.</summary>
+    /// <summary>The time since which the node has run the given version; null if it does not run it yet.</summary>
     public DateTimeOffset? RunsSince { get; init; }
 
     public DateTimeOffset SeenAt { get; init; }
 
-    /// <summary>Why its version should go to no other node; null: nothing is wrong with it.</summary>
+    /// <summary>The reason why this node's version must not be rolled out further; null if there is none.</summary>
     public string? Complaint => Has != Given ? null
         : Outcome == ConfigurationOutcome.Failed ? $"{Name} rejected it: {Error.Split('\n')[0]}"
         : Trouble.Length > 0 && !WasTroubled ? $"{Name} became unhealthy after loading it: {Trouble}"
         : null;
 }
 
-/// <summary>A file of configurations.</summary>
-/// <param name="Newest">The newest version without mistakes.</param>
-/// <param name="Proven">The last version that ran well on all of its nodes; "" for none yet.</param>
+/// <summary>The rollout state of one configuration file.</summary>
+/// <param name="Newest">The newest valid version.</param>
+/// <param name="Proven">The last version that ran healthily on all the file's nodes; "" if there is none yet.</param>
 public sealed record FleetFile(string Name, string Newest, string Proven);
 
-/// <summary>All that has to outlive the server's process.</summary>
+/// <summary>The state that the configuration server persists across restarts.</summary>
 public sealed record FleetState(IReadOnlyList<FleetFile> Files, IReadOnlyList<FleetNode> Nodes);

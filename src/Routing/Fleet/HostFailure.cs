@@ -7,7 +7,7 @@ namespace Weir.Routing.Fleet;
 /// <summary>On a writer, reads why a managed host does not run a revision.</summary>
 internal static class HostFailure
 {
-    /// <returns>An unclassified fault for a host of 0.3.0.</returns>
+    /// <returns>The fault that the host reports. It is unclassified if the host runs Weir 0.3.0.</returns>
     public static Fault Read(Member host)
     {
         var managed = host.State.Managed;
@@ -20,7 +20,7 @@ internal static class HostFailure
                 && fault["endpoints"].Split(' ').Contains(lane.SpooledAs.Length > 0 ? lane.SpooledAs : lane.Endpoint))
             .Select(lane => LanePauses.IdOf(
                 lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant));
-        // One move takes the lines from all endpoints that share them.
+        // One lane is enough, because a single move takes the lines from all endpoints that share them.
         return fault.With("lane", lanes.FirstOrDefault());
     }
 }

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>Advances a rollout from the states that managed hosts report. A new coordinator can continue
-/// from those states and the record alone. One caller.</summary>
+/// <summary>Advances a rollout from the states that managed hosts report. A new coordinator can continue from those
+/// states and the record alone. Not thread-safe.</summary>
 /// <param name="nextId">The revision that is rolled out.</param>
 /// <param name="previousId">The revision that hosts run until their wave, and after a rollback.</param>
 /// <param name="find">Reads a revision; null while this writer lacks its files.</param>
@@ -13,17 +13,19 @@ namespace Weir.Routing.Fleet;
 internal sealed class ManagedRollout(
     string nextId, string previousId, Func<string, Revision?> find, Func<long, bool> isUnknown)
 {
-    /// <summary>Beyond its trial, the time for a host to restart or to find another writer.</summary>
+    /// <summary>How long a host may take, in addition to its trial, to restart or to find another writer.</summary>
     public static readonly TimeSpan ReportWithin = TimeSpan.FromMinutes(1);
 
-    /// <summary>One host may vanish during its trial for so many that passed: large fleets lose hosts daily.</summary>
+    /// <summary>For each this many hosts that passed, one host may vanish during its trial, because large fleets lose
+    /// hosts daily.</summary>
     private const int PassedPerLost = 100;
 
-    /// <summary>How long a host waits for a line to plan with. Quiet hosts delay every wave by the shorter time.
-    /// </summary>
+    /// <summary>How long a host waits for a sample line to check the revision with. Quiet hosts delay every wave, so
+    /// they get the shorter time.</summary>
     private const int QuietWaitMs = 8_000, BurstWaitMs = 20_000;
 
-    /// <summary>A record is stored on every writer, and its reason comes from a host.</summary>
+    /// <summary>Limits on the size of a rollout's record, which is stored on every writer, and whose reason comes from
+    /// a host.</summary>
     private const int StoredCanariesMax = 100, ReasonLengthMax = 1000;
 
     private readonly Dictionary<string, DateTimeOffset> _admittedAt = [];
@@ -33,7 +35,7 @@ internal sealed class ManagedRollout(
     public Func<long, long?> FindRollbackConsentMs { get; init; } = _ => null;
 
     /// <summary>Reads the revisions that were missing so far.</summary>
-    /// <returns>Whether the one that all hosts should reach is available.</returns>
+    /// <returns>Whether the revision that all hosts should end up with is available.</returns>
     public bool ReadFiles(RolloutRecord record)
     {
         (_next, _previous) = (_next ?? find(nextId), _previous ?? find(previousId));
@@ -76,7 +78,8 @@ internal sealed class ManagedRollout(
         return advanced;
     }
 
-    /// <returns>The order for a host that does not run what it should; otherwise null.</returns>
+    /// <returns>The order to send to a host that is not running the revision that it should run; otherwise
+    /// null.</returns>
     public RunRevision? FindOrder(RolloutRecord record, Member host)
     {
         // A writer that lacks the newest decisions must not undo them.
@@ -104,7 +107,7 @@ internal sealed class ManagedRollout(
         };
     }
 
-    /// <summary>Whether the rollout gives a host another text.</summary>
+    /// <summary>Whether the rollout changes the text of the host's configuration.</summary>
     public bool Changes(Member host) => host.State.Managed is { } state
         && (FindText(_next, host) != FindText(_previous, host) || isUnknown(state.Rollout));
 

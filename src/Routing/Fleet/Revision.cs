@@ -6,13 +6,15 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>An immutable folder of configuration files for managed hosts, named by the hash of its content.</summary>
+/// <summary>An immutable folder of configuration files for managed hosts, identified by the hash of its
+/// content.</summary>
 /// <seealso href="docs/formats/revisions.md"/>
 internal sealed class Revision
 {
     public const int FilesMax = 256;
 
-    /// <summary>Of all names and texts. As JSON, they have to fit the 1 MiB that a host forwards to a writer.</summary>
+    /// <summary>The limit on the total size of all names and texts. As JSON, they must fit into the 1 MiB that a host
+    /// forwards to a writer.</summary>
     public const int BytesMax = 512 << 10;
 
     private const int ShortIdLength = 12;

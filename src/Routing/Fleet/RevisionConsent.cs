@@ -7,24 +7,27 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Routing.Fleet;
 
 /// <summary>Why a host declined a file.</summary>
-/// <param name="Rollout">The latest one in which it declined the file.</param>
+/// <param name="Rollout">The latest rollout in which the host declined the file.</param>
 /// <param name="ConsentMs">As in <see cref="RunRevision.ConsentMs"/>, for the next attempt.</param>
 internal sealed record RevisionRefusal(Fault Fault, long Rollout, long ConsentMs);
 
 /// <summary>Remembers the files that a host has run or declined, and decides which orders need consent. Files are
-/// identified by their text, because a rollback or another revision can contain the same one. One caller.</summary>
+/// identified by their text, because a rollback or another revision can contain the same file. Not
+/// thread-safe.</summary>
 /// <seealso href="docs/formats/revisions.md"/>
 internal sealed class RevisionConsent
 {
-    /// <summary>More than twice the rollouts that writers keep, and a rollback can reach only those.</summary>
+    /// <summary>The most files that are remembered. This is more than twice the rollouts that writers keep, and a
+    /// rollback can reach only those.</summary>
     public const int FilesMax = 128;
 
     private const string Header = "weir revision-consent 1";
 
-    /// <summary>The oldest first. A file without a refusal has run.</summary>
+    /// <summary>The refusal for each file's hash, oldest first. Null means that the host has run the file.</summary>
     private readonly OrderedDictionary<string, RevisionRefusal?> _files = [];
 
-    /// <summary>Skips what it cannot read. The host then plans those files as if they were new.</summary>
+    /// <summary>Reads the stored lines, and skips any that are invalid. The host then treats those files as
+    /// new.</summary>
     public static RevisionConsent Decode(string[] lines)
     {
         var consent = new RevisionConsent();
@@ -47,11 +50,12 @@ internal sealed class RevisionConsent
     public RevisionRefusal? FindRefusal(RunRevision order) => _files.GetValueOrDefault(Revision.Hash(order.Text));
 
     /// <summary>Whether the order comes from an apply that began after the refusal.</summary>
-    /// <remarks>A writer of 0.4.0 sends a rollback exactly as it sends <c>--trial 0s</c>, so neither counts.</remarks>
+    /// <remarks>A writer running Weir 0.4.0 sends a rollback exactly as it sends <c>--trial 0s</c>, so neither counts
+    /// as a new apply.</remarks>
     public static bool IsNewApply(RunRevision order, RevisionRefusal refusal) =>
         order.Rollout > refusal.Rollout && (order.HasIsRollback ? !order.IsRollback : order.TrialMs > 0);
 
-    /// <param name="running">The rollout that the host has passed last.</param>
+    /// <param name="running">The last rollout whose trial the host has passed.</param>
     /// <returns>How long the host may sample before it declines the order's file; 0 if it needs no consent.</returns>
     public long GetConsentMs(RunRevision order, long running)
     {

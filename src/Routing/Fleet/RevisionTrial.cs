@@ -19,12 +19,14 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 {
     private const int BaselinePeriods = 2, ConfirmationPeriods = 4, DetailLengthMax = 200;
 
-    /// <summary>A busy host spools data in each such period: the default <c>batch_wait</c> is 1 s.</summary>
+    /// <summary>A host counts as busy if it spools data in every period of this length. The default <c>batch_wait</c>
+    /// is 1 s.</summary>
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromSeconds(1.5);
 
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A listener may have to retry until its predecessor has released the port.</summary>
+    /// <summary>How long a component may be unhealthy during a trial. A listener may have to retry until its
+    /// predecessor has released the port.</summary>
     private static readonly TimeSpan UnhealthyMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Data normally reaches its endpoint within this time.</summary>
@@ -48,7 +50,7 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     public void RestoreLeftovers(IEnumerable<(string Destination, string Tenant)> routes) =>
         _blamedRoutes.UnionWith(routes);
 
-    /// <summary>Notes a new dead letter if its content caused it. Any thread.</summary>
+    /// <summary>Records a new dead letter if it was rejected because of its content. Thread-safe.</summary>
     public void NoteDeadLetter(DeadLetter letter)
     {
         if (letter.StatusCode is not (400 or 413 or 422)
@@ -60,13 +62,14 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         _rejection = new Rejection(fault, letter.Lane, time.GetUtcNow());
     }
 
-    /// <summary>Call it before a trial.</summary>
+    /// <summary>Measures whether the host is busy. Call it before a trial.</summary>
     /// <returns>Whether the host reads data continuously.</returns>
     public Task<bool> MeasureBusyAsync(CancellationToken cancel) => MeasureBusyAsync(BaselinePeriods, cancel);
 
     /// <param name="loadNext">Loads the revision, and returns the fault or null.</param>
-    /// <param name="loadPrevious">The same for the last good configuration.</param>
-    /// <param name="expectsData">The host is busy, and the revision is not meant to end that.</param>
+    /// <param name="loadPrevious">Loads the last good configuration, and returns the fault or null.</param>
+    /// <param name="expectsData">Whether the host was busy before the trial, and should still read data with the
+    /// revision.</param>
     /// <returns>The fault, after which the caller reverts; null if the revision has passed and is running.</returns>
     public async Task<Fault?> RunAsync(
         TimeSpan duration, Func<Task<Fault?>> loadNext, Func<Task<Fault?>> loadPrevious, bool expectsData,
@@ -103,7 +106,8 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
             ? RolloutFaults.StoppedReading.Create().With("silence", silence) : await loadNext();
     }
 
-    /// <summary>Its lines are from before the trial, and may be rejected during it.</summary>
+    /// <summary>Whether the lane has an old backlog. Its lines predate the trial, so their rejection is not the
+    /// revision's fault.</summary>
     private static bool IsLate(LaneStatus lane) =>
         lane.OldestAge > DeliveryMax && lane.State != LaneState.Orphaned && !IsHeld(lane);
 
@@ -148,11 +152,12 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         select RolloutFaults.Unhealthy.Create(component.Id).With("code", fault.Code).With("cause", fault.Cause))
         .FirstOrDefault();
 
-    /// <summary>A destination's health is that of its endpoints, unless the writers have none for it.</summary>
+    /// <summary>Lists the faults that a revision can be blamed for. A destination's health reflects its endpoints, so
+    /// it counts only if no writer serves the destination.</summary>
     private static IEnumerable<Fault> ListOwnFaults(ComponentState component) => component.Health.Faults.Where(fault =>
         (component.Health.State == HealthState.Unhealthy && fault.Effect == HealthEffect.Unhealthy
             && (!IsDestination(component.Name) || fault.Kind == DestinationFaults.NoWriter))
-        // A restart cannot open a folder, so it leaves the component healthy. A rollback can help.
+        // An unreadable folder leaves the component healthy, because a restart would not fix it. But a rollback can.
         || (fault.Kind == FileFaults.FolderUnreadable && fault.Level == FaultLevel.Error));
 
     private static bool IsDestination(string name) =>

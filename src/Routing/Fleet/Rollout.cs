@@ -2,22 +2,21 @@ using Weir.Protocol.Collectors;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>
-/// Says which version of its file each node gets. A new version goes to a few nodes at a time, to the next ones when
-/// these run it and are well, and to no other as soon as one refuses it or turns unhealthy.
-/// </summary>
-/// <remarks>Nothing is decided by a timer: nodes ask again and again, and each request is a chance to go on. What makes
-/// a rollout stop is looked up each time, so it goes on by itself when the node is well again. The version that ran
-/// well everywhere goes to all nodes at once: taking a change back must be quick.</remarks>
-/// <param name="state">As it was left.</param>
-/// <param name="settles">How long a node must run a new version well before the next one gets it.</param>
+/// <summary>Decides which version of its file each node gets. A new version goes to a few nodes at a time, and to the
+/// next nodes once these run it and are healthy. It goes no further as soon as a node rejects it or becomes
+/// unhealthy.</summary>
+/// <remarks>There is no timer: nodes poll, and each request can advance the rollout. The reason to halt is evaluated on
+/// each request, so the rollout resumes by itself when the node is healthy again. The proven version goes to all nodes
+/// at once, because reverting a change must be quick.</remarks>
+/// <param name="state">The persisted state to continue from.</param>
+/// <param name="settles">How long a node must run a new version before the next node gets it.</param>
 /// <param name="together">How many nodes may be on trial at the same time.</param>
 public sealed class Rollout(FleetState state, TimeSpan settles, int together)
 {
-    /// <summary>Who has not asked for so long does not keep a version from being proven.</summary>
+    /// <summary>A node that has not polled for this long does not prevent a version from being proven.</summary>
     private static readonly TimeSpan GoneAfter = TimeSpan.FromHours(1);
 
-    /// <summary>Who has not asked for so long is forgotten, unless it went with a version on trial.</summary>
+    /// <summary>A node that has not polled for this long is forgotten, unless it disappeared while on trial.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
 
     private readonly Dictionary<string, FleetFile> _files = state.Files.ToDictionary(file => file.Name);
@@ -27,13 +26,14 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
         [.. _files.Values.OrderBy(file => file.Name, StringComparer.Ordinal)],
         [.. _nodes.Values.OrderBy(node => node.Name, StringComparer.Ordinal)]);
 
-    /// <summary>Changes with every decision, which is to be kept before anybody learns of it.</summary>
+    /// <summary>Incremented by every decision. The caller must persist the state before it tells a node about a
+    /// decision.</summary>
     public long Decisions { get; private set; }
 
-    /// <summary>The files without mistakes.</summary>
+    /// <summary>The names of the files that have a valid version.</summary>
     public IReadOnlyCollection<string> Files => _files.Keys;
 
-    /// <summary>A file has a text without mistakes.</summary>
+    /// <summary>Registers a valid version as the newest version of a file.</summary>
     public void Offer(string file, string version)
     {
         var before = _files.GetValueOrDefault(file);
@@ -42,7 +42,7 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
         Decisions++;
     }
 
-    /// <summary>A file is gone: its nodes get another one.</summary>
+    /// <summary>Removes a deleted file. Its nodes then get another file.</summary>
     public void Withdraw(string file)
     {
         if (_files.Remove(file)) Decisions++;
@@ -50,15 +50,15 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
 
     public void Register(CollectorRegistration registration, DateTimeOffset now)
     {
-        // Containers come with new ids again and again.
+        // Remove stale nodes, because containers keep registering with new ids.
         foreach (var old in _nodes.Values.Where(old => now - old.SeenAt > KeptFor && IsSettled(old)).ToList())
             _nodes.Remove(old.Id);
         var node = _nodes.GetValueOrDefault(registration.Id) ?? new FleetNode(registration.Id) { SeenAt = now };
         _nodes[node.Id] = node with { Name = registration.Name.Length > 0 ? registration.Name : registration.Id };
     }
 
-    /// <summary>A node is not waited for any more.</summary>
-    /// <returns>False: it is not known.</returns>
+    /// <summary>Removes a node, so that rollouts no longer wait for it.</summary>
+    /// <returns>False if the node is unknown.</returns>
     public bool Forget(string id)
     {
         if (!_nodes.Remove(id)) return false;
@@ -66,14 +66,14 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
         return true;
     }
 
-    /// <param name="file">The one that is selected for the node.</param>
+    /// <param name="file">The file that is selected for the node.</param>
     /// <returns>The version that the node is to run.</returns>
     public string Choose(CollectorRequest request, string file, DateTimeOffset now)
     {
         var node = Note(request, file, now);
         var (_, newest, proven) = _files[file];
         if (node.Given == newest || newest == proven) return Give(node, newest);
-        // Where nothing runs, nothing can break.
+        // A node without a configuration has nothing to break, so it does not wait for its turn.
         if (node.Given.Length == 0) return Give(node, proven.Length > 0 ? proven : newest);
         return CountFreePlaces(file) > 0 ? Give(node, newest) : node.Given;
     }
@@ -82,19 +82,20 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     private int CountFreePlaces(string file)
     {
         if (ComplaintOf(file) is not null) return 0;
-        // One that went with a new version and never came back may have died of it: it stays on trial.
+        // A node that disappeared with a new version may have crashed because of it, so it stays on trial.
         return together - HavingNewest(file).Count(node => !IsSettled(node));
     }
 
-    /// <summary>Why the newest version of a file goes to no other node; null: it does, or all have it.</summary>
+    /// <summary>Returns the reason why the rollout of a file's newest version is halted, or null if it is
+    /// not.</summary>
     public string? ComplaintOf(string file) =>
         HavingNewest(file).Select(node => node.Complaint).FirstOrDefault(complaint => complaint is not null);
 
-    /// <summary>What the node says of itself.</summary>
+    /// <summary>Records the state that the node reports in its request.</summary>
     private FleetNode Note(CollectorRequest request, string file, DateTimeOffset now)
     {
         var node = _nodes.GetValueOrDefault(request.Id) ?? new FleetNode(request.Id) { Name = request.Id };
-        // One that this server does not know runs what another gave it, or this one before it lost its state.
+        // An unknown node keeps its version, which came from another server, or from this one before it lost its state.
         var given = node.Given.Length > 0 ? node.Given : request.Hash;
         var runs = request.Hash == given && given.Length > 0
             && request.Outcome is (ConfigurationOutcome.Applied or ConfigurationOutcome.Unset);
@@ -117,7 +118,7 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
         return version;
     }
 
-    /// <summary>The newest version is proven when all nodes of the file run it well.</summary>
+    /// <summary>Marks the newest version as proven once all nodes of the file have run it without a problem.</summary>
     private void Conclude(string file, DateTimeOffset now)
     {
         var (_, newest, proven) = _files[file];
@@ -131,6 +132,7 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     private IEnumerable<FleetNode> HavingNewest(string file) =>
         _nodes.Values.Where(node => node.File == file && node.Given == _files[file].Newest);
 
-    /// <summary>It has said so itself after that time: one that took a version and died is not settled.</summary>
+    /// <summary>Whether the node still reported the version after the settling time. A node that crashed with the
+    /// version is not settled.</summary>
     private bool IsSettled(FleetNode node) => node.RunsSince is { } since && node.SeenAt - since >= settles;
 }

@@ -4,29 +4,30 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>Reads the recent rollouts from the cluster's decisions, and drafts the next one. Any thread.</summary>
+/// <summary>Reads the recent rollouts from the cluster's decisions, and drafts the next one. Thread-safe.</summary>
 internal sealed class RolloutLog
 {
     private readonly Lock _gate = new();
     private readonly Decisions _decisions;
     private readonly TimeProvider _time;
-    private readonly HashSet<string> _subjects = []; // a few among those of all hosts
+    // the decision subjects that belong to rollouts; most others are about hosts
+    private readonly HashSet<string> _subjects = [];
     private volatile List<RolloutRecord> _all = [];
 
-    /// <param name="decisions">Still empty.</param>
+    /// <param name="decisions">The cluster's decisions, which must still be empty.</param>
     public RolloutLog(Decisions decisions, TimeProvider time)
     {
         (_decisions, _time) = (decisions, time);
         decisions.Changed += Refresh;
     }
 
-    /// <summary>Not under a lock.</summary>
+    /// <summary>Raised after a rollout has changed. No lock is held.</summary>
     public event Action? Changed;
 
-    /// <summary>The newest first. The list is never modified.</summary>
+    /// <summary>The recent rollouts, newest first. The list is replaced, never modified.</summary>
     public List<RolloutRecord> All => _all;
 
-    /// <summary>Null before the first apply.</summary>
+    /// <summary>The newest rollout; null before the first apply.</summary>
     public RolloutRecord? Latest => All.FirstOrDefault();
 
     /// <summary>The revisions whose files every writer keeps, the newest first.</summary>
@@ -102,7 +103,7 @@ internal sealed class RolloutLog
             };
         }
 
-        // After a failed rollout, the operator means that change, and not the good one before it.
+        // After a failed rollout, the operator wants to undo that rollout, and not the good one before it.
         var revision = wanted.Length > 0 ? FindCompleted(wanted)
             : latest is { State: RolloutState.RolledBack, IsCancelled: false } ? latest.PreviousRevision
             : FindPrevious(GetStable(latest).Revision);
@@ -129,8 +130,8 @@ internal sealed class RolloutLog
         Changed?.Invoke();
     }
 
-    /// <summary>Skips rollbacks, so that a second one goes further back instead of restoring the bad revision.
-    /// </summary>
+    /// <summary>Finds the revision that was applied before the current one. Skips rollbacks, so that a second rollback
+    /// goes further back instead of restoring the bad revision.</summary>
     private string FindPrevious(string current) =>
         All.Find(one => one is { State: RolloutState.Complete, IsRollback: false }
             && one.Revision == current && one.PreviousRevision != current)?.PreviousRevision

@@ -9,11 +9,11 @@ internal static class RolloutPolicy
 {
     private const int SelectorsMax = 32, SelectorLengthMax = 255;
 
-    /// <summary>Older pauses and resumes of a rollout are left out of its history.</summary>
+    /// <summary>The most pauses and resumes in a rollout's history. Older ones are removed.</summary>
     private const int PausesMax = 20;
 
-    /// <param name="maxFailures">A number or a percentage of hosts; null for none.</param>
-    /// <returns>Null for the defaults.</returns>
+    /// <param name="maxFailures">A number or a percentage of hosts; null if no failure is allowed.</param>
+    /// <returns>Null if all options have their defaults.</returns>
     /// <exception cref="InvalidDataException">A value is invalid.</exception>
     public static RolloutControls? Parse(IReadOnlyList<string> canaries, string? maxFailures, bool pausesAfterCanary)
     {

@@ -9,37 +9,39 @@ internal enum HostPhase
     Passed,
     Failed,
 
-    /// <summary>It did not load the revision, because that needs the operator's consent.</summary>
+    /// <summary>The host did not load the revision, because that needs the operator's consent.</summary>
     Declined,
 
-    /// <summary>It stopped reporting during its trial.</summary>
+    /// <summary>The host stopped reporting during its trial.</summary>
     Lost,
 }
 
 /// <summary>A host whose file a rollout changes.</summary>
-/// <param name="IsChosen">By <c>--canary</c>.</param>
+/// <param name="IsChosen">Whether the operator selected the host with <c>--canary</c>.</param>
 internal sealed record RolloutHost(Member Member, string File, HostPhase Phase, bool IsChosen)
 {
     public bool IsOpen => Phase is HostPhase.Waiting or HostPhase.OnTrial;
 }
 
-/// <summary>Decides which hosts of one file go next.</summary>
-/// <param name="hosts">The best canary first.</param>
+/// <summary>Decides which of the hosts that share one file get the revision next.</summary>
+/// <param name="hosts">The hosts, ordered with the best canary first.</param>
 /// <param name="isSupervised">The operator chose the canaries or will inspect them, so only one is added.</param>
 internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts, bool isSupervised)
 {
-    /// <summary>5,000 hosts take seven waves.</summary>
+    /// <summary>The factor by which each wave grows. With 5, a fleet of 5,000 hosts takes seven waves.</summary>
     private const int Growth = 5;
 
-    /// <summary>Lines may pause during every trial, so the search for them needs an end.</summary>
+    /// <summary>The most canaries that are tried in search of one with log lines. A limit is needed, because lines may
+    /// pause during every trial.</summary>
     private const int QuietCanariesMax = 3;
 
-    /// <summary>Hosts stop reporting changes of a rate below this.</summary>
+    /// <summary>A host counts as quiet below this rate. Hosts do not report changes in lower rates.</summary>
     private const double LinesPerSecondMin = 0.05;
 
     private readonly ILookup<HostPhase, RolloutHost> _hosts = hosts.ToLookup(host => host.Phase);
 
-    /// <summary>No host has passed yet, or only quiet ones while another host has lines.</summary>
+    /// <summary>Whether another canary is needed: no host has passed yet, or only quiet hosts have passed while another
+    /// host has lines.</summary>
     public bool NeedsCanary => hosts.Any(host => host.IsOpen) && (!Passed.Any()
         || (!Passed.Any(host => HadLines(host.Member))
             && Passed.Count(host => !host.IsChosen) < (isSupervised ? 1 : QuietCanariesMax)

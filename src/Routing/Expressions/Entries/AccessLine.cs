@@ -3,7 +3,7 @@ namespace Weir.Routing.Expressions.Entries;
 /// <summary>The request and status in a line of an access log.</summary>
 internal readonly ref struct AccessLine
 {
-    /// <summary>Bytes of a line in which a request without quotes is looked for.</summary>
+    /// <summary>A request without quotes is searched for in this many bytes at the start of a line.</summary>
     private const int BareBytesMax = 256;
 
     /// <param name="request">Starts with the method and the target.</param>
@@ -22,12 +22,12 @@ internal readonly ref struct AccessLine
 
     public ReadOnlySpan<byte> Path => TakeUntil(Target, (byte)'?');
 
-    /// <summary>Three digits; empty if the line is not of an access log.</summary>
+    /// <summary>The three digits of the HTTP status; empty if the line is not from an access log.</summary>
     public ReadOnlySpan<byte> StatusText { get; }
 
     public bool IsFound => !StatusText.IsEmpty;
 
-    /// <summary>0 if the line is not of an access log.</summary>
+    /// <summary>The HTTP status; 0 if the line is not from an access log.</summary>
     public int Status => ReadStatus(StatusText);
 
     /// <summary>Reads the common and combined formats after any prefix: <c>[time] "request" status</c>.</summary>
@@ -61,7 +61,7 @@ internal readonly ref struct AccessLine
             ? (text[0] - '0') * 100 + (text[1] - '0') * 10 + (text[2] - '0')
             : 0;
 
-    /// <param name="text">From after the opening quote of the request.</param>
+    /// <param name="text">The line from just after the opening quote of the request.</param>
     private static AccessLine ReadQuoted(ReadOnlySpan<byte> text)
     {
         var end = RecordReader.FindQuote(text, 0);

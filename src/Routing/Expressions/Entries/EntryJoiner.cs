@@ -1,21 +1,22 @@
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>The one rule for which lines of a stream form an entry. A line continues an entry only on evidence: it is
-/// indented, or <see cref="TraceGrammar"/> accepts it. Allocates nothing.</summary>
+/// <summary>Decides which lines of a stream form an entry. A line continues an entry only if it is indented or
+/// <see cref="TraceGrammar"/> accepts it. Allocates nothing.</summary>
 /// <remarks>It decides at each line, without looking ahead. <c>default</c> is the start of a stream.</remarks>
 internal struct EntryJoiner
 {
-    /// <summary>Lines of an entry. The rest starts another.</summary>
+    /// <summary>The most lines in one entry. The next line starts a new entry.</summary>
     public const int LinesMax = 1000;
 
-    /// <summary>Bytes of a joined entry. The rest starts another.</summary>
+    /// <summary>The most bytes in a joined entry. A line that does not fit starts a new entry.</summary>
     public const int BytesMax = 64 * 1024;
 
     /// <summary>A logger writes a message and its trace at once. A trace that starts this many nanoseconds later is a
     /// crash, and must not hide under an earlier warning.</summary>
     public const long AnnouncementAgeMax = 2_000_000_000;
 
-    /// <summary>Nanoseconds between two lines of an exception's message, which are written at once.</summary>
+    /// <summary>The longest gap between two lines of an exception's message, in nanoseconds. Such lines are written at
+    /// once.</summary>
     private const long MessageGapMax = 500_000_000;
 
     private TraceGrammar _grammar;
@@ -23,10 +24,10 @@ internal struct EntryJoiner
     private int _lines;
     private int _bytes;
     private bool _isConsole; // .NET's console logger indents the message below its header
-    private ulong _process; // as in LinePrefix
+    private ulong _process; // the hash from LinePrefix.Process
     private ulong _request;
     private bool _isObject; // the entry is a record that is printed over several lines
-    private int _memberIndent; // of that record's own fields; 0 before the first
+    private int _memberIndent; // the indentation of that record's top-level fields; 0 before the first field
     private bool _rejectsTrace; // a crash must not hide under a routine line of the same process
 
     /// <summary>The level that the text of the current entry states: that of its first line, else of its trace. An
@@ -39,14 +40,14 @@ internal struct EntryJoiner
     /// <inheritdoc cref="TraceGrammar.IsInTrace"/>
     public readonly bool IsInTrace => _grammar.IsInTrace;
 
-    /// <summary>The last line continued its entry behind a prefix, or as a part of an exception's message.
-    /// </summary>
+    /// <summary>Whether the last line continued its entry by one of the extended rules: after a
+    /// <see cref="LinePrefix"/>, as part of an exception's message, or in a logger's own layout.</summary>
     public bool IsExtended { readonly get; private set; }
 
     /// <summary>The last line continued its entry in one of the <see cref="LoggerLayouts"/>.</summary>
     public bool IsInLayout { readonly get; private set; }
 
-    /// <summary>Whether the line continues no entry, whatever precedes it.</summary>
+    /// <summary>Whether the line always begins a new entry, whatever precedes it.</summary>
     public static bool BeginsEntry(ReadOnlySpan<byte> line)
     {
         line = Envelopes.TrimStart(line);
@@ -55,7 +56,8 @@ internal struct EntryJoiner
         return LineShape.Read(new LinePrefix(plain.Bytes).Text).BeginsEntry;
     }
 
-    /// <summary>Takes the stream's next line. If it has line breaks, its first line decides.</summary>
+    /// <summary>Adds the stream's next line. If the text has line breaks, its first line decides whether it continues
+    /// the entry.</summary>
     /// <param name="timestamp">Nanoseconds; 0 if it is unknown.</param>
     /// <returns>True if the line continues the current entry, false if it begins a new one.</returns>
     public bool Add(ReadOnlySpan<byte> line, long timestamp = 0)
@@ -95,8 +97,8 @@ internal struct EntryJoiner
         }
     }
 
-    /// <summary>The time until the next line says nothing about the writer, because the reader may have
-    /// waited.</summary>
+    /// <summary>Ignores the time gap before the next line. Such a gap can come from a reader that waited, and not from
+    /// the program that wrote the lines.</summary>
     public void ForgetTime() => _timestamp = 0;
 
     private static ReadOnlySpan<byte> TakeLine(scoped ref ReadOnlySpan<byte> text)
@@ -107,7 +109,7 @@ internal struct EntryJoiner
         return line.TrimEnd((byte)'\r');
     }
 
-    /// <param name="level">What the line says about the entry that it belongs to.</param>
+    /// <param name="level">The level that the line gives to its entry, or Unknown.</param>
     /// <returns>Whether the grammar lets the line continue the entry.</returns>
     private bool Step(ReadOnlySpan<byte> coloured, out LineLevel level)
     {
@@ -122,8 +124,8 @@ internal struct EntryJoiner
         return false;
     }
 
-    /// <summary>Only a stack trace of the same process or request continues. Other lines of syslog are often
-    /// indented too.</summary>
+    /// <summary>Handles a line that has a <see cref="LinePrefix"/>. It continues the entry only as part of a stack
+    /// trace of the same process or request, because other syslog lines are often indented too.</summary>
     private bool StepBehindPrefix(ReadOnlySpan<byte> whole, scoped in LinePrefix prefix, out LineLevel level)
     {
         using var restored = PlainText.RestoreIndent(prefix.Text);
@@ -144,11 +146,11 @@ internal struct EntryJoiner
 
         var shape = LineShape.Read(whole) with { Part = part };
         level = part >= TracePart.Traceback && shape.Level < LineLevel.Warn ? LineLevel.Error : shape.Level;
-        // The header of the program's own logger decides what may follow. Routine lines are spared a second reading.
+        // The header of the program's own logger decides which lines may follow. Routine lines skip this second parse.
         if (level >= LineLevel.Warn || TraceGrammar.MentionsFailure(text)) shape = LineShape.Read(text);
         Begin(shape, text, prefix);
         _rejectsTrace = level < LineLevel.Warn || (level == LineLevel.Warn && !TraceGrammar.MentionsFailure(text));
-        // A trace must not hide under the default priority of its transport.
+        // The level Info is only the transport's default priority here, so a following trace must start its own entry.
         if (level == LineLevel.Info && shape.Level == LineLevel.Unknown) _grammar.EndAnnouncement();
         return false;
     }
@@ -184,7 +186,8 @@ internal struct EntryJoiner
         return true;
     }
 
-    /// <summary>"error: step 3 failed", unlike a property of a printed object or of YAML: "error: 'none',".</summary>
+    /// <summary>Whether the text states a level, as in "error: step 3 failed". A property of a printed object or of
+    /// YAML, such as "error: 'none',", does not.</summary>
     private static bool StatesLevel(ReadOnlySpan<byte> text)
     {
         var header = new LineHeader(text);

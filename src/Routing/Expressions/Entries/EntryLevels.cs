@@ -1,7 +1,8 @@
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>The levels of a stream's consecutive lines. A line that continues an entry gets no level from its text
-/// unless it raises the entry's, so an entry counts once and a trace under a warning stays a warning.</summary>
+/// <summary>Assigns levels to a stream's consecutive lines. A line that continues an entry gets no level from its text
+/// unless it raises the entry's level. So each entry counts once, and a trace under a warning stays a
+/// warning.</summary>
 /// <remarks><c>default</c> is the start of a stream.</remarks>
 internal struct EntryLevels
 {

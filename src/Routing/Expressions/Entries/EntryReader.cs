@@ -22,7 +22,7 @@ internal struct EntryReader
     /// because a label that a regular expression took from a frame must not hide an error.</summary>
     public LineLevel EntryLevel { get; private set; }
 
-    /// <summary>Whether a line is a whole entry, whatever comes before and after it.</summary>
+    /// <summary>Whether the line is a complete entry by itself, whatever lines precede and follow it.</summary>
     public static bool IsWholeEntry(ReadOnlySpan<byte> line)
     {
         var joiner = default(EntryJoiner);
@@ -30,7 +30,7 @@ internal struct EntryReader
         return !joiner.IsOpen && EntryJoiner.BeginsEntry(line);
     }
 
-    /// <summary>Whether a line would continue an entry that an error message begins.</summary>
+    /// <summary>Whether the line would continue an entry whose first line is an error message.</summary>
     public static bool MayContinueError(ReadOnlySpan<byte> line)
     {
         var joiner = default(EntryJoiner);

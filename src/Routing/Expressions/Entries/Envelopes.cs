@@ -3,7 +3,7 @@ namespace Weir.Routing.Expressions.Entries;
 /// <summary>Finds an application's line inside the text that a transport puts around it.</summary>
 internal static class Envelopes
 {
-    /// <summary>Of RFC 5424: version, time, host, application, process and message id.</summary>
+    /// <summary>The header fields of RFC 5424: version, time, host, application, process and message id.</summary>
     private const int SyslogFields = 6;
 
     /// <summary>Removes a byte order mark, and the carriage returns with which progress bars start a line.</summary>
@@ -26,8 +26,9 @@ internal static class Envelopes
         return TrimStart(rest is [(byte)' ', ..] ? rest[1..] : rest);
     }
 
-    /// <summary>php-fpm logs all output of its workers as a notice or a warning.</summary>
-    /// <param name="text">From php-fpm's level on.</param>
+    /// <summary>Returns a worker's own output from a line of php-fpm, which wraps all such output in a notice or a
+    /// warning.</summary>
+    /// <param name="text">The line, starting at php-fpm's level.</param>
     /// <returns>Empty for any other text.</returns>
     public static ReadOnlySpan<byte> OpenPhpFpm(ReadOnlySpan<byte> text)
     {

@@ -3,8 +3,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>The evidence that a level key is data, and does not state the level of its line: a query, a command line,
-/// a dump of settings, or a sentence that leads into it.</summary>
+/// <summary>Detects a level key that is only data and does not state the level of its line, because it is part of a
+/// query, a command line, a dump of settings or a sentence.</summary>
 internal static class LevelMentions
 {
     private const int WordBytesMax = 16;
@@ -16,16 +16,17 @@ internal static class LevelMentions
     {
         None = 0,
 
-        /// <summary>Cannot end a message, so the pairs after it belong to its sentence.</summary>
+        /// <summary>A word such as "with" that cannot end a message, so the pairs after it belong to the
+        /// sentence.</summary>
         Connective = 1,
 
-        /// <summary>Forms a term with the key, as in "log level". It can also end a message.</summary>
+        /// <summary>A word that forms a term with the key, as in "log level". It can also end a message.</summary>
         Qualifier = 2,
 
-        /// <summary>Names the pairs after its colon.</summary>
+        /// <summary>A word such as "config" that introduces a list of pairs after a colon.</summary>
         Listing = 4,
 
-        /// <summary>Cannot begin a message.</summary>
+        /// <summary>A word such as "and" that cannot begin a message.</summary>
         Continuation = 8,
 
         Failure = 16,
@@ -36,14 +37,15 @@ internal static class LevelMentions
         Logging = 128,
     }
 
-    /// <summary>SQL quotes its strings, unlike a logger that appends its fields to a query. A query that is the
-    /// value of an earlier field has ended.</summary>
+    /// <summary>Whether the level key is part of an SQL query. SQL quotes its strings, unlike a logger that appends
+    /// fields after a query. A query inside the value of an earlier field does not count.</summary>
     /// <param name="sign">The text between the key and its value.</param>
     public static bool IsInQuery(ReadOnlySpan<byte> before, ReadOnlySpan<byte> sign) =>
         sign.Contains((byte)'=') && sign[^1] is (byte)'\'' or (byte)'"'
         && (TrimPairs(before).IndexOf("WHERE "u8) >= 0 || FindCues(before).HasFlag(Cue.Statement | Cue.Clause));
 
-    /// <summary>A printed object, a call or a command of cron: <c>Alarm(id=7, severity='critical')</c>.</summary>
+    /// <summary>Whether the level key is inside a printed object, a call or a cron command: <c>Alarm(id=7,
+    /// severity='critical')</c>.</summary>
     public static bool IsInCall(ReadOnlySpan<byte> before)
     {
         if (before.LastIndexOf("#<"u8) > before.LastIndexOf((byte)'>')) return true; // Ruby
@@ -53,7 +55,7 @@ internal static class LevelMentions
         return name.EndsWith(" CMD "u8) || (!name.IsEmpty && LevelWords.IsWordByte(name[^1]));
     }
 
-    /// <summary>A path, a command line or a sentence goes on after the value.</summary>
+    /// <summary>Whether a path, a command line or a sentence continues after the level's value.</summary>
     public static bool IsContinued(ReadOnlySpan<byte> after)
     {
         var next = after.TrimStart(" \"')"u8);
@@ -62,7 +64,8 @@ internal static class LevelMentions
             || (length > 0 && Classify(next[..length]).HasFlag(Cue.Continuation));
     }
 
-    /// <summary>Judges by the text before the run of pairs that the key belongs to.</summary>
+    /// <summary>Whether a sentence or a command-line option leads into the run of pairs that contains the level
+    /// key.</summary>
     public static bool IsIntroduced(ReadOnlySpan<byte> before)
     {
         var lead = TrimPairs(before);
@@ -80,7 +83,8 @@ internal static class LevelMentions
         return last.HasFlag(Cue.Connective) || (isDirect && last.HasFlag(Cue.Qualifier) && !isFailure);
     }
 
-    /// <summary>A command that a shell traces, or that a CI job prints: <c>+ export LEVEL=error</c>.</summary>
+    /// <summary>Whether the level key is in a command that a shell traces or a CI job prints: <c>+ export
+    /// LEVEL=error</c>.</summary>
     public static bool IsInShellCommand(ReadOnlySpan<byte> before)
     {
         var message = TrimHeader(before);
@@ -88,7 +92,8 @@ internal static class LevelMentions
         return isTraced || message.StartsWith("$ "u8) || before.TrimStart((byte)' ').SequenceEqual("export "u8);
     }
 
-    /// <summary>The whole message reports a threshold: <c>Logging initialized (level: error)</c>.</summary>
+    /// <summary>Whether the whole message only reports a logging threshold: <c>Logging initialized (level:
+    /// error)</c>.</summary>
     public static bool IsThreshold(ReadOnlySpan<byte> before, ReadOnlySpan<byte> sign, ReadOnlySpan<byte> after)
     {
         if (!sign.Contains((byte)':') || after.TrimEnd(" \"').\r"u8).Length > 0) return false;
@@ -98,7 +103,8 @@ internal static class LevelMentions
         return true;
     }
 
-    /// <summary>Braces in the middle of a sentence: <c>Routing alerts {severity=critical} to the pager</c>.</summary>
+    /// <summary>Whether the level key is in braces in the middle of a sentence: <c>Routing alerts {severity=critical}
+    /// to the pager</c>.</summary>
     public static bool IsInSelector(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
         var lead = before[..(before.LastIndexOf((byte)'{') + 1)];

@@ -6,27 +6,28 @@ namespace Weir.Routing.Expressions.Entries;
 /// <summary>How a word must be written to name a level.</summary>
 internal enum LevelSpelling : byte
 {
-    /// <summary>In any way: <c>error</c>, <c>WRN</c>.</summary>
+    /// <summary>The word names a level however it is written: <c>error</c>, <c>WRN</c>.</summary>
     Any,
 
-    /// <summary>In a header, and in capitals, in brackets or before a colon. Otherwise it is English:
-    /// <c>fail</c>.</summary>
+    /// <summary>The word names a level only in a header, and there only in capitals, in brackets or before a colon.
+    /// Otherwise it is an ordinary English word, such as <c>fail</c>.</summary>
     Marked,
 
-    /// <summary>In a header, and in capitals. Otherwise it names a module: <c>config</c>.</summary>
+    /// <summary>The word names a level only in a header and in capitals. Otherwise it may name a module, such as
+    /// <c>config</c>.</summary>
     Capitals,
 }
 
-/// <param name="Level">Unknown if the word names none.</param>
+/// <param name="Level">Unknown if the word is not the name of a level.</param>
 internal readonly record struct LevelName(LineLevel Level, LevelSpelling Spelling = LevelSpelling.Any);
 
 /// <summary>The words, letters and numbers that loggers use for levels.</summary>
 internal static class LevelNames
 {
-    /// <summary>Of "informational".</summary>
+    /// <summary>The length of the longest name, "informational".</summary>
     private const int LengthMax = 13;
 
-    // Values of a label or field, by their beginnings: slog writes ERROR+2.
+    // The values of labels and fields are matched by prefix, because slog writes levels such as ERROR+2.
     private static readonly (string Beginning, LineLevel Level)[] Beginnings =
     [
         ("inf", LineLevel.Info), ("notice", LineLevel.Info), ("err", LineLevel.Error), ("warn", LineLevel.Warn),
@@ -72,7 +73,8 @@ internal static class LevelNames
         return named != LineLevel.Unknown ? named : OfBeginning(value);
     }
 
-    /// <summary>Accepts only the usual names, and the numbers of Pino and Bunyan.</summary>
+    /// <summary>Finds a level by the prefix of its value. Accepts only the usual names, and the numbers of Pino and
+    /// Bunyan.</summary>
     public static LineLevel OfBeginning(ReadOnlySpan<byte> value)
     {
         foreach (var (beginning, level) in Beginnings)
@@ -93,7 +95,7 @@ internal static class LevelNames
         _ => LineLevel.Unknown,
     };
 
-    /// <summary>A severity of RFC 5424.</summary>
+    /// <summary>Converts an RFC 5424 severity to a level.</summary>
     public static LineLevel OfSyslog(int severity) => severity switch
     {
         0 or 1 => LineLevel.Fatal,
@@ -105,7 +107,7 @@ internal static class LevelNames
         _ => LineLevel.Unknown,
     };
 
-    /// <summary>An HTTP status.</summary>
+    /// <summary>Converts an HTTP status to a level.</summary>
     public static LineLevel OfStatus(int status) => status >= 500 ? LineLevel.Error : LineLevel.Info;
 
     public static bool IsInCapitals(ReadOnlySpan<byte> word) => !word.ContainsAnyInRange((byte)'a', (byte)'z');

@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>A level key with its value, in any notation. It states the level of its line, unless it belongs to
-/// another object or <see cref="LevelMentions"/> has evidence that it is data.</summary>
+/// <summary>Reads a level key and its value, in any notation. The pair states the level of its line, unless it belongs
+/// to another object or <see cref="LevelMentions"/> finds that it is only data.</summary>
 internal static class LevelPairs
 {
     public static bool IsKey(ReadOnlySpan<byte> word) =>
@@ -25,7 +25,7 @@ internal static class LevelPairs
         return IsField(before, sign, rest) ? level : LineLevel.Unknown;
     }
 
-    /// <summary>Reads one line of a record that is printed over several.</summary>
+    /// <summary>Reads the level from one line of a record that is printed over several lines.</summary>
     public static LineLevel OfMember(ReadOnlySpan<byte> line)
     {
         line = line.TrimStart(" \t:"u8);
@@ -57,8 +57,8 @@ internal static class LevelPairs
             if (outerNamesMessage || !IsBesideMessage(before, after)) return false;
         }
 
-        // One pair alone is a line of a list of settings, or of a query. An indented one can be the field of a record,
-        // which a search finds by this line.
+        // A pair that is alone on its line belongs to a list of settings or to a query. If it is indented, it can be
+        // the field of a record, and a search finds the record by this line.
         if (before.IsEmpty && !after.ContainsAnyExcept(" \"',;"u8)) return false;
         if (LevelMentions.IsInQuery(before, sign) || LevelMentions.IsInCall(before)) return false;
         // Log4j appends the fields of a record as {key=value}.
@@ -79,7 +79,8 @@ internal static class LevelPairs
         return (IsLoggerName(prefix) || new LineHeader(prefix).HasTime) && IsBesideMessage(before, after);
     }
 
-    /// <summary><c>shop.api</c>, but not the name of an event such as <c>ticket.created</c>.</summary>
+    /// <summary>Whether the text looks like a logger's name, such as <c>shop.api</c>. An event name such as
+    /// <c>ticket.created</c> does not.</summary>
     private static bool IsLoggerName(ReadOnlySpan<byte> text) =>
         text.Contains((byte)'.') && !text.ContainsAny(" :"u8) && !text.EndsWith("ed"u8);
 

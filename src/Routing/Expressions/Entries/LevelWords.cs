@@ -7,7 +7,8 @@ namespace Weir.Routing.Expressions.Entries;
 /// brackets, before a colon or the value of a level key, and outside URLs, paths and quotes.</summary>
 internal static class LevelWords
 {
-    /// <summary>Bytes of a line that are searched. Beyond them comes payload, not a statement about the line.</summary>
+    /// <summary>Only this many bytes at the start of a line are searched. Later text is payload, and does not state the
+    /// line's level.</summary>
     private const int BytesMax = 1024;
 
     public static LineLevel Find(ReadOnlySpan<byte> line) => Find(line, readsWords: true);
@@ -15,12 +16,13 @@ internal static class LevelWords
     /// <summary>Finds only a level key with its value, in any notation: <c>'level': 'error'</c>.</summary>
     public static LineLevel FindPair(ReadOnlySpan<byte> line) => Find(line, readsWords: false);
 
-    /// <summary>A quick test that spares most records without a level a second pass.</summary>
+    /// <summary>A quick test for a level key, so that most records without a level skip a second pass.</summary>
     public static bool MayHaveKey(ReadOnlySpan<byte> text) =>
         text.IndexOf("evel"u8) >= 0 || text.IndexOf("lvl"u8) >= 0 || text.IndexOf("everity"u8) >= 0
         || text.IndexOf("EVE"u8) >= 0;
 
-    /// <summary>Whether the text after <c>error:</c> says that there is none.</summary>
+    /// <summary>Whether the text after <c>error:</c> is a value such as nil, none or 0, which means that no error
+    /// occurred.</summary>
     public static bool IsNothing(ReadOnlySpan<byte> after)
     {
         var value = after.TrimStart((byte)' ');
@@ -77,14 +79,16 @@ internal static class LevelWords
         return endsPhrase || IsNothing(after[(colon + 1)..]) ? LineLevel.Unknown : name.Level;
     }
 
-    /// <summary>As <c>console.error('Lookup failed:', error)</c> prints it.</summary>
+    /// <summary>Whether the word is the name of an exception in the middle of a line, as <c>console.error('Lookup
+    /// failed:', error)</c> prints it.</summary>
     private static bool IsException(ReadOnlySpan<byte> before, ReadOnlySpan<byte> word, ReadOnlySpan<byte> after) =>
         before is [.., (byte)' '] && char.IsAsciiLetterUpper((char)word[0])
         && (word.EndsWith("Error"u8) || word.EndsWith("Exception"u8)) && !word.StartsWith("Last"u8)
         && after is [_, (byte)' ' or (byte)'[', >= (byte)'A', ..] && !IsNothing(after[1..])
         && !after.StartsWith(": true"u8);
 
-    /// <summary>"Setting the log level to DEBUG", "level set to ERROR", "with level: ERROR".</summary>
+    /// <summary>Whether the level word is the value of a setting: "Setting the log level to DEBUG", "level set to
+    /// ERROR", "with level: ERROR".</summary>
     private static bool IsSetting(ReadOnlySpan<byte> before) =>
         ((before.EndsWith(" to "u8) || before.EndsWith(" is "u8)) && before.IndexOf("evel "u8) >= 0)
         || (before.EndsWith(" level: "u8) && before[..^" level: ".Length] is [.., >= (byte)'a' and <= (byte)'z']);
@@ -109,7 +113,8 @@ internal static class LevelWords
             || (tail is [(byte)'.' or (byte)'-', var next, ..] && IsWordByte(next));
     }
 
-    /// <returns>The index of the closing quote if one opens here, else the same index.</returns>
+    /// <returns>The index of the closing quote if a quote opens at <paramref name="at"/>; otherwise
+    /// <paramref name="at"/>.</returns>
     public static int SkipQuoted(ReadOnlySpan<byte> line, int at)
     {
         if (line[at] == '"') return RecordReader.FindQuote(line, at + 1);

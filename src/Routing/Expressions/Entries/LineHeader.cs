@@ -4,11 +4,12 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>What a logger writes before the message: time, ids, tags and the level. It is read field by field, up to
-/// the level or to the first word of the message, which may be the level too.</summary>
+/// <summary>Parses the header that a logger writes before the message: time, ids, tags and the level. Reads field by
+/// field, and stops at the level or at the first word of the message, which may itself be the level.</summary>
 internal ref struct LineHeader
 {
-    /// <summary>Fields that are read. A syslog prefix with a logger's own header after it has about twelve.</summary>
+    /// <summary>The most fields that are read. A syslog prefix followed by a logger's own header has about
+    /// twelve.</summary>
     private const int FieldsMax = 24;
 
     private static readonly SearchValues<byte> WordEnds = SearchValues.Create(" \t|[("u8);
@@ -19,7 +20,7 @@ internal ref struct LineHeader
     private readonly ReadOnlySpan<byte> _line;
     private int _at;
     private Field _previous;
-    private LineLevel _default; // holds unless a later field states a level
+    private LineLevel _default; // the level to use unless a later field states one
     private bool _isEnded;
     private bool _isAfterTime;
     private bool _hasTag;
@@ -42,10 +43,12 @@ internal ref struct LineHeader
 
     private enum Field : byte { None, Time, Number, Other }
 
-    /// <summary>Null if the header states none. Unknown if the line only adds details to another.</summary>
+    /// <summary>The level that the header states, or null. Unknown if the line only adds details to an earlier
+    /// line.</summary>
     public LineLevel? Level { get; private set; }
 
-    /// <summary>It has a timestamp before any tag, so that the time is not the value of something.</summary>
+    /// <summary>Whether the header has a timestamp before any tag such as <c>name:</c>. A later timestamp may be the
+    /// tag's value.</summary>
     public bool HasTime { get; private set; }
 
     /// <summary>The level is the first field.</summary>
@@ -54,13 +57,14 @@ internal ref struct LineHeader
     /// <summary>The level is in capitals or brackets, and is not the key of a value.</summary>
     public bool IsLevelTag { get; private set; }
 
-    /// <summary>JSON or logfmt in the place of the message.</summary>
+    /// <summary>The JSON or logfmt record that follows the header in place of a plain message, if there is
+    /// one.</summary>
     public LogRecord Record { get; private set; }
 
     /// <summary>The record is the whole line.</summary>
     public bool IsRecord { get; private set; }
 
-    /// <summary>From the field at which reading stopped.</summary>
+    /// <summary>The rest of the line, starting at the field where reading stopped.</summary>
     public ReadOnlySpan<byte> Message { get; private set; }
 
     private Field ReadField()
@@ -119,7 +123,7 @@ internal ref struct LineHeader
             return StackTraces.IsPostgresDetail(rest) ? End(LineLevel.Unknown) : Field.Other;
         }
 
-        // The flag of a container runtime is no level.
+        // The F or P after "stdout" or "stderr" is a container runtime's flag, not a level.
         if (word.StartsWith("std"u8) && after is [(byte)' ', (byte)'F' or (byte)'P', (byte)' ', ..])
         {
             _at += 2;
@@ -181,8 +185,8 @@ internal ref struct LineHeader
         return name.Spelling == LevelSpelling.Any && !isCounted && !isSentence ? name.Level : LineLevel.Unknown;
     }
 
-    /// <summary>Python's <c>ERROR:root:text</c> and <c>UserWarning:</c>, Monolog's <c>app.ERROR:</c>, and syslog's
-    /// <c>daemon.err</c>.</summary>
+    /// <summary>Finds the level in a compound word: Python's <c>ERROR:root:text</c> and <c>UserWarning:</c>, Monolog's
+    /// <c>app.ERROR:</c>, and syslog's <c>daemon.err</c>.</summary>
     private static LineLevel FindInCompound(ReadOnlySpan<byte> word, bool hasColon)
     {
         if (hasColon && word.EndsWith("Warning"u8)) return LineLevel.Warn;
@@ -220,7 +224,8 @@ internal ref struct LineHeader
         return isTime ? Field.Time : Field.Other;
     }
 
-    /// <summary>Programs that know nothing of syslog get the severity notice or info for all their lines.</summary>
+    /// <summary>Reads a syslog priority. Notice and info are only a default, because programs that are unaware of
+    /// syslog get one of them for all their lines.</summary>
     private Field ReadPriority(int priority)
     {
         var level = LevelNames.OfSyslog(priority % 8);
@@ -230,8 +235,8 @@ internal ref struct LineHeader
         return Field.Other;
     }
 
-    /// <summary><c>[error]</c>, <c>[core:error]</c>, <c>[main/INFO]</c>, <c>[08:00:00 FTL]</c>,
-    /// <c>[E 08:00:00]</c>.</summary>
+    /// <summary>Finds the level in bracketed text: <c>[error]</c>, <c>[core:error]</c>, <c>[main/INFO]</c>,
+    /// <c>[08:00:00 FTL]</c>, <c>[E 08:00:00]</c>.</summary>
     private readonly LevelName FindInGroup(ReadOnlySpan<byte> text, bool isTime)
     {
         if (text.Length == 1) return new LevelName(_isAfterTime ? LevelNames.OfLetter(text[0]) : LineLevel.Unknown);

@@ -7,17 +7,17 @@ namespace Weir.Routing.Expressions.Entries;
 /// <summary>How severe a line is. The numbers are stored: add new ones at the end.</summary>
 internal enum LineLevel : byte { Unknown, Trace, Debug, Info, Warn, Error, Critical, Fatal }
 
-/// <summary>The one rule for the level of a line: its metadata, else its labels, else its text, as
-/// <see cref="LineShape"/> reads it. Unknown is better than wrong. Allocates nothing.</summary>
+/// <summary>Determines the level of a line: from its metadata, else from its labels, else from its text, as
+/// <see cref="LineShape"/> reads it. Prefers Unknown to a wrong guess. Allocates nothing.</summary>
 /// <remarks>The store's index depends on this rule, so changing it needs a new summary version.</remarks>
 internal static class LineLevels
 {
-    /// <summary>The metadata in which Loki stores it.</summary>
+    /// <summary>The name of the structured metadata in which Loki stores the level.</summary>
     public const string Detected = "detected_level";
 
     public const int Count = (int)LineLevel.Fatal + 1;
 
-    /// <summary>Characters of a value that are read. No name of a level is longer.</summary>
+    /// <summary>Only this many characters of a value are read. No level has a longer name.</summary>
     private const int ValueLengthMax = 16;
 
     private static readonly string[] Names =
@@ -27,7 +27,7 @@ internal static class LineLevels
 
     public static string NameOf(LineLevel level) => Names[(int)level];
 
-    /// <summary>Whether a label or metadata of this name tells the level.</summary>
+    /// <summary>Whether a label or metadata with this name holds the level.</summary>
     public static bool IsField(string name)
     {
         foreach (var field in Fields)
@@ -35,13 +35,13 @@ internal static class LineLevels
         return false;
     }
 
-    /// <param name="ofStream">What <see cref="OfStream"/> says: ask it once a stream.</param>
-    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
+    /// <param name="ofStream">The result of <see cref="OfStream"/>, which the caller computes once per stream.</param>
+    /// <param name="metadata">The line's structured metadata, encoded for <see cref="MetadataReader"/>.</param>
     /// <param name="line">A line, or a joined entry.</param>
     public static LineLevel Of(LineLevel? ofStream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
         OfMetadata(metadata) ?? ofStream ?? OfText(line);
 
-    /// <returns>Null when no metadata tells it.</returns>
+    /// <returns>Null if the metadata has no level field.</returns>
     public static LineLevel? OfMetadata(ReadOnlySpan<byte> metadata)
     {
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
@@ -49,7 +49,7 @@ internal static class LineLevels
         return null;
     }
 
-    /// <returns>Null when no label tells it.</returns>
+    /// <returns>Null if the stream has no level label.</returns>
     public static LineLevel? OfStream(LabelSet stream)
     {
         foreach (var (name, value) in stream.Labels)
@@ -60,7 +60,7 @@ internal static class LineLevels
     /// <summary>The level that the value of a label or of metadata names, in any logger's spelling.</summary>
     public static LineLevel OfValue(string value) => LevelNames.OfValue(Narrow(value, stackalloc byte[ValueLengthMax]));
 
-    /// <summary>The level that a person names in a filter, or another node in an answer.</summary>
+    /// <summary>Parses the name of a level from a user's filter or from another node's answer.</summary>
     public static LineLevel Parse(string name) => LevelNames.OfBeginning(Narrow(name, stackalloc byte[ValueLengthMax]));
 
     /// <param name="text">A line, or a joined entry.</param>

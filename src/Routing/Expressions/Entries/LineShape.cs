@@ -1,18 +1,20 @@
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>What one line is, judged without its neighbours: its level, and whether it can join others.</summary>
-/// <param name="IsRecord">JSON, logfmt or a line of an access log, which is always an entry by itself.</param>
-/// <param name="HasHeader">It starts with a timestamp or a level, so it continues no entry.</param>
-/// <param name="HasTime">Its header has a timestamp.</param>
+/// <summary>Classifies one line without its neighbours: its level, and whether it can be joined with other
+/// lines.</summary>
+/// <param name="IsRecord">The line is JSON, logfmt or an access log line, and therefore always an entry by
+/// itself.</param>
+/// <param name="HasHeader">The line starts with a timestamp or a level, so it never continues an entry.</param>
+/// <param name="HasTime">The line's header has a timestamp.</param>
 internal readonly record struct LineShape(
     LineLevel Level, TracePart Part = TracePart.None, bool IsRecord = false, bool HasHeader = false,
     bool HasTime = false)
 {
-    /// <summary>Records inside the message of a record, as when Docker's log file holds an application's
-    /// JSON.</summary>
+    /// <summary>The deepest nesting of records in the messages of other records, as when Docker's log file holds an
+    /// application's JSON.</summary>
     private const int NestingMax = 3;
 
-    /// <summary>The line continues no entry, whatever precedes it.</summary>
+    /// <summary>Whether the line always begins a new entry, whatever precedes it.</summary>
     public bool BeginsEntry => IsRecord || HasHeader || Part >= TracePart.Uncaught;
 
     /// <summary>Whether the text is one whole JSON object.</summary>
@@ -63,8 +65,8 @@ internal readonly record struct LineShape(
         return status != 0 ? LevelNames.OfStatus(status) : LevelWords.Find(line);
     }
 
-    /// <summary>A transport gives one priority to all output of a program: info to stdout, and error to stderr.
-    /// </summary>
+    /// <summary>Chooses between a transport's priority and the level in the line that it wraps. A transport gives one
+    /// priority to all output of a program: info to stdout, and error to stderr.</summary>
     private static LineLevel OfWrapped(LineLevel priority, ReadOnlySpan<byte> line, int nesting)
     {
         var stated = Read(line, status: 0, nesting + 1).Level;
@@ -77,7 +79,7 @@ internal readonly record struct LineShape(
         return isLogged || header.Level > priority ? stated : priority;
     }
 
-    /// <param name="text">Of the record.</param>
+    /// <param name="text">The text that the record was read from.</param>
     private static LineLevel OfRecord(scoped in LogRecord record, ReadOnlySpan<byte> text, int nesting)
     {
         var level = record.Level;

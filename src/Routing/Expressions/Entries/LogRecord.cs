@@ -8,19 +8,20 @@ namespace Weir.Routing.Expressions.Entries;
 /// accepts truncated and malformed lines.</summary>
 internal ref struct LogRecord
 {
-    /// <summary>Of "http.response.status_code".</summary>
+    /// <summary>The length of the longest known key, "http.response.status_code".</summary>
     private const int KeyLengthMax = 25;
 
-    /// <summary>Objects are entered this deep, for <c>record.level.name</c> and <c>http.response.status</c>.</summary>
+    /// <summary>The deepest nesting that is read, enough for <c>record.level.name</c> and
+    /// <c>http.response.status</c>.</summary>
     private const int DepthMax = 2;
 
     private LineLevel _level;
-    private LineLevel _fallback; // a severity may also be that of the line's subject, so a level field wins
-    private LineLevel _digit; // a level of one digit is syslog's only in GELF
-    private LineLevel _priority; // the journal's
+    private LineLevel _fallback; // from a field such as severity, which may describe the line's subject, so _level wins
+    private LineLevel _digit; // a level of one digit, which counts as a syslog severity only in GELF
+    private LineLevel _priority; // from the journal's PRIORITY field
     private LineLevel _nested;
     private LineLevel _enveloped;
-    private int _nestedDepthLeft; // levels of other objects that are searched for a record
+    private int _nestedDepthLeft; // how many more levels of nested objects are searched for a record
     private bool _hasText;
     private int _status;
     private bool _hasRequest;
@@ -47,16 +48,17 @@ internal ref struct LogRecord
 
     private readonly bool HasText => _hasText || !Message.IsEmpty;
 
-    /// <summary>Beside the record's own message or event, another object is its subject, such as a ticket.</summary>
+    /// <summary>The level of a nested record. If this record has its own message or event, only an envelope such as
+    /// <c>log</c> counts, because any other object is the message's subject, such as a ticket.</summary>
     private readonly LineLevel NestedLevel => _enveloped != LineLevel.Unknown || HasText ? _enveloped : _nested;
 
     /// <summary>The level is a priority that the journal or a GELF sender has given to the message.</summary>
     public readonly bool HasPriority => _level == LineLevel.Unknown && _fallback == LineLevel.Unknown && !_isCompact;
 
-    /// <summary>Still escaped.</summary>
+    /// <summary>The record's message, with its escapes not yet decoded.</summary>
     public ReadOnlySpan<byte> Message { get; private set; }
 
-    /// <summary>An object in the place of the message.</summary>
+    /// <summary>The JSON text of the message field, if its value is an object.</summary>
     public ReadOnlySpan<byte> MessageObject { get; private set; }
 
     /// <summary>The HTTP status; 0 unless the record describes a request.</summary>
@@ -73,8 +75,8 @@ internal ref struct LogRecord
         return record;
     }
 
-    /// <summary>The level of a nested object that also has a message. Without one, it may be the level of anything.
-    /// </summary>
+    /// <summary>Finds the level of a nested object that also has a message. In an object without a message, a level
+    /// field could describe anything.</summary>
     public static LineLevel FindNested(ReadOnlySpan<byte> json) => ReadNested(json, DepthMax).NestedLevel;
 
     /// <summary>A text is a record if all its words are pairs, or its leading pairs include the level.</summary>
@@ -101,7 +103,8 @@ internal ref struct LogRecord
         for (var isFirst = depth == 0; readsAll || _level == LineLevel.Unknown; isFirst = false)
         {
             if (!members.ReadMember()) return;
-            // otelcol.exporter.loki writes the body first. Elsewhere, it can be that of a request.
+            // otelcol.exporter.loki writes the message as "body", in the first member. A later "body" can be a request
+            // body.
             var isBody = isFirst && members.Name.SequenceEqual("body"u8);
             var key = isBody ? Key.Message : Within(parent, Classify(members.Name));
             _hasRequest |= key == Key.Request;
@@ -110,7 +113,8 @@ internal ref struct LogRecord
         }
     }
 
-    /// <summary>What a key means inside another: only the level and the status are ever nested.</summary>
+    /// <summary>Returns the meaning of a key inside a nested object. Only the level and the HTTP status are read from
+    /// nested objects.</summary>
     private static Key Within(Key parent, Key key) => (parent, key) switch
     {
         (Key.Other, _) => key,
@@ -177,7 +181,8 @@ internal ref struct LogRecord
     private static Key Classify(ReadOnlySpan<byte> name)
     {
         if (name.SequenceEqual("level"u8)) return Key.Level;
-        if (name.SequenceEqual("PRIORITY"u8)) return Key.Priority; // the journal's; in lower case, that of a job
+        // the journal's field; a lower-case "priority" is a job's priority
+        if (name.SequenceEqual("PRIORITY"u8)) return Key.Priority;
         if (name.Length > KeyLengthMax) return Key.Other;
         Span<char> lower = stackalloc char[KeyLengthMax];
         if (Ascii.ToLower(name, lower, out var length) != OperationStatus.Done) return Key.Other;
@@ -222,7 +227,8 @@ internal ref struct LogRecord
         _ => LineLevel.Unknown,
     };
 
-    /// <summary>Four numbers for each of trace, debug, info, warn, error and fatal.</summary>
+    /// <summary>Converts an OpenTelemetry severity number. Trace, debug, info, warn, error and fatal have four numbers
+    /// each.</summary>
     private static LineLevel OfOtel(int number) => number switch
     {
         >= 1 and <= 20 => (LineLevel)((number + 3) / 4),

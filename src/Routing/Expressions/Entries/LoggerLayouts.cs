@@ -19,7 +19,8 @@ internal static class LoggerLayouts
     public static bool IsRuby(ReadOnlySpan<byte> line) =>
         line is [_, (byte)',', (byte)' ', (byte)'[', ..] || IsSinatraError(line);
 
-    /// <summary><c>2026-01-31 08:00:00 - KeyError - key not found:</c>, which states no level.</summary>
+    /// <summary>Whether the line is Sinatra's report of an exception, which states no level: <c>2026-01-31 08:00:00 -
+    /// KeyError - key not found:</c>.</summary>
     public static bool IsSinatraError(ReadOnlySpan<byte> line)
     {
         const int dateBytes = 11, timeBytes = 19;

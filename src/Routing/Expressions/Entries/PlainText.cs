@@ -11,7 +11,8 @@ internal ref struct PlainText
 {
     private const byte Escape = 0x1b;
 
-    /// <summary>Bytes of an OSC sequence, such as a hyperlink. A longer one stays in the text.</summary>
+    /// <summary>The longest OSC sequence, such as a hyperlink, that is removed. A longer sequence stays in the
+    /// text.</summary>
     private const int CommandBytesMax = 2048;
 
     private byte[]? _rented;
@@ -22,7 +23,7 @@ internal ref struct PlainText
 
     private static ReadOnlySpan<byte> EscapedTab => "#011"u8;
 
-    /// <summary>False when neither method would change the line.</summary>
+    /// <summary>False if neither <see cref="StripColours"/> nor <see cref="Unescape"/> would change the line.</summary>
     public static bool MayDiffer(ReadOnlySpan<byte> line) => IndexOfEscape(line) >= 0;
 
     /// <summary>Removes ANSI sequences, also those whose ESC was escaped by a JSON encoder or by rsyslog.</summary>
@@ -31,9 +32,9 @@ internal ref struct PlainText
     /// <summary>Decodes JSON's escapes, and rsyslog's for tabs and line breaks.</summary>
     public static PlainText Unescape(ReadOnlySpan<byte> line) => Rewrite(line, stripsColours: false);
 
-    /// <summary>Removes the <see cref="LinePrefix"/> of each line, if the entry has one on its second line too, or
-    /// the header of RFC 5424.</summary>
-    /// <param name="entry">Without colours.</param>
+    /// <summary>Removes the <see cref="LinePrefix"/> from each line of an entry whose second line has a prefix too, or
+    /// whose first line has a request id. From a single line, removes only an RFC 5424 header.</summary>
+    /// <param name="entry">The entry, without ANSI colours.</param>
     public static PlainText StripPrefixes(ReadOnlySpan<byte> entry)
     {
         var second = entry.IndexOf((byte)'\n') + 1;

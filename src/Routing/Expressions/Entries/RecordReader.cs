@@ -16,7 +16,8 @@ internal ref struct RecordReader(ReadOnlySpan<byte> text)
 
     public ReadOnlySpan<byte> Name { get; private set; }
 
-    /// <summary>Still escaped. A string has no quotes; an object or an array has its brackets.</summary>
+    /// <summary>The current value, with its escapes not yet decoded. A string has no quotes; an object or an array has
+    /// its brackets.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
     /// <summary>The value is an object or an array.</summary>
@@ -45,7 +46,7 @@ internal ref struct RecordReader(ReadOnlySpan<byte> text)
         return true;
     }
 
-    /// <summary>Moves to the next word, if that is a pair.</summary>
+    /// <summary>Moves to the next logfmt pair. Returns false if the next word is not a pair.</summary>
     public bool ReadPair()
     {
         var length = Rest.IndexOfAnyExcept(KeyBytes);
@@ -88,7 +89,7 @@ internal ref struct RecordReader(ReadOnlySpan<byte> text)
         return at + value.Length;
     }
 
-    /// <returns>The index after the object or array that starts at the given one.</returns>
+    /// <returns>The index after the object or array that starts at <paramref name="at"/>.</returns>
     public static int SkipNested(ReadOnlySpan<byte> text, int at)
     {
         for (var depth = 0; at < text.Length; at++)

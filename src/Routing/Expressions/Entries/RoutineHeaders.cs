@@ -7,14 +7,15 @@ internal sealed class RoutineHeaders
     private const int ShapesMax = 4;
     private const int ShapeBytesMax = 96;
 
-    /// <summary>Learning reads a header once more, so a source that has no such shape is tried rarely.</summary>
+    /// <summary>A new beginning is learned only once per this many misses, because learning parses the header a second
+    /// time.</summary>
     private const int MissesPerAttempt = 32;
 
     private readonly List<byte[]> _shapes = [];
     private int _misses;
 
-    /// <returns>True only if the line begins an entry, and its text states a level below warn. False says
-    /// nothing.</returns>
+    /// <returns>True only if the line begins an entry and its text states a level below warn. After false, the caller
+    /// must parse the line to find out.</returns>
     public bool TryMatch(ReadOnlySpan<byte> line)
     {
         if (line is not [(>= (byte)'0' and <= (byte)'9') or (byte)'[', ..]) return false;
@@ -29,7 +30,8 @@ internal sealed class RoutineHeaders
         return false;
     }
 
-    /// <summary>Any digit matches any other, except the first: that of seconds since the epoch must be a 1.</summary>
+    /// <summary>Whether the line starts with the shape. Any digit matches any other, except in the first byte, because
+    /// seconds since the epoch must start with 1.</summary>
     private static bool HasShape(ReadOnlySpan<byte> line, byte[] shape)
     {
         if (line.Length < shape.Length || line[0] != shape[0]) return false;
@@ -55,7 +57,8 @@ internal sealed class RoutineHeaders
         var isStated = name.Level == header.Level && name.Spelling == LevelSpelling.Any
             && (isBracketed || LevelNames.IsInCapitals(word));
         var shape = line[..(line.Length - header.Message.Length + space + 1)];
-        // After these, the rest of a line can decide: an access log's user, pairs, escapes and further lines.
+        // If the header has " - ", a pair, a brace, an escape or a line break, the rest of the line can change the
+        // level.
         var isSelfContained = shape.IndexOf(" - "u8) < 0 && shape.IndexOfAny("={\n"u8) < 0
             && !PlainText.MayDiffer(shape) && shape.Length <= ShapeBytesMax;
         return isStated && isSelfContained ? shape.Length : 0;

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>Where a line can stand in a stack trace, judged without its neighbours.</summary>
+/// <summary>The part of a stack trace that a line can be, judged without its neighbours.</summary>
 internal enum TracePart : byte
 {
     None,
@@ -31,21 +31,21 @@ internal enum TracePart : byte
     /// <summary>Only closing brackets.</summary>
     Closer,
 
-    /// <summary>A runtime's last words: <c>Node.js v22.12.0</c>.</summary>
+    /// <summary>The last line that a runtime prints after a crash: <c>Node.js v22.12.0</c>.</summary>
     End,
 
-    // From here on, the line can be the first of a trace.
+    // This value and all later ones can be the first line of a trace.
     Traceback,
 
     /// <summary>An exception with a namespace: <c>java.io.IOException: …</c>.</summary>
     Exception,
 
-    /// <summary>An exception without one, <c>Error: …</c>, which can also be an ordinary message.</summary>
+    /// <summary>An exception without a namespace, <c>Error: …</c>, which can also be an ordinary message.</summary>
     BareException,
 
     RubyException,
 
-    // From here on, only a runtime writes the line, and no log line announces it.
+    // This value and all later ones are written only by a runtime, and never continue a log message.
     Uncaught,
     GoPanic,
     RustPanic,
@@ -99,7 +99,7 @@ internal static class StackTraces
         // Python's asyncio describes the task between its message and the traceback.
         new("future: <", TracePart.Indented), new("task: <", TracePart.Indented), new("handle: <", TracePart.Indented),
 
-        // What database drivers add to an exception: psycopg, SQLAlchemy, MyBatis and SqlClient.
+        // Lines that database drivers add to an exception: psycopg, SQLAlchemy, MyBatis and SqlClient.
         new("LINE ", TracePart.Trailer), new("[SQL: ", TracePart.Trailer), new("[parameters: ", TracePart.Trailer),
         new("(Background on this error", TracePart.Trailer), new("### Error querying ", TracePart.Trailer),
         new("### Error updating ", TracePart.Trailer), new("### The error ", TracePart.Trailer),
@@ -144,8 +144,9 @@ internal static class StackTraces
     }
 
     /// <summary>The role that a line's first words give it, if any.</summary>
-    /// <param name="text">Without its margin, and not empty.</param>
-    /// <param name="introduction">The length of the words before an exception, or before the place of a panic.</param>
+    /// <param name="text">A line after <see cref="TrimMargin"/>. Must not be empty.</param>
+    /// <param name="introduction">The length of the words before an exception, or before the source location of a
+    /// panic.</param>
     public static TraceRole FindRole(ReadOnlySpan<byte> text, out int introduction)
     {
         var phrase = FindPhrase(text);
@@ -160,11 +161,11 @@ internal static class StackTraces
     /// <summary>Removes the indentation, and the marks of Dropwizard and of Python's exception groups.</summary>
     public static ReadOnlySpan<byte> TrimMargin(ReadOnlySpan<byte> line) => line.TrimStart(" \t!|+"u8);
 
-    /// <summary>Python's heading, alone or after a log message.</summary>
+    /// <summary>Whether the line ends with Python's traceback heading, alone or after a log message.</summary>
     public static bool OpensTraceback(ReadOnlySpan<byte> line) => line.EndsWith("Traceback (most recent call last):"u8);
 
-    /// <summary>Koa indents a whole trace by two spaces. Errors inside a printed object are indented further.
-    /// </summary>
+    /// <summary>Whether the line is an exception indented by exactly two spaces, as Koa indents a whole trace. Errors
+    /// inside a printed object are indented further.</summary>
     public static bool IsIndentedException(ReadOnlySpan<byte> line) =>
         line is [(byte)' ', (byte)' ', >= (byte)'A' and <= (byte)'Z', ..]
         && IsException(line[2..], out var isQualified) && !isQualified;
@@ -184,7 +185,8 @@ internal static class StackTraces
         return default;
     }
 
-    /// <summary>Rails puts the message in parentheses, which a later line closes if it has several.</summary>
+    /// <summary>Whether the line starts a Rails exception with a multi-line message. Rails puts the message in
+    /// parentheses, which a later line then closes.</summary>
     public static bool IsOpenRails(ReadOnlySpan<byte> text)
     {
         if (text is not [>= (byte)'A' and <= (byte)'Z', >= (byte)'a', ..]) return false;
@@ -203,7 +205,7 @@ internal static class StackTraces
         line.TrimEnd((byte)' ') is [.., (byte)':' or (byte)'[' or (byte)'{' or (byte)'(' or (byte)',']
         || line.IndexOf(" validation error"u8) > 0;
 
-    /// <summary>The last line of a Python traceback: any class name, alone or before a colon.</summary>
+    /// <summary>Whether the line can end a Python traceback: any class name, alone or before a colon.</summary>
     public static bool IsPythonException(ReadOnlySpan<byte> line)
     {
         var length = line.IndexOfAnyExcept(NameBytes);
@@ -245,14 +247,15 @@ internal static class StackTraces
         text.StartsWith("DETAIL:  "u8) || text.StartsWith("STATEMENT:  "u8) || text.StartsWith("HINT:  "u8)
         || text.StartsWith("CONTEXT:  "u8) || text.StartsWith("QUERY:  "u8);
 
-    /// <summary><c>Error Number:-2,State:0,Class:11</c>. Other programs start a message with the same words.</summary>
+    /// <summary>Matches <c>Error Number:-2,State:0,Class:11</c>. The state is required, because other programs also
+    /// start messages with "Error Number:".</summary>
     private static bool IsSqlClientTrailer(ReadOnlySpan<byte> text) =>
         text.StartsWith("Error Number:"u8) && text.IndexOf(",State:"u8) > 0;
 
     private static bool IsPhpWrapper(ReadOnlySpan<byte> text) =>
         text.StartsWith("Next "u8) && IsException(text["Next ".Length..], out _);
 
-    /// <returns>The length of the words before the place; 0 if the line is no panic.</returns>
+    /// <returns>The length of the text before the source location; 0 if the line is not a Rust panic.</returns>
     private static int MeasureRustPanic(ReadOnlySpan<byte> text)
     {
         var panic = text.StartsWith("thread '"u8) ? text.IndexOf(" panicked at "u8) : -1;
@@ -291,7 +294,8 @@ internal static class StackTraces
         var after = text[name.Length..];
         var isException = name.EndsWith("Exception"u8) || name.EndsWith("Throwable"u8) || name.EndsWith("Error"u8)
             || name.IndexOf("Exception$"u8) > 0 // a nested class
-            || (after.StartsWith(" ("u8) && after.EndsWith("):"u8) && name.Contains((byte)':')); // any in Rails
+            // in Rails, any class with a namespace
+            || (after.StartsWith(" ("u8) && after.EndsWith("):"u8) && name.Contains((byte)':'));
         if (!isException) return false;
         isQualified = name.IndexOfAny(".:\\"u8) > 0;
         if (after.IsEmpty) return isQualified || name.Length > "Exception".Length;
@@ -315,8 +319,8 @@ internal static class StackTraces
         }
     }
 
-    /// <summary>Lines that start with a place in a source file: Ruby's, Gin's, and the first of a crash of
-    /// Node.js.</summary>
+    /// <summary>Classifies lines that start with a source location: frames of Ruby and Gin, and the first line of a
+    /// Node.js crash.</summary>
     private static TracePart ClassifyLocation(ReadOnlySpan<byte> text)
     {
         if (text[0] is (>= (byte)'0' and <= (byte)'9') or (byte)'[') return TracePart.None;

@@ -12,12 +12,12 @@ internal static class Timestamps
             || word is [.., (byte)':', _, _, (byte)'A' or (byte)'P', (byte)'M'];
     }
 
-    /// <summary>For the text between brackets, which may also be the kernel's seconds since the boot.</summary>
+    /// <summary>Whether the text between brackets is a timestamp. The kernel's seconds since boot also count.</summary>
     public static bool IsIn(ReadOnlySpan<byte> text) =>
         HasClock(text) || IsTime(text)
         || (text.Length > 7 && text[^7] == '.' && IsDigits(text[..^7]) && IsDigits(text[^6..]));
 
-    /// <summary><c>08:00:00</c>.</summary>
+    /// <summary>Whether the text starts with a time such as <c>08:00:00</c>.</summary>
     public static bool StartsWithClock(ReadOnlySpan<byte> text) =>
         text.Length >= 8 && char.IsAsciiDigit((char)text[0]) && IsClockAt(text, 2);
 
@@ -27,7 +27,8 @@ internal static class Timestamps
     public static bool IsDateWord(ReadOnlySpan<byte> word) =>
         word.Length == 3 && "JanFebMarAprMayJunJulAugSepOctNovDecMonTueWedThuFriSatSun"u8.IndexOf(word) % 3 == 0;
 
-    /// <summary><c>2026-01-31</c>, <c>2026/01/31</c> or <c>2026.01.31</c>.</summary>
+    /// <summary>Whether the word starts with a date such as <c>2026-01-31</c>, <c>2026/01/31</c> or
+    /// <c>2026.01.31</c>.</summary>
     private static bool StartsWithDate(ReadOnlySpan<byte> word, int digits) =>
         digits == 4 && word.Length >= 10 && word[4] is (byte)'-' or (byte)'/' or (byte)'.' && word[7] == word[4]
         && IsDigits(word[5..7]) && IsDigits(word[8..10]);

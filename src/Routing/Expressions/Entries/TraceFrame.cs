@@ -30,11 +30,13 @@ internal readonly ref struct TraceFrame
 
     public bool IsFound => !Function.IsEmpty || !Path.IsEmpty;
 
-    /// <summary>A proxy or an accessor, which a runtime adds and removes as it likes.</summary>
+    /// <summary>Whether the frame is a generated proxy or accessor, which a runtime may add or remove between
+    /// runs.</summary>
     public bool IsGenerated => Function.IndexOf("$$"u8) >= 0 || Function.IndexOf("$Proxy"u8) >= 0
         || Function.IndexOf(".reflect."u8) >= 0 || Function.StartsWith("lambda_method"u8);
 
-    /// <summary>It is in a runtime or a common library, so it does not say which part of a program failed.</summary>
+    /// <summary>Whether the frame is in a runtime or a common library, and so does not show which part of the program
+    /// failed.</summary>
     public bool IsLibrary
     {
         get
@@ -69,7 +71,8 @@ internal readonly ref struct TraceFrame
         return frame.IsFound ? frame : ReadGo(text, previous);
     }
 
-    /// <summary><c>from app.rb:5:in 'pay'</c>, also at the start of an exception.</summary>
+    /// <summary>Reads a Ruby frame, <c>from app.rb:5:in 'pay'</c>, which can also start the line of an
+    /// exception.</summary>
     public static TraceFrame ReadRuby(ReadOnlySpan<byte> text)
     {
         var method = text.IndexOf(":in "u8);
@@ -82,7 +85,7 @@ internal readonly ref struct TraceFrame
     /// <param name="place">A path, a line and a column.</param>
     public static TraceFrame OfPlace(ReadOnlySpan<byte> place) => new(default, TrimPosition(place));
 
-    /// <summary>What follows "at" for the JVM, .NET and Node.js.</summary>
+    /// <summary>Reads the text after "at " in a frame of the JVM, .NET or Node.js.</summary>
     private static TraceFrame ReadCall(ReadOnlySpan<byte> text)
     {
         text = text.TrimEnd(" {"u8);
@@ -97,7 +100,7 @@ internal readonly ref struct TraceFrame
         return new TraceFrame(name.IndexOf("$$"u8) >= 0 ? name : name[(name.LastIndexOf((byte)'/') + 1)..], default);
     }
 
-    /// <summary><c>#0 /app/Db.php(70): Db->open('name')</c>.</summary>
+    /// <summary>Reads a PHP frame: <c>#0 /app/Db.php(70): Db->open('name')</c>.</summary>
     private static TraceFrame ReadPhp(ReadOnlySpan<byte> text)
     {
         var rest = text[(text.IndexOf((byte)' ') + 1)..];

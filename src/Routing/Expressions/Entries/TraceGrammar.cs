@@ -1,8 +1,8 @@
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>The grammar of stack traces: which line may follow which, and what it says there. Joining, levels, titles,
-/// fingerprints and examples all use it. Allocates nothing.</summary>
-/// <remarks>It takes one line at a time, without colours or a prefix. <c>default</c> is the start of a text.</remarks>
+/// <summary>The grammar of stack traces: which line may follow which, and the role of each line. Joining, levels,
+/// titles, fingerprints and examples all use it. Allocates nothing.</summary>
+/// <remarks>Reads one line at a time, without colours or a prefix. <c>default</c> is the start of a text.</remarks>
 internal struct TraceGrammar
 {
     /// <summary>Lines of an exception's message that are accepted before its first frame.</summary>
@@ -17,13 +17,13 @@ internal struct TraceGrammar
     private int _frameIndent; // of the last frame of a Python traceback
     private bool _hasTime;
     private bool _hasHeader;
-    private bool _isAfterException; // only blank lines have followed an exception that promises no more
+    private bool _isAfterException; // the last line that was not blank is an exception whose message looks complete
     private bool _isRuby; // an error of Ruby's logger or of Sinatra
     private bool _isPadded; // consola indents its level, and leaves a blank line before the frames
     private bool _isBoxed; // Rich draws a box around the frames
-    private bool _isInlineTraceback; // its heading was the end of another line
+    private bool _isInlineTraceback; // the traceback's heading was at the end of another line
 
-    /// <summary>What the entry's next line may be, besides an indented one.</summary>
+    /// <summary>The kind of line that may continue the entry. Indented lines may continue it too.</summary>
     private enum State : byte
     {
         /// <summary>Nothing: the entry is complete.</summary>
@@ -60,7 +60,8 @@ internal struct TraceGrammar
     /// <summary>The last line belongs to a stack trace.</summary>
     public readonly bool IsInTrace => _state > State.Plain;
 
-    /// <summary>The entry's first line announces a trace that has not begun yet.</summary>
+    /// <summary>Whether the entry's first line is a warning, an error or a mention of a failure, so that a trace may
+    /// follow, and no trace has begun yet.</summary>
     public bool IsAnnounced { readonly get; private set; }
 
     /// <summary>The exception's message may have more lines.</summary>
@@ -91,7 +92,7 @@ internal struct TraceGrammar
         if (_state == State.Message) _state = State.Frames;
     }
 
-    /// <summary>Takes the first line of an entry.</summary>
+    /// <summary>Starts a new entry with its first line.</summary>
     public void Begin(LineShape shape, ReadOnlySpan<byte> line)
     {
         IsAnnounced = shape.Part == TracePart.None && !shape.IsRecord
@@ -107,7 +108,7 @@ internal struct TraceGrammar
         Enter(Start(shape, line), shape.Part, line);
     }
 
-    /// <summary>Takes a line if it continues the entry.</summary>
+    /// <summary>Adds the line to the current entry if the grammar lets it continue the entry.</summary>
     public bool TryContinue(LineShape shape, ReadOnlySpan<byte> line)
     {
         if (shape.BeginsEntry || !IsOpen) return false;
@@ -117,7 +118,8 @@ internal struct TraceGrammar
         if (_state == State.Python && next == State.Python) next = FollowTraceback(shape.Part, line);
         else if (_state == State.Python && next == State.Frames)
         {
-            // Nothing marks the end of the message. But if the logger writes headers, a line without one is no other.
+            // Nothing marks the end of the message. But if the logger writes headers, a line without a header cannot be
+            // a new log message.
             IsInMessage = _hasHeader || StackTraces.PromisesMore(line);
             IsExtended = _isInlineTraceback;
         }
@@ -126,8 +128,9 @@ internal struct TraceGrammar
         return true;
     }
 
-    /// <summary>Takes a line that <see cref="TryContinue"/> has rejected, if a logger prints its traces that way.
-    /// <see cref="Read"/> does not, so that released fingerprints keep their values.</summary>
+    /// <summary>Adds a line that <see cref="TryContinue"/> has rejected, if it fits one of the
+    /// <see cref="LoggerLayouts"/>. <see cref="Read"/> does not use these layouts, so that released fingerprints keep
+    /// their values.</summary>
     public bool TryContinueLayout(LineShape shape, ReadOnlySpan<byte> line)
     {
         if (!IsOpen) return false;
@@ -138,7 +141,7 @@ internal struct TraceGrammar
         return true;
     }
 
-    /// <summary>Takes the next line of an entry that is joined already, and says what it is.</summary>
+    /// <summary>Reads the next line of an entry that is already joined, and returns its role in the trace.</summary>
     /// <param name="line">Without trailing spaces.</param>
     /// <param name="previous">The last line that was not empty.</param>
     public TraceLine Read(ReadOnlySpan<byte> line, ReadOnlySpan<byte> previous)

@@ -1,11 +1,12 @@
 namespace Weir.Routing.Expressions.Entries;
 
-/// <summary>What a line of a stack trace says.</summary>
+/// <summary>The role of a line in a stack trace.</summary>
 internal enum TraceRole : byte
 {
     Other,
 
-    /// <summary>Reads like an exception. A line of a message, or a function of Go, can too.</summary>
+    /// <summary>A line that looks like an exception. A line of a message or a Go function can also look like
+    /// one.</summary>
     Exception,
 
     /// <summary>The exception that caused the previous one.</summary>
@@ -14,8 +15,8 @@ internal enum TraceRole : byte
     /// <summary>The exception that the previous one caused.</summary>
     Wrapper,
 
-    /// <summary>An exception that only tells kinds apart, because the released fingerprint ignores it: a cause as pino
-    /// prints it, a class without a known suffix in Node.js, or a message of several lines in Rails.</summary>
+    /// <summary>An exception that the released fingerprint ignores, and that only distinguishes kinds of errors: a
+    /// cause as pino prints it, a class without a known suffix in Node.js, or a multi-line message in Rails.</summary>
     Detail,
 
     /// <summary>An exception outside the chain, with frames and causes of its own.</summary>
@@ -30,7 +31,7 @@ internal enum TraceRole : byte
     /// <summary>An exception with its top frame.</summary>
     RubyException,
 
-    /// <summary>The place of a panic, and before Rust 1.73 its message.</summary>
+    /// <summary>The source location of a panic. Before Rust 1.73, this line also has the message.</summary>
     RustPanic,
 
     RustMessage,
@@ -53,13 +54,13 @@ internal readonly ref struct TraceLine(TraceRole role, ReadOnlySpan<byte> text)
     /// <summary>The exception from its type on, or only its message; empty if the line has neither.</summary>
     public ReadOnlySpan<byte> Exception { get; init; }
 
-    /// <summary>Empty if the exception has none, as in a crash of Go or Rust.</summary>
+    /// <summary>The exception's class name. Empty if it has no class, as in a crash of Go or Rust.</summary>
     public ReadOnlySpan<byte> Type { get; init; }
 
     public TraceFrame Frame { get; init; }
 
     /// <summary>Reads a line whose role does not depend on the lines before it.</summary>
-    /// <param name="text">Without its margin, and not empty.</param>
+    /// <param name="text">A line after <see cref="StackTraces.TrimMargin"/>. Must not be empty.</param>
     /// <param name="previous">The line before it, in which Go names the function of a frame.</param>
     public static TraceLine Read(ReadOnlySpan<byte> text, ReadOnlySpan<byte> previous)
     {
@@ -89,7 +90,8 @@ internal readonly ref struct TraceLine(TraceRole role, ReadOnlySpan<byte> text)
         return new TraceLine(role, text) { Exception = exception, Type = type };
     }
 
-    /// <summary>Ruby continues its top frame: <c>app.rb:5:in 'pay': message (RuntimeError)</c>.</summary>
+    /// <summary>Reads a frame. In Ruby, the exception follows on the line of the top frame: <c>app.rb:5:in 'pay':
+    /// message (RuntimeError)</c>.</summary>
     private static TraceLine ReadFrame(ReadOnlySpan<byte> text, TraceFrame frame)
     {
         var message = text[^1] == ')' ? text.IndexOf("': "u8) : -1;
@@ -102,7 +104,8 @@ internal readonly ref struct TraceLine(TraceRole role, ReadOnlySpan<byte> text)
         };
     }
 
-    /// <param name="rest">The place. Before Rust 1.73 the message came first, in quotes.</param>
+    /// <param name="rest">The text after "panicked at": the source location. Before Rust 1.73, the quoted message comes
+    /// first.</param>
     private static TraceLine ReadRustPanic(ReadOnlySpan<byte> text, ReadOnlySpan<byte> rest)
     {
         var end = rest is [(byte)'\'', ..] ? rest.LastIndexOf("', "u8) : -1;

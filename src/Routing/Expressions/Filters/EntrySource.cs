@@ -7,13 +7,13 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>Decides which lines may form an entry when they are read: those of one source. A source is a stream
-/// without its level label, further divided by metadata that names an output, a file or a container.</summary>
+/// <summary>Identifies the source of a stored line. Only lines of one source are joined into an entry. A source is a
+/// stream without its level label, further divided by metadata that names an output, a file or a container.</summary>
 /// <remarks>A source's key is the sum of the keys of its labels and of its metadata. Keys are never stored.</remarks>
 internal static class EntrySource
 {
-    /// <summary>Bytes of a first line that tell entries apart. Tails and searches cut lines at different lengths.
-    /// </summary>
+    /// <summary>Only this many bytes of the first line go into an entry's id, because tails and searches truncate lines
+    /// at different lengths.</summary>
     private const int IdBytesMax = 1024;
 
     private static readonly string[] MetadataNames =
@@ -21,7 +21,8 @@ internal static class EntrySource
         "stream", "log.iostream", "log_iostream", "filename", "log.file.path", "log_file_path", "container", "pod",
     ];
 
-    /// <summary>The same with and without the label that <see cref="ServiceName"/> adds.</summary>
+    /// <summary>Returns the key of a stream's labels. It is the same with and without the label that
+    /// <see cref="ServiceName"/> adds.</summary>
     public static ulong GetKey(LabelSet stream)
     {
         var key = Hash(ServiceName.Of(stream), 1);
@@ -35,7 +36,7 @@ internal static class EntrySource
         return key;
     }
 
-    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
+    /// <param name="metadata">The line's structured metadata, encoded for <see cref="MetadataReader"/>.</param>
     public static ulong GetKey(ReadOnlySpan<byte> metadata)
     {
         var key = 0UL;

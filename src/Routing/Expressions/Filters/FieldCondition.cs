@@ -6,7 +6,7 @@ using Weir.Routing.Expressions.Patterns;
 namespace Weir.Routing.Expressions.Filters;
 
 /// <summary>The right side of a <see cref="FieldTerm"/>.</summary>
-/// <param name="Exact">The only accepted value; null when there are several.</param>
+/// <param name="Exact">The only value that the condition accepts; null if it can accept several values.</param>
 internal sealed record FieldCondition(Func<ReadOnlySpan<byte>, bool> Accepts, string? Exact = null)
 {
     private const int QuantityBytesMax = 64;

@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.Filters;
 /// with dots is also a path through JSON objects. Thread-safe; allocates nothing per line.</summary>
 internal sealed class FieldFinder(Func<ReadOnlySpan<byte>, bool> accepts)
 {
-    /// <summary>Occurrences of a name that are tested in one line.</summary>
+    /// <summary>The most occurrences of a name that are tested in one line.</summary>
     private const int OccurrencesMax = 1000;
 
     private static readonly SearchValues<byte> Punctuation = SearchValues.Create(",;()[]}>'|\\"u8);

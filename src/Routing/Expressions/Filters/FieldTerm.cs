@@ -8,7 +8,8 @@ namespace Weir.Routing.Expressions.Filters;
 
 /// <summary><c>name=value</c> or <c>name&gt;=5</c>: tests the label of that name, else the metadata, else the field of
 /// a JSON, logfmt or access log line. A missing field has the empty value. Thread-safe.</summary>
-/// <param name="asWord">The whole term as a word, when a line that contains it literally matches too.</param>
+/// <param name="asWord">The whole term as a search word, if a line that contains the term literally should match
+/// too.</param>
 internal sealed class FieldTerm(string name, FieldCondition condition, bool isNegated, TextPattern? asWord = null)
 {
     private const string Service = "service";
@@ -23,7 +24,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
     /// <summary>Decides <c>service=</c> in searches and tails. Null for other terms, and in alert rules.</summary>
     public ServiceTerm? ShownService { get; init; }
 
-    /// <summary>Text that the metadata or the line of every match contains, unless a label decides.</summary>
+    /// <summary>Text that every matching line contains in its metadata or text, unless a label decides the match. Null
+    /// if there is no such text.</summary>
     public string? Required =>
         !isNegated && condition.Exact is { Length: > 0 } value && (asWord is null || Ascii.IsValid(value))
             ? ShownService?.Required ?? value : null;
@@ -45,7 +47,7 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         return isAccepted || (_label == name && (hasLabel || isService)) ? isAccepted != isNegated : null;
     }
 
-    /// <summary>For a line of a stream that does not decide it.</summary>
+    /// <summary>Tests one line of a stream for which <see cref="Decide"/> returned null.</summary>
     public bool IsMatch(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
         if (ShownService is not null) return SelectsPod(stream, PodLabels.GetPod(metadata));

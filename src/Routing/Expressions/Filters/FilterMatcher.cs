@@ -6,17 +6,18 @@ using Weir.Routing.Expressions.LogQl.Hints;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>Tries a filter on lines. Not thread-safe; what it keeps of a line is valid until the next one.</summary>
+/// <summary>Tests lines against a filter. Not thread-safe. The results for a line are valid until the next line is
+/// tested.</summary>
 /// <remarks>Terms and line filters allocate nothing for a line. For other stages, see <see cref="HintedPipeline"/>.
 /// </remarks>
-/// <param name="wantedLabels">Those that the caller reads of <see cref="Labels"/>; null: all.</param>
+/// <param name="wantedLabels">The names that the caller reads from <see cref="Labels"/>, or null for all names.</param>
 internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wantedLabels = null)
 {
     private readonly TextTerm[] _texts = [.. filter.Texts];
     private readonly List<FieldTerm> _undecided = [];
     private readonly Label[] _derived = new Label[2];
 
-    // Those before the first other stage spare most lines the pipeline.
+    // The line filters at the start of the query. They reject most lines before the pipeline runs.
     private readonly LineFilter[] _leading = [.. filter.Query?.LeadingFilters ?? []];
 
     private readonly HintedPipeline? _pipeline =
@@ -27,13 +28,15 @@ internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wan
     private LabelSet? _stream;
     private LineLevel? _streamLevel;
 
-    /// <summary>Asked before the costly stages run on a line; when it says no, the line does not match.</summary>
+    /// <summary>Called before the expensive stages run on a line. If it returns false, the line does not
+    /// match.</summary>
     public Func<bool>? MayRunStages { get; init; }
 
-    /// <summary>The labels of the line that matched, with what stages made of them; null without such stages.</summary>
+    /// <summary>The labels of the line that matched, after the stages have run. Null if <see cref="Pipeline"/> is
+    /// null.</summary>
     public IReadOnlyDictionary<string, string>? Labels => _pipeline?.Labels;
 
-    /// <summary>Null without such stages.</summary>
+    /// <summary>The query's stages. Null if the filter has no query, or the query has only line filters.</summary>
     public HintedPipeline? Pipeline => _pipeline;
 
     /// <inheritdoc cref="LogPipeline.Number"/>
@@ -42,15 +45,15 @@ internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wan
     /// <inheritdoc cref="LogPipeline.Timestamp"/>
     public long Timestamp { get; set; }
 
-    /// <summary>The level of the next line, from a caller that follows entries; null: judged by the line alone.
-    /// </summary>
+    /// <summary>The level of the next line, set by a caller that joins lines into entries. If null, the level is read
+    /// from the line alone.</summary>
     public LineLevel? Level { get; set; }
 
     /// <summary>The caller applies the filter's levels itself.</summary>
     public bool IgnoresLevel { get; init; }
 
-    /// <param name="stream">One that the filter selects.</param>
-    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
+    /// <param name="stream">A stream that the filter selects.</param>
+    /// <param name="metadata">The line's structured metadata, encoded for <see cref="MetadataReader"/>.</param>
     public bool IsMatch(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
         if (!ReferenceEquals(stream, _stream)) Enter(stream);
@@ -67,7 +70,7 @@ internal sealed class FilterMatcher(LogFilter filter, IReadOnlyList<string>? wan
             && _pipeline.Run(stream, Derive(stream, metadata, line), metadata, line));
     }
 
-    /// <summary>Of a line of the stream that was tried last.</summary>
+    /// <summary>Returns the level of a line of the stream that was last passed to <see cref="IsMatch"/>.</summary>
     public LineLevel LevelOf(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
         Level ?? LineLevels.Of(_streamLevel, metadata, line);
 

@@ -5,11 +5,11 @@ namespace Weir.Routing.Expressions.Filters;
 /// <summary>The fields of the API that say where a line is from.</summary>
 internal sealed record LineIdentity(string DisplayName, string? Scope, string? Pod, string? File, string? Host);
 
-/// <summary>Identifies the lines of one answer, once for each stream and pod. It runs on the node that merges them, so
-/// the lines of older nodes get the same names. Not thread-safe.</summary>
+/// <summary>Computes the <see cref="LineIdentity"/> of the lines of one answer, once for each stream and pod. Runs on
+/// the node that merges the answers, so that lines from older nodes get the same names. Not thread-safe.</summary>
 internal sealed class LineIdentities
 {
-    /// <summary>A tail can run for weeks, so the identities are forgotten at this number.</summary>
+    /// <summary>The cache is cleared when it reaches this size, because a tail can run for weeks.</summary>
     private const int KnownMax = 10_000;
 
     private readonly LabelSets _labelSets = new();

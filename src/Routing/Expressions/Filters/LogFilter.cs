@@ -4,12 +4,12 @@ using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>Which lines somebody wants: terms that all hold, or a query of LogQL. Immutable.</summary>
-/// <remarks>Ask <see cref="Selects"/> once a stream, and a <see cref="FilterMatcher"/> for its lines. Streams may come
-/// with or without <see cref="ServiceName"/>.</remarks>
+/// <summary>Selects lines, either by terms that must all match or by a LogQL query. Immutable.</summary>
+/// <remarks>Call <see cref="Selects"/> once per stream, and use a <see cref="FilterMatcher"/> for its lines. A stream
+/// may or may not have the <see cref="ServiceName"/> label.</remarks>
 internal sealed record LogFilter
 {
-    /// <summary>Characters of its text.</summary>
+    /// <summary>The most characters in the text of a filter.</summary>
     public const int LengthMax = 4096;
 
     public const int AllLevels = (1 << LineLevels.Count) - 1;
@@ -23,43 +23,46 @@ internal sealed record LogFilter
     /// <summary>Bit n is set where lines of <see cref="LineLevel"/> n are wanted.</summary>
     public int Levels { get; init; } = AllLevels;
 
-    /// <summary>Null unless it is written in LogQL; then it has no terms.</summary>
+    /// <summary>The query, if the filter is written in LogQL; otherwise null. A filter with a query has no
+    /// terms.</summary>
     public LogQuery? Query { get; init; }
 
     /// <summary>The query names <see cref="LineLevels.Detected"/>.</summary>
     public bool DetectsLevel { get; init; }
 
-    /// <summary>It has wildcards, alternatives, comparisons or dotted names, which older nodes read as plain
-    /// text.</summary>
+    /// <summary>Whether the filter has wildcards, alternatives, comparisons or dotted names, which older nodes read as
+    /// plain text.</summary>
     public bool HasOperators { get; init; }
 
-    /// <summary>The id of the one kind of error that is wanted. Only <see cref="ParseSearch"/> sets it, and the caller
-    /// applies it, because it takes whole entries.</summary>
+    /// <summary>The id from <c>error_kind=ID</c>. Only <see cref="ParseSearch"/> sets it. The caller applies it,
+    /// because the test needs whole entries.</summary>
     public ulong? ErrorKind { get; init; }
 
-    /// <summary>The ids of <c>error_kind!=ID</c>. With any, the filter selects the errors of all other kinds.</summary>
+    /// <summary>The ids from <c>error_kind!=ID</c>. If there are any, the filter selects the errors of all other
+    /// kinds.</summary>
     public IReadOnlyList<ulong> ExcludedKinds { get; init; } = [];
 
     public bool SelectsErrorKinds => ErrorKind is not null || ExcludedKinds.Count > 0;
 
-    /// <summary>It has <c>service=SCOPE/NAME</c>.</summary>
+    /// <summary>Whether the filter has a term <c>service=SCOPE/NAME</c>.</summary>
     public bool HasScopedService => Fields.Any(term => term.ShownService?.HasScope == true);
 
     /// <summary>Selects streams by <see cref="StreamOrigin.GetHost"/>; null selects all.</summary>
     public Func<string, bool>? AcceptsHost { get; init; }
 
-    /// <summary>It has words, phrases or stages.</summary>
+    /// <summary>Whether the filter has words, phrases or LogQL stages.</summary>
     public bool ReadsText => Texts.Count > 0 || Query?.Stages.Count > 0;
 
-    /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
+    /// <exception cref="LogQlException">The filter is invalid. The message says what was expected.</exception>
     public static LogFilter Parse(string text) => new LogFilterParser(text).Parse();
 
-    /// <summary>Unlike in an alert rule, <c>service=</c> accepts every name that Weir prints.</summary>
+    /// <summary>Parses the filter of a live tail. Unlike in an alert rule, <c>service=</c> accepts every name that Weir
+    /// prints.</summary>
     /// <exception cref="LogQlException">The filter is invalid.</exception>
     public static LogFilter ParseTail(string text) => new LogFilterParser(text) { AcceptsShownNames = true }.Parse();
 
     /// <summary>Like <see cref="ParseTail"/>, and also accepts <c>error_kind=ID</c>.</summary>
-    /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
+    /// <exception cref="LogQlException">The filter is invalid. The message says what was expected.</exception>
     public static LogFilter ParseSearch(string text) =>
         new LogFilterParser(text) { AcceptsErrorKind = true, AcceptsShownNames = true }.Parse();
 
@@ -107,12 +110,12 @@ internal sealed record LogFilter
     public bool IsDecidedByLevelAndPod(LabelSet stream) =>
         !ReadsText && Fields.All(field => field.ShownService is not null || field.Decide(stream) is not null);
 
-    /// <summary>Whether the level alone says which lines of a selected stream match: counts by level answer
-    /// then.</summary>
+    /// <summary>Whether the level alone decides which lines of a selected stream match, so that counts by level can
+    /// answer the query.</summary>
     public bool IsDecidedByLevel(LabelSet stream) =>
         !ReadsText && Fields.All(field => field.Decide(stream) is not null);
 
-    /// <summary>Whether the labels match, for who has no lines to look at.</summary>
+    /// <summary>Whether the stream's labels match the filter. For callers that have labels but no lines.</summary>
     public bool MatchesLabels(LabelSet stream) =>
         Selects(stream) && Wants(LineLevels.OfStream(stream) ?? LineLevel.Unknown)
         && Fields.All(field => field.Decide(stream) ?? field.IsMatch(stream, [], []));

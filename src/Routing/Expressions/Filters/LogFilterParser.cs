@@ -10,10 +10,11 @@ namespace Weir.Routing.Expressions.Filters;
 /// <summary>Reads <c>word "a phrase" -word name=value</c>, or LogQL where the text begins with a brace.</summary>
 internal sealed class LogFilterParser(string text)
 {
-    /// <summary>Each one is a pass over a line.</summary>
+    /// <summary>The most terms in a filter. Each term costs one pass over a line.</summary>
     private const int TermsMax = 64;
 
-    /// <summary>Parts of a dotted name. Each dot is tried as part of a key and as a step into an object.</summary>
+    /// <summary>The most parts in a dotted name. Each dot is tried both as part of a key and as a step into an
+    /// object.</summary>
     private const int NamePartsMax = 8;
 
     private static readonly string[] Signs = ["!=", "!~", "=~", "=", ">=", "<=", ">", "<"];
@@ -29,10 +30,11 @@ internal sealed class LogFilterParser(string text)
     private bool _hasOperators;
     private ulong? _errorKind;
 
-    /// <summary>Otherwise the term <c>error_kind=ID</c> is a mistake.</summary>
+    /// <summary>Whether the term <c>error_kind=ID</c> is allowed. If not, it is a syntax error.</summary>
     public bool AcceptsErrorKind { get; init; }
 
-    /// <summary><c>service=</c> is a <see cref="ServiceTerm"/>.</summary>
+    /// <summary>Whether <c>service=</c> is parsed as a <see cref="ServiceTerm"/>, which accepts every name that Weir
+    /// shows.</summary>
     public bool AcceptsShownNames { get; init; }
 
     /// <summary>After <see cref="Parse"/>: the terms that test a level field against a word that is not a level. They
@@ -146,7 +148,7 @@ internal sealed class LogFilterParser(string text)
             $"expected a value after {name}{sign}; write \"\" for an empty value");
         var isQuoted = !IsAtGap && !isComparison && text[_at] is '"' or '`';
         var value = isQuoted ? TakeQuoted() : TakeBare();
-        // Any other value, or a quoted one, is that of the user's own field.
+        // A quoted value, or a value that is not an id, refers to the user's own field named error_kind.
         if (name == ErrorKindId.Field && sign is "=" or "!=" && !isQuoted && ErrorKindId.TryParse(value, out var kind))
         {
             SelectErrorKind(kind, isNegated || sign == "!=", start);

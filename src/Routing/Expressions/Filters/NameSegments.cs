@@ -59,7 +59,7 @@ internal static partial class NameSegments
         return count;
     }
 
-    /// <summary>It begins as an English word can, has two vowels, and ends as an English word can.</summary>
+    /// <summary>Matches text that begins and ends as an English word can, and has at least two vowels.</summary>
     [GeneratedRegex(
         "^(?=.?[aeiouy]|[bcfgps]l|[bcdfgptw]r|[cpstw]h|s[ckmnptw]|db)"
         + "(?=(.*[aeiouy]){2})"

@@ -16,7 +16,8 @@ internal static partial class PodLabels
     {
         if (!stream.TryGet(Namespace, out var space)) return null;
         if (stream.TryGet(Pod, out _)) return space;
-        // A Docker host can have a fixed label of that name. service_namespace is from k8s-monitoring.
+        // A Docker host can have a static namespace label, so a Compose project label rules out a pod. The exception is
+        // a stream with service_namespace, which k8s-monitoring sets.
         for (var i = 0; i < ServiceOrigin.ProjectLabels.Count; i++)
         {
             if (stream.TryGet(ServiceOrigin.ProjectLabels[i], out _) && !stream.TryGet("service_namespace", out _))
@@ -26,8 +27,8 @@ internal static partial class PodLabels
         return stream.TryGet("container", out var container) && !DockerName().IsMatch(container) ? space : null;
     }
 
-    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
-    /// <returns>"" if neither has the pod.</returns>
+    /// <param name="metadata">The line's structured metadata, encoded for <see cref="MetadataReader"/>.</param>
+    /// <returns>"" if neither the labels nor the metadata name a pod.</returns>
     public static string GetPod(LabelSet stream, ReadOnlySpan<byte> metadata) =>
         stream.TryGet(Pod, out var pod) ? pod : Encoding.UTF8.GetString(GetPod(metadata));
 
@@ -38,7 +39,8 @@ internal static partial class PodLabels
         return [];
     }
 
-    /// <summary>Kubernetes allows none of these signs, and Compose writes PROJECT-SERVICE-NUMBER.</summary>
+    /// <summary>Matches the names of Docker containers. Kubernetes does not allow "/", "_" or "." in a container name,
+    /// and Compose writes PROJECT-SERVICE-NUMBER.</summary>
     [GeneratedRegex("[/_.]|-.+-[0-9]+$")]
     private static partial Regex DockerName();
 }

@@ -5,7 +5,7 @@ namespace Weir.Routing.Expressions.Filters;
 
 /// <summary>Relates pods to workloads by the names that Kubernetes generates, which needs no API and works for pods
 /// that are gone. It is pure.</summary>
-/// <remarks>A <i>group</i> stands for pods that come and go, as in <c>cart-*</c>, or is the name of one pod that lasts,
+/// <remarks>A <i>group</i> is a pattern for short-lived pods, such as <c>cart-*</c>, or the name of one long-lived pod,
 /// such as <c>db-0</c>. Lines are counted by group, so that rollouts and CronJobs add no counters.</remarks>
 internal static partial class PodNames
 {
@@ -13,18 +13,20 @@ internal static partial class PodNames
 
     private const string AnySuffix = "-*";
 
-    /// <summary>Kubernetes leaves vowels out of generated text, which tells it from a word such as <c>redis</c>.
-    /// </summary>
+    /// <summary>A character of a generated suffix. Kubernetes leaves out vowels, which distinguishes a suffix from a
+    /// word such as <c>redis</c>.</summary>
     private const string Letter = "[^-.aeiouy]";
 
     private const string Random = Letter + "{5}";
 
-    /// <summary>With the hash of a ReplicaSet or the time of a CronJob's run, or without; or a long number.</summary>
+    /// <summary>The suffix that Kubernetes generates: five random characters, optionally after the hash of a ReplicaSet
+    /// or the time of a CronJob's run; or a long number.</summary>
     private const string Generated = "-(" + Letter + "{6,10}-[^-]{5}|" + Random + "|[0-9]{6,})";
 
     private const string Ordinal = "-[0-9]{1,4}";
 
-    /// <summary>Schedulers such as Airflow and GitLab Runner name their pods themselves.</summary>
+    /// <summary>The random id that schedulers such as Airflow and GitLab Runner append to the names of their
+    /// pods.</summary>
     private const string TaskId = "-[a-z0-9]{8}";
 
     /// <summary>Jenkins adds the number of the build and three random parts. Argo Workflows adds a random part or a
@@ -33,7 +35,8 @@ internal static partial class PodNames
 
     private const string AnyTaskId = "-????????";
 
-    /// <summary>The only words that 0.10.0 told from ids. It cut off all others of this length.</summary>
+    /// <summary>The only eight-letter words that Weir 0.10.0 distinguished from ids. It removed any other suffix of
+    /// this length.</summary>
     private const string Words = "consumer|database|debugger|exporter|frontend|importer|keycloak|launcher|listener"
         + "|migrator|netshoot|operator|postgres|producer|rabbitmq|receiver|registry";
 
@@ -58,7 +61,8 @@ internal static partial class PodNames
     /// <summary>Whether a person seems to have named the pod. A name with an id may be new for each run.</summary>
     public static bool IsLasting(string pod) => pod.Length > 0 && NameSegments.AreAllWords(pod);
 
-    /// <summary>The kubelet appends the name of its node to that of a static pod.</summary>
+    /// <summary>Returns the name of a static pod without the node name that the kubelet appends, or null for any other
+    /// pod.</summary>
     public static string? FindStaticPod(string pod, string host)
     {
         var ofNode = $"-{host}";
@@ -66,14 +70,14 @@ internal static partial class PodNames
         return isStatic ? pod[..^ofNode.Length] : null;
     }
 
-    /// <summary>The workload by the rules of an earlier release: 0.9.0 knew no tasks, and 0.10.0 saw too many.
-    /// </summary>
+    /// <summary>Returns the workload by the rules of earlier releases: Weir 0.9.0 did not recognize task ids, and
+    /// 0.10.0 mistook some words for them.</summary>
     public static string GetFormerWorkload(string pod) => pod[..MeasureFormerWorkload(pod)];
 
-    /// <returns>The name without its last word, if 0.10.0 mistook that word for an id; otherwise null.</returns>
+    /// <returns>The name without its last word, if Weir 0.10.0 mistook that word for an id; otherwise null.</returns>
     public static string? FindFormerTask(string pod) => FindLastWord(pod) is { } start ? pod[..start] : null;
 
-    /// <summary>Whether an earlier release had that name for the group's only pod.</summary>
+    /// <summary>Whether an earlier release used <paramref name="name"/> for the group's only pod.</summary>
     public static bool IsFormerName(string name, string group) =>
         group.StartsWith(name, StringComparison.Ordinal) && (group == name || FindFormerTask(group) == name);
 
@@ -91,7 +95,7 @@ internal static partial class PodNames
     /// <returns>The name without its id, if a scheduler seems to have named the pod; otherwise null.</returns>
     public static string? FindTask(string pod) => FindTaskId(pod) is { } start ? pod[..start] : null;
 
-    /// <summary>Allocates nothing.</summary>
+    /// <summary>Returns the workload of a pod whose name is given as bytes. Allocates nothing.</summary>
     /// <param name="former">As from <see cref="GetFormerWorkload"/>.</param>
     public static ReadOnlySpan<byte> GetWorkload(ReadOnlySpan<byte> pod, out ReadOnlySpan<byte> former)
     {
@@ -121,14 +125,14 @@ internal static partial class PodNames
     public static string CreateFilter(string space, string workload) =>
         $"namespace={LogFilter.Quote(space)} pod=~{LogFilter.Quote(CreatePattern(workload, []))}";
 
-    /// <param name="groups">Of its pods, as far as they are known.</param>
+    /// <param name="groups">The groups of the workload's pods, as far as they are known.</param>
     /// <returns>A regular expression for the whole names of the workload's pods.</returns>
     public static string CreatePattern(string workload, IReadOnlyCollection<string> groups)
     {
         var name = Regex.Escape(workload);
         if (groups.Count == 0) return $"{CreateGeneratedPattern(workload)}|{name}({Ordinal})?";
         var pattern = string.Join('|', groups.Select(CreateAlternative).Distinct().Order(StringComparer.Ordinal));
-        // Static pods have one name for each node.
+        // Static pods have one name for each node, so the list can get too long for a filter. Then match by prefix.
         return pattern.Length <= LogFilter.LengthMax / 2 ? pattern : $"{name}(-.+)?";
 
         string CreateAlternative(string group)
@@ -168,7 +172,8 @@ internal static partial class PodNames
         return mayBeTask ? FindSuffix(TaskSuffix(), pod) : null;
     }
 
-    /// <summary>One random id in 14 has no digit, so its length and letters do not tell it from a word.</summary>
+    /// <summary>Finds a last segment that is a word and not a task id. One random id in 14 has no digit, so length and
+    /// letters alone cannot distinguish the two.</summary>
     /// <returns>Null unless the name ends with a word that has the form of a task's id.</returns>
     private static int? FindLastWord(ReadOnlySpan<char> pod)
     {

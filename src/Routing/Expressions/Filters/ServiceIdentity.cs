@@ -15,8 +15,8 @@ internal readonly partial record struct ServiceIdentity(string Scope, string Nam
         GetScope(stream),
         ServiceName.FindUnit(stream)?.Value ?? FindWorkload(stream, pod) ?? ServiceName.OfErrors(stream));
 
-    /// <summary>The workload names the service whatever the application label is, as in the findings about it.
-    /// </summary>
+    /// <summary>Returns the workload of a pod. It names the service whatever the application label is, as it does in
+    /// findings.</summary>
     /// <returns>Null unless the lines are those of a pod that <see cref="ServiceName.FindWorkloadOrPod"/> names.
     /// </returns>
     public static string? FindWorkload(LabelSet stream, string pod) =>

@@ -3,14 +3,14 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>The one rule for the service of a stream: the label <c>service_name</c>, as Loki gives it.</summary>
+/// <summary>Determines the service of a stream: the value that Loki gives to the label <c>service_name</c>.</summary>
 internal static partial class ServiceName
 {
     public const string Name = "service_name";
 
     public const string Unknown = "unknown_service";
 
-    // As Loki has them: the first that a stream has names its service.
+    // The labels that can name a service, in Loki's order. The first one that a stream has is used.
     private static readonly string[] Sources =
     [
         Name, "service", "app", "application", "app_name", "name", "app_kubernetes_io_name", "container",
@@ -27,8 +27,8 @@ internal static partial class ServiceName
         return null;
     }
 
-    /// <summary>All units of a journal share one job, so the unit says more than a name that is only the job's.
-    /// </summary>
+    /// <summary>Returns the stream's <c>unit</c> label, unless a label other than <c>job</c> names the service. All
+    /// units of a journal share one job, so the unit is the better name.</summary>
     public static Label? FindUnit(LabelSet stream)
     {
         if (!stream.TryGet("unit", out var unit)) return null;
@@ -46,8 +46,9 @@ internal static partial class ServiceName
         return FindWorkload(stream) ?? FindSwarmService(stream) ?? Of(stream);
     }
 
-    /// <summary>Up to 0.8.0, all instances of templates were grouped under their job, and pods under their container.
-    /// Ids of errors, silences and the memory of known errors can have that name.</summary>
+    /// <summary>Returns the service name that Weir used up to 0.8.0, which grouped instances of systemd templates under
+    /// their job, and pods under their container. Error ids, silences and the record of known errors can still have
+    /// that name.</summary>
     /// <returns>Null if <see cref="OfErrors"/> has not changed for this stream.</returns>
     public static string? FindFormer(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
@@ -56,14 +57,16 @@ internal static partial class ServiceName
         return unit.Contains('@') && UnitNames.IsService(unit) ? Of(stream) : null;
     }
 
-    /// <summary>Many workloads call their container <c>app</c>, and a sidecar is no service of its own.</summary>
-    /// <param name="metadata">Of a line, which can have the pod.</param>
-    /// <returns>Null unless only its container names the stream, and the pod's name shows a workload or is a lasting
-    /// one. Any other name may be new for each run.</returns>
+    /// <summary>Returns the workload that names a pod's service in place of its container. Many workloads call their
+    /// container <c>app</c>, and a sidecar is not a service of its own.</summary>
+    /// <param name="metadata">The metadata of a line, which can name the pod.</param>
+    /// <returns>Null unless the container is the only label that names the service, and the pod's name shows a workload
+    /// or is stable. Any other pod name may change with each run.</returns>
     public static string? FindWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default) =>
         IsNamedAfterPodContainer(stream) ? FindWorkloadOrPod(stream, PodLabels.GetPod(stream, metadata)) : null;
 
-    /// <summary>A lasting pod without a workload is a service of its own, unless it has an application label.</summary>
+    /// <summary>Returns the pod's workload. A pod with a stable name and no workload is a service of its own, unless it
+    /// has an application label.</summary>
     public static string? FindWorkloadOrPod(LabelSet stream, string pod)
     {
         var workload = PodNames.FindWorkload(pod, StreamOrigin.GetHost(stream));
@@ -71,8 +74,9 @@ internal static partial class ServiceName
         return IsNamedAfterPodContainer(stream) && PodNames.IsLasting(pod) ? pod : null;
     }
 
-    /// <summary>0.9.0 named the service after the whole pod if Kubernetes had not generated its name, and 0.10.0 cut
-    /// off some last words. Filters, ids of errors, silences and receivers can have those names.</summary>
+    /// <summary>Returns the name that earlier releases gave to a pod's service. Weir 0.9.0 used the whole pod name if
+    /// Kubernetes had not generated it, and 0.10.0 removed some last words. Filters, error ids, silences and receivers
+    /// can still have these names.</summary>
     /// <returns>Null if the name has not changed since.</returns>
     public static string? FindFormerWorkload(LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
@@ -99,7 +103,7 @@ internal static partial class ServiceName
     private static bool IsNamedAfterPodContainer(LabelSet stream)
     {
         if (PodLabels.FindNamespace(stream) is null) return false;
-        // A store and k8s-monitoring copy the container's name to the first source, service_name.
+        // Skip the first source, service_name, because a store and k8s-monitoring copy the container's name to it.
         foreach (var source in Sources.AsSpan(1))
             if (stream.TryGet(source, out var name)) return source == "container" && name == Of(stream);
         return false;

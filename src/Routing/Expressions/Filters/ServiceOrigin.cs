@@ -2,7 +2,7 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>The labels of a stream that tell services of the same name apart. A missing one is "".</summary>
+/// <summary>The labels of a stream that distinguish services with the same name. A missing label is "".</summary>
 /// <param name="ProjectLabel">The name of the label that has the Compose project or the namespace.</param>
 internal readonly record struct ServiceOrigin(string Name, string Project, string ProjectLabel, string Container)
 {
@@ -18,7 +18,7 @@ internal readonly record struct ServiceOrigin(string Name, string Project, strin
     public bool IsOfKubernetes => ProjectLabel == PodLabels.Namespace;
 
     /// <param name="name">From <see cref="ServiceName.OfErrors"/>.</param>
-    /// <param name="metadata">Of a line, which can have the pod.</param>
+    /// <param name="metadata">The metadata of a line, which can name the pod.</param>
     public static ServiceOrigin Read(string name, LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {
         var container = stream.TryGet("container", out var value) ? value : "";

@@ -10,7 +10,7 @@ namespace Weir.Routing.Expressions.Filters;
 /// <param name="value">The right side of the term, as it was written.</param>
 internal sealed class ServiceTerm(FieldCondition condition, string value)
 {
-    /// <summary>A tail can run for weeks, so the answers are forgotten at this number.</summary>
+    /// <summary>Each cache is cleared when it reaches this size, because a tail can run for weeks.</summary>
     private const int AnswersMax = 10_000;
 
     private readonly ConcurrentDictionary<LabelSet, bool?> _streams = new();
@@ -27,7 +27,8 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
     /// <summary>The scope of an exact SCOPE/NAME; otherwise null.</summary>
     private string? WantedScope => _slash < 0 ? null : condition.Exact?[.._slash];
 
-    /// <returns>Null if that depends on the pod in each line's metadata.</returns>
+    /// <returns>Whether the stream's service matches. Null if the result depends on the pod in each line's
+    /// metadata.</returns>
     public bool? Accepts(LabelSet stream)
     {
         if (_streams.TryGetValue(stream, out var known)) return known;
@@ -35,7 +36,8 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
         return _streams[stream] = Decide(stream);
     }
 
-    /// <summary>For a line of a stream that does not decide it. Allocates only for a new pod.</summary>
+    /// <summary>Tests the pod of one line, in a stream for which <see cref="Accepts"/> returned null. Allocates only
+    /// for a new pod.</summary>
     public bool AcceptsPod(LabelSet stream, ReadOnlySpan<byte> pod)
     {
         var key = (stream, TableHash.Of(pod, 0));
@@ -77,8 +79,8 @@ internal sealed class ServiceTerm(FieldCondition condition, string value)
         return false;
     }
 
-    /// <summary>Findings and the list of services have PROJECT/SERVICE from the engine, and the labels may lack either.
-    /// </summary>
+    /// <summary>Whether the stream may belong to the Compose service PROJECT/SERVICE. Findings and the list of services
+    /// get that name from the Docker engine, but the stream's labels may lack either part.</summary>
     private bool MayBeOfComposeService(LabelSet stream)
     {
         if (string.IsNullOrEmpty(WantedScope)) return false;

@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.Filters;
 /// line.</summary>
 internal sealed class TextPattern
 {
-    // From the most frequent in log lines to the least; what is not here counts as rare.
+    // Characters of log lines, from the most frequent to the least. Any other character counts as rare.
     private const string Frequent = " \":e0t1sa2ri.o-nl,c3d4m56u789p/f=_gbhv";
 
     private const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
@@ -35,7 +35,8 @@ internal sealed class TextPattern
     /// <summary>The texts that every match contains.</summary>
     public IReadOnlyList<string> Parts => _parts;
 
-    /// <summary>It is one text between word boundaries.</summary>
+    /// <summary>Whether the pattern is a single text without wildcards, which must stand between word
+    /// boundaries.</summary>
     public bool IsWhole { get; }
 
     public static TextPattern CreatePhrase(string text) => new([text], startsWord: false, endsWord: false);
@@ -49,13 +50,15 @@ internal sealed class TextPattern
         ? !Ascii.IsValid(line) && IsInDecoded(line)
         : HasFirstPart(line) && (_parts.Length == 1 || IsInDecoded(line));
 
-    /// <summary>Scripts that do not put spaces around words have a boundary at every character: Thai and Lao, Myanmar,
-    /// Khmer, Chinese and Japanese, and Korean with its attached particles.</summary>
+    /// <summary>Whether the character continues a word. Scripts that put no spaces around words have a boundary at
+    /// every character: Thai and Lao, Myanmar, Khmer, Chinese and Japanese, and Korean with its attached
+    /// particles.</summary>
     private static bool IsOfWord(Rune rune) => (Rune.IsLetterOrDigit(rune) || rune.Value == '_')
         && rune.Value is not ((>= 0xe00 and <= 0xeff) or (>= 0x1000 and <= 0x109f) or (>= 0x1780 and <= 0x17ff)
             or (>= 0x2e80 and <= 0x9fff) or (>= 0xac00 and <= 0xfaff) or (>= 0xff66 and <= 0xffdc) or >= 0x20000);
 
-    /// <summary>Looks for its rarest byte, which the processor does many at a time.</summary>
+    /// <summary>Whether the line contains the first part. Searches for the part's rarest byte first, which the
+    /// processor does with vector instructions.</summary>
     private bool HasFirstPart(ReadOnlySpan<byte> line)
     {
         var text = _ascii.AsSpan();

@@ -7,7 +7,7 @@ internal static partial class UnitNames
 {
     public const string ServiceSuffix = ".service";
 
-    /// <summary>Whether it is a service unit with a lasting name, such as <c>postgresql@15-main.service</c>. An
+    /// <summary>Whether the unit is a service with a stable name, such as <c>postgresql@15-main.service</c>. An
     /// instance that is named after a connection, a process or a user is not.</summary>
     public static bool IsService(string unit)
     {
@@ -15,7 +15,8 @@ internal static partial class UnitNames
         return !unit.Contains('@') || !PassingInstance().IsMatch(unit);
     }
 
-    // A short number lasts in other templates, as in worker@1 and redis@6379.
+    // Matches short-lived instances. In templates other than these, a short number is stable, as in worker@1 and
+    // redis@6379.
     [GeneratedRegex(
         """
         ^(user|user-runtime-dir|systemd-coredump)@

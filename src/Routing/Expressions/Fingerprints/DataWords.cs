@@ -3,24 +3,28 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Fingerprints;
 
-/// <summary>Learns which words of errors are data, such as user names: those in which more than ten kinds of a family
-/// differ, or all words after a beginning that more than 40 share. Not thread-safe.</summary>
+/// <summary>Learns which words of error messages are variable data, such as user names. Words are data if more than ten
+/// kinds of one <see cref="ErrorIdentity.Family"/> differ only in them, or if they follow a beginning that more than 40
+/// kinds share. Not thread-safe.</summary>
 internal sealed class DataWords
 {
-    /// <summary>So many kinds that differ in the same words still count as different bugs.</summary>
+    /// <summary>Up to this many kinds of errors that differ in the same words still count as different bugs.</summary>
     public const int KindsMax = 10;
 
-    /// <summary>Likewise for kinds that share only their beginning. "Failed to" begins many real causes.</summary>
+    /// <summary>Up to this many kinds that share only their beginning still count as different bugs. The limit is
+    /// higher than <see cref="KindsMax"/>, because "Failed to" begins many real causes.</summary>
     public const int TailKindsMax = 40;
 
-    /// <summary>Kinds that count for a masked wording. One error with many names must not make free text of a few
-    /// other errors.</summary>
+    /// <summary>The most kinds that one masked wording adds to the count for <see cref="TailKindsMax"/>. Otherwise one
+    /// error with many names would get a few other errors masked as free text.</summary>
     private const int CountedEachMax = TailKindsMax / 2 + 1;
 
-    /// <summary>Wordings that are kept of one shape, and in all: about 5 MB. The oldest make room.</summary>
+    /// <summary>The most wordings that are kept per shape, and in total (about 5 MB). A full shape evicts an old
+    /// wording, and at the total everything is cleared.</summary>
     private const int KeptEachMax = 96, KeptMax = 20_000;
 
-    /// <summary>The place of a value, and the levels with which database drivers begin every message.</summary>
+    /// <summary>Word hashes that do not count as constant words: 0, which stands for a value, and the levels with which
+    /// database drivers begin every message.</summary>
     private static readonly uint[] Fillers =
     [
         0, .. new[] { "ERROR", "Error", "error", "FATAL", "Fatal", "fatal" }
@@ -31,7 +35,7 @@ internal sealed class DataWords
     private readonly Dictionary<ulong, Kept> _byPath = [];
     private int _count;
 
-    /// <summary>Keeps the wordings of services and tenants apart.</summary>
+    /// <summary>Returns the key that keeps the wordings of different services and tenants apart.</summary>
     public static ulong GetScope(string tenant, string service) => ErrorKindId.Of(service, ErrorKindId.Of(tenant, 1));
 
     /// <returns>The wording with its data masked, as far as that is known.</returns>
@@ -44,7 +48,8 @@ internal sealed class DataWords
         return wording;
     }
 
-    /// <summary>Allocates nothing for a wording that it knows or masks.</summary>
+    /// <summary>Learns from a wording, and returns it with its data masked. Allocates nothing for a wording that is
+    /// already known or masked.</summary>
     /// <inheritdoc cref="Find"/>
     public Wording Add(ulong scope, Wording wording)
     {
@@ -127,8 +132,8 @@ internal sealed class DataWords
         return merged;
     }
 
-    /// <summary>Each of the words must vary by itself. Otherwise another wording would be the eleventh kind after ten
-    /// names, and be hidden among them.</summary>
+    /// <summary>Whether the words in the mask are data. Each of them must vary by itself. Otherwise a different message
+    /// could count as the eleventh kind after ten names, and be hidden among them.</summary>
     private static bool IsData(List<Kept> kept, in Wording wording, int mask)
     {
         if (wording.IsTail(mask)) return IsFreeText(kept, wording, mask);
@@ -141,8 +146,8 @@ internal sealed class DataWords
         return true;
     }
 
-    /// <summary>Its second word must vary too. Otherwise it is a name, and the words after it say what happened.
-    /// </summary>
+    /// <summary>Whether the tail is free text. Its second word must vary too. Otherwise its first word is a name, and
+    /// the words after it say what happened.</summary>
     private static bool IsFreeText(List<Kept> kept, in Wording wording, int tail)
     {
         var first = BitOperations.TrailingZeroCount(tail);
@@ -172,7 +177,7 @@ internal sealed class DataWords
         var count = 0;
         foreach (var one in kept)
         {
-            if (!one.IsCoveredBy(mask) || one.Difference == 0) continue; // the added wording is no witness
+            if (!one.IsCoveredBy(mask) || one.Difference == 0) continue; // skip the wording that is being added
             if ((one.Wording.Mask & (1 << word)) != 0) return true;
             if (!values[..count].Contains(one.Wording[word])) values[count++] = one.Wording[word];
             if (count == values.Length) return true;
@@ -185,10 +190,10 @@ internal sealed class DataWords
     {
         public Wording Wording { get; set; } = wording;
 
-        /// <summary>The first kinds that it stands for.</summary>
+        /// <summary>The fingerprints of the first kinds that were merged into this wording.</summary>
         public List<ulong> Kinds { get; } = [wording.Fingerprint];
 
-        /// <summary>From the wording that is being added.</summary>
+        /// <summary>The mask of the words that differ from the wording that is being added.</summary>
         public int Difference { get; set; }
 
         public bool IsCoveredBy(int mask) => (Difference & ~mask) == 0;

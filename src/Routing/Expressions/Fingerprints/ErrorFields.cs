@@ -8,10 +8,10 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// are still escaped. Accepts truncated and malformed records.</summary>
 internal ref struct ErrorFields
 {
-    /// <summary>Of "http.response.status_code".</summary>
+    /// <summary>The length of the longest known key, "http.response.status_code".</summary>
     private const int KeyLengthMax = 25;
 
-    /// <summary>Objects are entered this deep, for <c>context.exception.class</c>.</summary>
+    /// <summary>The deepest nesting that is read, enough for <c>context.exception.class</c>.</summary>
     private const int DepthMax = 3;
 
     private int _messageRank;
@@ -30,20 +30,20 @@ internal ref struct ErrorFields
     /// <summary>The text of the error that the message reports.</summary>
     public ReadOnlySpan<byte> Error { get; private set; }
 
-    /// <summary>The class of that error.</summary>
+    /// <summary>The class name of the error that the message reports.</summary>
     public ReadOnlySpan<byte> Type { get; private set; }
 
-    /// <summary>The value of several lines that is most likely a stack trace.</summary>
+    /// <summary>The multi-line value that is most likely a stack trace.</summary>
     public ReadOnlySpan<byte> Stack { get; private set; }
 
     public ReadOnlySpan<byte> Method { get; private set; }
 
     public ReadOnlySpan<byte> Path { get; private set; }
 
-    /// <summary>0 if there is none.</summary>
+    /// <summary>The HTTP status; 0 if the record has none.</summary>
     public int Status { get; private set; }
 
-    /// <summary>Of the names of the outermost fields, in any order.</summary>
+    /// <summary>A hash of the names of the top-level fields, independent of their order.</summary>
     public ulong NamesHash { get; private set; }
 
     public readonly bool IsRequest => Status != 0 && !Method.IsEmpty && !Path.IsEmpty;
@@ -57,8 +57,10 @@ internal ref struct ErrorFields
     }
 
     /// <summary>Finds a string in a JSON record, at any depth.</summary>
-    /// <param name="key">With its quotes and colon. Inside a string, the quotes would be escaped.</param>
-    /// <returns>Still escaped; empty if there is none.</returns>
+    /// <param name="key">The key with its quotes and colon. It cannot match inside a string, where the quotes would be
+    /// escaped.</param>
+    /// <returns>The value, with its escapes not yet decoded; empty if the key is missing or its value is not a
+    /// string.</returns>
     public static ReadOnlySpan<byte> FindString(ReadOnlySpan<byte> json, scoped ReadOnlySpan<byte> key)
     {
         var at = json.IndexOf(key);
@@ -117,7 +119,7 @@ internal ref struct ErrorFields
             if (!members.IsNested) Take(isError ? WithinError(key) : key, value, depth);
             else if (depth < DepthMax && key is Key.Error or Key.Group or Key.Request or Key.Path or Key.Message)
             {
-                // Of a list of errors, the first counts.
+                // In a list of errors, only the first is read.
                 if (value[0] == '[') value = value[RecordReader.SkipSpace(value, 1)..];
                 if (value is [(byte)'{', ..]) ReadObject(value, isError || key == Key.Error, depth + 1);
             }

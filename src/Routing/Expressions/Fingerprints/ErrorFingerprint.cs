@@ -8,21 +8,23 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// <seealso href="docs/formats/error-fingerprint.md"/>
 internal static class ErrorFingerprint
 {
-    /// <summary>Fingerprints are stored, so any change to a base needs a new version.</summary>
+    /// <summary>The version of <see cref="ErrorIdentity.Base"/>. Fingerprints are stored, so any change to that hash
+    /// needs a new version.</summary>
     public const int Version = 1;
 
-    /// <summary>Rises when known families get other kinds or entries, while the bases stay. 0 up to 0.6.0.</summary>
+    /// <summary>Increased when known families are divided into different kinds or entries, while their bases stay the
+    /// same. It was 0 up to Weir 0.6.0.</summary>
     public const int Revision = 2;
 
-    /// <summary>Characters.</summary>
+    /// <summary>The most characters in the title of an error.</summary>
     public const int TitleLengthMax = 300;
 
-    /// <summary>Records inside the message of a record, as in Docker's log files.</summary>
+    /// <summary>The deepest nesting of records in the messages of other records, as in Docker's log files.</summary>
     private const int NestingMax = 3;
 
-    /// <summary>Allocates nothing.</summary>
-    /// <param name="entry">Its lines, joined with line feeds.</param>
-    /// <param name="metadata">Of its first line, as <see cref="MetadataReader"/> reads it.</param>
+    /// <summary>Computes the fingerprints of an entry. Allocates nothing.</summary>
+    /// <param name="entry">The entry's lines, joined with line feeds.</param>
+    /// <param name="metadata">The metadata of the entry's first line, encoded for <see cref="MetadataReader"/>.</param>
     public static ErrorIdentity Identify(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         using var unwrapped = new UnwrappedEntry(entry);
@@ -36,12 +38,13 @@ internal static class ErrorFingerprint
         return identity;
     }
 
-    /// <summary>The kind under which 0.6.0 knew an entry. It began another entry at a line of a logger's layout,
-    /// joined no words to a path, and hashed no cause.</summary>
+    /// <summary>Returns the kind that Weir 0.6.0 computed for an entry. That release began a new entry at a line in one
+    /// of the <see cref="LoggerLayouts"/>, did not join words to a path, and did not hash the cause.</summary>
     public static ulong GetFormerKind(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var joiner = default(EntryJoiner);
-        // It joined the repetitions of an exception without frames. The kind of a single one has not changed.
+        // Weir 0.6.0 joined the repetitions of an exception without frames. The kind of a single exception has not
+        // changed.
         var isBare = !entry.Contains((byte)'\n')
             && StackTraces.Classify(new LinePrefix(entry).Text) == TracePart.Exception;
         var former = isBare ? (byte[])[.. entry, (byte)'\n', .. entry] : entry;
@@ -63,8 +66,9 @@ internal static class ErrorFingerprint
         return Read(entry, metadata, ref unused, null);
     }
 
-    /// <summary>The fingerprint under which 0.5.0 knew an entry. It began another one at an extended line.</summary>
-    /// <returns>0 if the lines before that one were no error by themselves.</returns>
+    /// <summary>Returns the fingerprint that Weir 0.5.0 computed for an entry. That release began a new entry at the
+    /// first line for which <see cref="EntryJoiner.IsExtended"/> is true.</summary>
+    /// <returns>0 if the lines before that line were not an error by themselves.</returns>
     public static ulong OfFormerEntry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var joiner = default(EntryJoiner);
@@ -72,7 +76,8 @@ internal static class ErrorFingerprint
         {
             if (!joiner.Add(entry[range]) || !joiner.IsExtended) continue;
             using var first = PlainText.StripColours(TakeLine(entry));
-            var level = LineShape.Read(first.Bytes.TrimEnd((byte)':')).Level; // a heading at its end gave it none
+            // 0.5.0 took no level from a trailing traceback heading
+            var level = LineShape.Read(first.Bytes.TrimEnd((byte)':')).Level;
             var wasError = level >= LineLevel.Warn;
             return wasError ? Of(entry[..(range.Start.Value - 1)], metadata) : 0;
         }
@@ -80,7 +85,8 @@ internal static class ErrorFingerprint
         return Of(entry, metadata);
     }
 
-    /// <summary>The exception and where it was thrown, the request, or the message.</summary>
+    /// <summary>Returns the title of an error: the exception and where it was thrown, else the request, else the
+    /// message.</summary>
     public static string GetTitle(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> metadata)
     {
         var title = new ErrorTitle();
@@ -102,7 +108,8 @@ internal static class ErrorFingerprint
         return identity;
     }
 
-    /// <summary>Looks for an exception or an error that is in none of the usual places. The base stays.</summary>
+    /// <summary>Looks for an exception or an error that is in none of the usual places. Does not change the identity's
+    /// base.</summary>
     private static void FindCause(ReadOnlySpan<byte> entry, ref ErrorIdentity identity, ErrorTitle? title)
     {
         using var restored = new RestoredTrace(entry);
@@ -171,7 +178,8 @@ internal static class ErrorFingerprint
         return hash;
     }
 
-    /// <summary>The sentence before an exception is its log message, which makes no family.</summary>
+    /// <summary>Computes the family from an exception that follows a sentence on the same line. The sentence is only
+    /// the log message, and does not affect the family.</summary>
     private static void IdentifyAfterSentence(
         ReadOnlySpan<byte> message, ReadOnlySpan<byte> rest, ref ErrorIdentity identity)
     {
@@ -240,7 +248,8 @@ internal static class ErrorFingerprint
         return AddCause(hash, fields, message.Bytes, trace, ref identity, title);
     }
 
-    /// <summary>.NET writes the template beside the message. Serilog's is the message of its record.</summary>
+    /// <summary>Computes the family from the message template that .NET writes beside the message. Serilog needs no
+    /// such step, because its template is read as the message.</summary>
     private static void IdentifyByTemplate(ReadOnlySpan<byte> record, ref ErrorIdentity identity)
     {
         using var template = PlainText.Unescape(ErrorFields.FindString(record, "\"{OriginalFormat}\":"u8));
@@ -275,7 +284,8 @@ internal static class ErrorFingerprint
         return trace.IsFound ? trace.Identify(hash, ref identity, title) : hash;
     }
 
-    /// <summary>rsyslog escapes all line breaks, and Apache those of PHP's traces.</summary>
+    /// <summary>Whether the entry's line breaks are escaped. rsyslog escapes all line breaks, and Apache escapes those
+    /// in PHP's traces.</summary>
     private static bool IsFolded(ReadOnlySpan<byte> entry) =>
         !entry.Contains((byte)'\n') && (entry.IndexOf("#012"u8) > 0 || entry.IndexOf(@"\nStack trace:\n"u8) > 0);
 

@@ -8,7 +8,7 @@ internal sealed class ErrorTitle
     private readonly StringBuilder _text = new();
 
     /// <param name="separator">Left out at the start, and before an empty part.</param>
-    /// <param name="lengthMax">Characters of the part.</param>
+    /// <param name="lengthMax">The part is shortened to this many characters.</param>
     public void Add(string separator, ReadOnlySpan<byte> part, int lengthMax = ErrorFingerprint.TitleLengthMax)
     {
         const int bytesPerCharacterMax = 4;

@@ -5,7 +5,8 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// <summary>Hashes the parts of a frame that stay the same from one build of a program to the next.</summary>
 internal static class FrameHash
 {
-    /// <summary>A run of so many digits in a function's name was generated.</summary>
+    /// <summary>In a function's name, a run of at least this many digits after an underscore counts as
+    /// generated.</summary>
     private const int GeneratedDigitsMin = 4;
 
     /// <summary>Leaves out the numbers that compilers give to lambdas and nested types: <c>lambda$save$0</c>,
@@ -28,8 +29,8 @@ internal static class FrameHash
         return StableHash.Add(hash, name);
     }
 
-    /// <summary>Of the path, only the file and its folder count. Bundlers add a hash to the file's name, and a folder
-    /// with a digit is that of a release.</summary>
+    /// <summary>Hashes a frame's function, file and folder; the rest of the path is ignored. Also ignores the hash that
+    /// bundlers add to a file name, and a folder with a digit, which usually names a release.</summary>
     public static ulong Of(TraceFrame frame)
     {
         var hash = AddName(0, frame.Function);

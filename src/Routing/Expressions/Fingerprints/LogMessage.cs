@@ -32,12 +32,13 @@ internal static class LogMessage
         if (isRecord || rest.IsEmpty || StackTraces.IsStart(rest)) return rest;
         if (header.Level is not null) return SkipFields(SkipLevel(rest));
         if (!header.HasTime) return line;
-        // After syslog's tag, a second one is the subject: "systemd[1]: web.service: Failed".
+        // A second tag after syslog's own is the subject of the message: "systemd[1]: web.service: Failed".
         var tag = line[..^rest.Length].IndexOf("]: "u8);
         return tag < 0 ? rest : line[(tag + 3)..];
     }
 
-    /// <summary>A level that is the first word of a sentence stays: "Error reading the file".</summary>
+    /// <summary>Skips the level at the start of the text, unless it is the first word of a sentence: "Error reading the
+    /// file".</summary>
     private static ReadOnlySpan<byte> SkipLevel(ReadOnlySpan<byte> text)
     {
         var word = TakeField(text);

@@ -3,16 +3,17 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Fingerprints;
 
-/// <summary>Hashes the constant words of a message. Punctuation and values leave no trace, so lists of any length and
-/// missing values give the same result.</summary>
+/// <summary>Hashes the constant words of a message. Punctuation and values are ignored, so lists of any length and
+/// missing values give the same hash.</summary>
 internal ref struct MessageWords
 {
-    /// <summary>Constant words that count. After them comes payload.</summary>
+    /// <summary>The most constant words that are hashed. Later text counts as payload.</summary>
     private const int WordsMax = 40;
 
     private const int BytesMax = 4096;
 
-    /// <summary>Letters before a colon that make a word of their own, which no part of an address does.</summary>
+    /// <summary>At least this many letters before a colon are a word of their own. No part of an IPv6 or MAC address is
+    /// as long.</summary>
     private const int LabelBytesMin = 5;
 
     private static readonly SearchValues<byte> ValueEnds = SearchValues.Create(" \t\n,;"u8);
@@ -46,7 +47,7 @@ internal ref struct MessageWords
     [Flags]
     private enum Bytes : byte { None = 0, Plain = 1, Digit = 2, Path = 4, Dot = 8 }
 
-    /// <param name="wording">Gets the identifiers and codes among the values.</param>
+    /// <param name="wording">Receives the identifiers and codes that are found among the values.</param>
     public static ulong Hash(ulong hash, ReadOnlySpan<byte> text, ref Wording wording)
     {
         var words = new MessageWords(hash, text, wording, listsWords: false);
@@ -54,7 +55,8 @@ internal ref struct MessageWords
         return words._hash;
     }
 
-    /// <summary>For a message that is no part of its family: adds its constant words, identifiers and codes.</summary>
+    /// <summary>Adds a message's constant words, identifiers and codes to the wording. Used for a message that is not
+    /// hashed into the error's family.</summary>
     public static void List(ReadOnlySpan<byte> text, ref Wording wording)
     {
         // Ruby appends the object with all its attributes.
@@ -62,8 +64,8 @@ internal ref struct MessageWords
         wording = new MessageWords(0, inspected < 0 ? text : text[..inspected], wording, listsWords: true)._wording;
     }
 
-    /// <summary>Whether a word without digits is an id all the same: hexadecimal, or letters of both cases that cannot
-    /// be pronounced.</summary>
+    /// <summary>Whether a word without digits is nevertheless an id: it is hexadecimal, or an unpronounceable mix of
+    /// upper and lower case.</summary>
     public static bool IsRandom(ReadOnlySpan<byte> word)
     {
         if (word.Length < 6) return false;
@@ -88,7 +90,7 @@ internal ref struct MessageWords
         ReadNext();
         if (_at <= cause.Start) return;
 
-        // Constant words that are not listed belong to the family, which no mask covers.
+        // Unless words are being listed, constant words go into the family's hash, where no mask can hide the cause.
         var isInValue = _listsWords ? _words == wordsBefore : _hash == hashBefore;
         if (isInValue || _listsWords) _wording.AddCause(cause, isInValue);
     }
@@ -145,7 +147,8 @@ internal ref struct MessageWords
         Skip(_wording.Joining == PathJoining.All ? longest : length);
     }
 
-    /// <summary>Some scripts have no spaces, so a word ends where ASCII begins.</summary>
+    /// <summary>Reads a run of non-ASCII text. Some scripts have no spaces, so the word ends where ASCII
+    /// begins.</summary>
     private void ReadNonAscii(ReadOnlySpan<byte> rest)
     {
         var closer = rest.StartsWith("‘"u8) ? "’"u8 : rest.StartsWith("“"u8) ? "”"u8
@@ -163,7 +166,7 @@ internal ref struct MessageWords
         _at += length;
     }
 
-    /// <summary>The value of a pair is left out, unless it is itself a message.</summary>
+    /// <summary>Skips the value of a key=value pair, unless the value is itself a message.</summary>
     private void ReadValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rest)
     {
         _at++;
@@ -182,7 +185,8 @@ internal ref struct MessageWords
         }
     }
 
-    /// <summary>Quoted text, an object and a name in square brackets are values.</summary>
+    /// <summary>Skips punctuation. Quoted text, an object and a name in square brackets are skipped as
+    /// values.</summary>
     private void ReadPunctuation(ReadOnlySpan<byte> rest)
     {
         var before = _text[.._at];
@@ -228,7 +232,8 @@ internal ref struct MessageWords
         else if (_listsWords) AddGap();
     }
 
-    /// <summary>A run of values keeps one place, so that the words after it have the same place in all kinds.</summary>
+    /// <summary>Adds one placeholder for a run of values, so that the words after it have the same position in all
+    /// kinds.</summary>
     private void AddGap()
     {
         var count = _wording.Count;
@@ -239,7 +244,8 @@ internal ref struct MessageWords
     {
         if (isName) AddGap();
         else if (_listsWords) _wording.Add(StableHash.Add(0, word.TrimEnd((byte)'s')));
-        // "1 row" and "2 rows". A value can also be missing, so no word keeps its plural.
+        // A trailing "s" is removed so that "1 row" and "2 rows" match. The number can be missing, so this applies to
+        // every word.
         _hash = StableHash.Add(_hash, word.TrimEnd((byte)'s'));
         _words++;
         _isAfterValue = false;
@@ -295,7 +301,8 @@ internal ref struct MessageWords
             || word.SequenceEqual("hour"u8) || word.SequenceEqual("day"u8);
     }
 
-    /// <summary>The JVM starts a message with a path, and does not quote it: <c>/srv/my old notes.pdf</c>.</summary>
+    /// <summary>Measures a path with spaces at the start of a message, which the JVM does not quote: <c>/srv/my old
+    /// notes.pdf</c>.</summary>
     /// <returns>The length of the rest of the path.</returns>
     private static int MeasureFileName(ReadOnlySpan<byte> start, ReadOnlySpan<byte> after)
     {

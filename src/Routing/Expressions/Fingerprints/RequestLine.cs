@@ -8,7 +8,7 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// <summary>Identifies a request by its method, its path without ids, and its status.</summary>
 internal static class RequestLine
 {
-    /// <summary>Segments of a path that count. Deeper ones name an object, not a route.</summary>
+    /// <summary>The most segments of a path that are hashed. Deeper segments name an object, not a route.</summary>
     private const int SegmentsMax = 6;
 
     /// <summary>A longer segment is a token or a slug.</summary>
@@ -27,7 +27,8 @@ internal static class RequestLine
         return request.Method.IsEmpty || line.IndexOf("=\""u8) > 0 || line.IndexOf("{\""u8) >= 0 ? default : request;
     }
 
-    /// <summary>When a backend is down, all paths fail, and visitors and scanners choose them.</summary>
+    /// <summary>Returns one family for all requests that fail with the same gateway status. When a backend is down,
+    /// every path fails, and visitors and scanners choose the paths.</summary>
     /// <returns>0 unless the status is 502, 503 or 504.</returns>
     public static ulong GetGatewayFamily(int status) =>
         status is >= 502 and <= 504 ? StableHash.Add((ulong)status, "gateway"u8) : 0;

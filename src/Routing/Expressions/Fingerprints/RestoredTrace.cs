@@ -9,8 +9,8 @@ internal ref struct RestoredTrace
 {
     private const int BytesMax = EntryJoiner.BytesMax;
 
-    /// <summary>Between two frames: a line break, and the quotes, signs and indentation of a list or a string.
-    /// </summary>
+    /// <summary>The bytes that can stand between two frames: line breaks, and the quotes, signs and indentation of a
+    /// list or a string.</summary>
     private static readonly SearchValues<byte> FrameGap = SearchValues.Create(" \t\r\n\"'`,+"u8);
 
     private byte[]? _rented;
@@ -28,7 +28,7 @@ internal ref struct RestoredTrace
         else RestoreNode(unescaped.Bytes);
     }
 
-    /// <summary>Empty if none was found.</summary>
+    /// <summary>The restored trace; empty if the entry has none.</summary>
     public readonly ReadOnlySpan<byte> Text => _rented.AsSpan(0, _length);
 
     public readonly void Dispose()
@@ -38,7 +38,7 @@ internal ref struct RestoredTrace
 
     private void RestorePython(scoped ReadOnlySpan<byte> entry)
     {
-        var margin = -1; // of the heading, until its exception
+        var margin = -1; // the indentation of the current traceback's heading; -1 outside a traceback
         var isAfterFrame = false;
         foreach (var range in entry.Split((byte)'\n'))
         {
@@ -84,7 +84,7 @@ internal ref struct RestoredTrace
         var first = entry.IndexOf("    at "u8);
         var exception = first < 0 ? default : FindNodeException(entry[..first]);
         if (exception.IsEmpty) return;
-        // With this word, a class of any name is an exception.
+        // After "Uncaught ", a class of any name is read as an exception.
         AddLine("Uncaught "u8, exception);
         for (var rest = entry[first..].TrimStart((byte)' '); rest.StartsWith("at "u8);)
         {

@@ -7,28 +7,31 @@ namespace Weir.Routing.Expressions.Fingerprints;
 /// cause is often the same for many callers, so both count.</summary>
 internal ref struct StackSummary
 {
-    /// <summary>Characters of an exception's line in a title, which leaves room for the place.</summary>
+    /// <summary>The most characters of an exception's line in a title, which leaves room for the source
+    /// location.</summary>
     private const int TextLengthMax = 160;
 
     private ThrownException _first; // empty until a second exception begins
     private ThrownException _last;
-    private ReadOnlySpan<byte> _detail; // the last one
+    private ReadOnlySpan<byte> _detail; // the last line with the role TraceRole.Detail
     private Scope _scope;
     private bool _isRootFirst;
-    private bool _isGuessed; // the exception is the log message, unless a later line names one
+    private bool _isGuessed; // the exception was taken from the log message, and a later line may replace it
 
-    /// <summary>Which of the next lines count.</summary>
+    /// <summary>Which of the following lines are read.</summary>
     private enum Scope : byte
     {
         All,
 
-        /// <summary>The next cause of the chain itself, after a suppressed exception.</summary>
+        /// <summary>A suppressed exception is being skipped, up to the next cause of the main chain.</summary>
         NextCause,
 
-        /// <summary>Python's tracebacks. Any other trace is quoted in the message of their exception.</summary>
+        /// <summary>Only Python's tracebacks. Any other trace is just quoted in the message of a Python
+        /// exception.</summary>
         Tracebacks,
 
-        /// <summary>The message of a panic. Without RUST_BACKTRACE there are no frames, so they never count.</summary>
+        /// <summary>Only the message of a Rust panic. Its frames are ignored, because they are missing without
+        /// RUST_BACKTRACE.</summary>
         RustMessage,
 
         None,
@@ -36,19 +39,20 @@ internal ref struct StackSummary
 
     public readonly bool IsFound => HasFrames || !_last.Text.IsEmpty || !_first.Text.IsEmpty;
 
-    /// <summary>It has a type and frames, so the log message does not matter.</summary>
+    /// <summary>Whether the trace has an exception type and frames, so that the log message is not needed.</summary>
     public readonly bool IsComplete => HasFrames && !Outer.Type.IsEmpty;
 
     public readonly bool HasFrames => _first.HasFrames || _last.HasFrames;
 
-    /// <summary>Sequelize and others take the stack from an empty error.</summary>
+    /// <summary>Whether the outer exception has only a type and no message. Sequelize and others take the stack from an
+    /// empty error.</summary>
     public readonly bool LacksMessage => Outer.Text.TrimEnd(": "u8).SequenceEqual(Outer.Type);
 
     private readonly bool IsChain => _first.HasFrames || !_first.Text.IsEmpty;
 
     private readonly ThrownException Outer => IsChain && !_isRootFirst ? _first : _last;
 
-    /// <param name="text">The value of a field. One line is no trace.</param>
+    /// <param name="text">The value of a field. A single line does not count as a trace.</param>
     public static StackSummary Read(ReadOnlySpan<byte> text)
     {
         var length = text.IndexOf((byte)'\n');
@@ -88,10 +92,10 @@ internal ref struct StackSummary
         return Encoding.UTF8.GetString(summary.Outer.Line.IsEmpty ? summary._detail : summary.Outer.Line);
     }
 
-    /// <summary>Whether this line is the exception's own.</summary>
+    /// <summary>Whether the given line is the one that names the outer exception.</summary>
     public readonly bool StartsWith(ReadOnlySpan<byte> line) => line.Overlaps(Outer.Text);
 
-    /// <param name="hash">Of what precedes the trace.</param>
+    /// <param name="hash">The hash of the text that precedes the trace.</param>
     public readonly ulong Identify(ulong hash, ref ErrorIdentity identity, ErrorTitle? title)
     {
         if (title is not null) Describe(title);

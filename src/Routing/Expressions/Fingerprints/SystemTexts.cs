@@ -4,11 +4,11 @@ using System.Text;
 namespace Weir.Routing.Expressions.Fingerprints;
 
 /// <summary>An error text of the operating system in a message.</summary>
-/// <param name="Hash">0 if the message has none.</param>
+/// <param name="Hash">A hash of the text; 0 if the message has no such text.</param>
 internal readonly record struct SystemText(int Start, int Words, ulong Hash);
 
-/// <summary>Finds the texts of <c>strerror</c> and of the resolver. They name a cause, also in the midst of data.
-/// </summary>
+/// <summary>Finds the error texts of <c>strerror</c> and of the DNS resolver. They name a cause even when they appear
+/// in the middle of variable data.</summary>
 internal static class SystemTexts
 {
     private static readonly string[] Texts =
@@ -29,7 +29,7 @@ internal static class SystemTexts
     private static readonly SearchValues<string> Search =
         SearchValues.Create(Texts, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Finds the first one. Allocates nothing.</summary>
+    /// <summary>Finds the first error text in the message. Allocates nothing.</summary>
     /// <param name="message">A few KiB at most.</param>
     public static SystemText Find(ReadOnlySpan<byte> message)
     {

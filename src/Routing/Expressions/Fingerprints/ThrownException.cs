@@ -8,29 +8,31 @@ internal ref struct ThrownException
     private TopFrames _own;
     private TopFrames _all;
 
-    /// <summary>The whole line that names it.</summary>
+    /// <summary>The whole line that names the exception.</summary>
     public ReadOnlySpan<byte> Line { get; set; }
 
-    /// <summary>That line, from the type on.</summary>
+    /// <summary>The part of <see cref="Line"/> that starts at the exception's type.</summary>
     public ReadOnlySpan<byte> Text { get; set; }
 
-    /// <summary>Empty if the line names none, as in a crash of Go or Rust.</summary>
+    /// <summary>The exception's class name. Empty if the line names none, as in a crash of Go or Rust.</summary>
     public ReadOnlySpan<byte> Type { get; set; }
 
     /// <summary>Its top frame outside libraries, else its top frame.</summary>
     public TraceFrame Place { get; private set; }
 
-    /// <summary>The source code at that place, if the trace prints it.</summary>
+    /// <summary>The source code at <see cref="Place"/>, if the trace prints it.</summary>
     public ReadOnlySpan<byte> Source { get; set; }
 
     public readonly bool HasFrames => _all.Count > 0;
 
     public readonly bool HasOwnFrames => _own.Count > 0;
 
-    /// <summary>Deeper frames change nothing.</summary>
+    /// <summary>Whether enough frames outside libraries are known, so that deeper frames cannot change the
+    /// hash.</summary>
     public readonly bool IsFull => _own.Count == TopFrames.CountMax;
 
-    /// <param name="isAbove">It is nearer to the throw than the frames so far, as in Python.</param>
+    /// <param name="isAbove">Whether the frame is nearer to the throw than the frames added so far, as in
+    /// Python.</param>
     public void Add(TraceFrame frame, bool isAbove)
     {
         if (frame.IsGenerated) return;

@@ -25,7 +25,7 @@ internal readonly ref struct UnwrappedEntry
 
     public ReadOnlySpan<byte> Text { get; }
 
-    /// <summary>More than colours has been removed.</summary>
+    /// <summary>Whether unwrapping removed more than colours.</summary>
     public bool WasWrapped { get; }
 
     public void Dispose()

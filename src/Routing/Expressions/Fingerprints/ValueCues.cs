@@ -12,7 +12,7 @@ internal static class ValueCues
 
     private enum Cue : byte { None, Identifier, Status, Code, ErrorNumber, Preposition, Person, Upstream }
 
-    /// <param name="value">With its quotes or brackets.</param>
+    /// <param name="value">The value, with its quotes or brackets.</param>
     /// <returns>The identifier or code in the value; empty if it is data.</returns>
     public static ReadOnlySpan<byte> FindCause(
         ReadOnlySpan<byte> before, ReadOnlySpan<byte> value, ReadOnlySpan<byte> after)
@@ -36,7 +36,8 @@ internal static class ValueCues
         return isCause || after.StartsWith(" is not a function"u8) || bare.StartsWith("ORA-"u8) ? bare : default;
     }
 
-    /// <summary>"cart of ann", "user Ann", and PostgreSQL's "(name)=(ann)".</summary>
+    /// <summary>Whether the word is probably a person's name, as in "cart of ann", "user Ann" and PostgreSQL's
+    /// "(name)=(ann)".</summary>
     public static bool IsName(ReadOnlySpan<byte> before, ReadOnlySpan<byte> word) => Read(before) switch
     {
         Cue.Preposition => !word.ContainsAnyExceptInRange((byte)'a', (byte)'z') && !before.EndsWith("ut of "u8),
@@ -70,7 +71,8 @@ internal static class ValueCues
         };
     }
 
-    /// <summary>A name with a number, such as that of a partition, is generated.</summary>
+    /// <summary>Whether the text is a stable identifier. A name with a long number, such as that of a partition, is
+    /// generated and does not count.</summary>
     private static bool IsIdentifier(ReadOnlySpan<byte> text)
     {
         var digit = text.IndexOfAnyInRange((byte)'0', (byte)'9');
@@ -78,7 +80,8 @@ internal static class ValueCues
             && text.LastIndexOfAnyInRange((byte)'0', (byte)'9') - digit <= 1;
     }
 
-    /// <summary>The port tells nginx's backends apart, whose addresses change with each deploy.</summary>
+    /// <summary>Returns the port of a URL. The port distinguishes nginx's backends, whose addresses change with each
+    /// deploy.</summary>
     private static ReadOnlySpan<byte> TakePort(ReadOnlySpan<byte> url)
     {
         var scheme = url.IndexOf("://"u8);

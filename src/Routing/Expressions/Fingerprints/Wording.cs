@@ -13,10 +13,10 @@ internal enum PathJoining : byte { None, Leading, All }
 /// <remarks>A mask from some word to the last possible one is a tail, which covers a text of any length.</remarks>
 internal struct Wording
 {
-    /// <summary>Further words count as a part of the last one.</summary>
+    /// <summary>The most words in a wording. Further words are hashed into the last one.</summary>
     public const int WordsMax = 12;
 
-    /// <summary>Constant words before a tail.</summary>
+    /// <summary>The fewest constant words that must precede a masked tail.</summary>
     public const int BeginningWordsMin = 2;
 
     private const int MaskedMax = 3;
@@ -28,11 +28,11 @@ internal struct Wording
     private const int ShapeDigits = 16;
     private const int WordDigits = 8;
 
-    /// <summary>By the number of words.</summary>
+    /// <summary>The possible masks, indexed by the number of words.</summary>
     private static readonly int[][] AllMasks = [.. Enumerable.Range(0, WordsMax + 1).Select(ListMasks)];
 
     private Words _words;
-    private int _causeWords; // as a mask
+    private int _causeWords; // a mask of the words that the cause covers
 
     /// <summary>A hash of the family and the source line. Only wordings of one shape are compared.</summary>
     public ulong Shape { readonly get; set; }
@@ -42,21 +42,22 @@ internal struct Wording
     /// <summary>Bit n is set if word n is data.</summary>
     public int Mask { readonly get; set; }
 
-    /// <summary>A hash of its <see cref="SystemTexts"/>, or 0. It joins the fingerprint where they lie in data.
-    /// </summary>
+    /// <summary>A hash of the <see cref="SystemTexts"/> in the message, or 0. It is added to the fingerprint if they
+    /// lie in a value or in masked words.</summary>
     public ulong Cause { readonly get; private set; }
 
-    /// <summary>Its kind if the words after the start of a path belong to the path; 0 if none can.</summary>
+    /// <summary>The kind that the error has if the words after the start of a path belong to that path; 0 if no word
+    /// can belong to a path.</summary>
     public ulong PathKind { readonly get; set; }
 
-    /// <summary>They have proved to belong to it, so the wording stands for all kinds with its
-    /// <see cref="PathKind"/>.</summary>
+    /// <summary>Whether the words after the start of a path have proved to belong to that path. The wording then stands
+    /// for all kinds with the same <see cref="PathKind"/>.</summary>
     public bool IsPathData { readonly get; set; }
 
-    /// <summary>While words are added.</summary>
+    /// <summary>How paths with spaces are read. Used only while words are being added.</summary>
     public PathJoining Joining { get; init; }
 
-    /// <summary>While words are added: some may belong to a path.</summary>
+    /// <summary>Set while words are being added, if some of them may belong to a path.</summary>
     public bool HasPathWords { readonly get; set; }
 
     /// <summary>The wording as it is hashed before <see cref="CauseRevision"/>.</summary>
@@ -65,7 +66,7 @@ internal struct Wording
     /// <summary>The fingerprint of its kind, or of all the kinds that it stands for.</summary>
     public readonly ulong Fingerprint => IsPathData ? PathKind : Hash(Mask);
 
-    /// <summary>The masks that it can get, those with the fewest words first, and tails last.</summary>
+    /// <summary>The masks that can apply to this wording: those with the fewest words first, and tails last.</summary>
     public readonly int[] Masks => AllMasks[Count];
 
     public readonly uint this[int index] => _words[index];
@@ -101,8 +102,8 @@ internal struct Wording
     public static bool TryParseHash(ReadOnlySpan<char> text, out ulong hash) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out hash);
 
-    /// <summary>Forgets the words, for an exception in an unusual place. Its released kind joins no leading path.
-    /// </summary>
+    /// <summary>Clears the words, so that an exception found in an unusual place can replace them. Leading paths are
+    /// not joined afterwards, because the released kinds of such exceptions do not join them.</summary>
     public void Restart() => this = Joining == PathJoining.All ? new Wording { Joining = Joining } : default;
 
     public void Add(ulong word)
@@ -111,7 +112,7 @@ internal struct Wording
         else _words[WordsMax - 1] = (uint)(StableHash.Combine(_words[WordsMax - 1], word) >> 32);
     }
 
-    /// <param name="isInValue">Otherwise the text begins at the last added word.</param>
+    /// <param name="isInValue">Whether the text lies in a value. If not, it begins at the last added word.</param>
     public void AddCause(SystemText text, bool isInValue)
     {
         Cause = StableHash.Combine(Cause, text.Hash);
@@ -128,7 +129,8 @@ internal struct Wording
         return false;
     }
 
-    /// <param name="revision">Of the fingerprint, when a user chose the id. Earlier rows included all causes.</param>
+    /// <param name="revision">The fingerprint's revision at the time when the user chose the id. In earlier revisions,
+    /// a merged row included all causes.</param>
     public readonly bool HasId(string service, string id, long revision) => ErrorKindId.TryParse(id, out var parsed)
         && (HasId(service, parsed) || (revision < CauseRevision && WithoutCause.HasId(service, parsed)));
 
@@ -163,7 +165,8 @@ internal struct Wording
         return text.ToString();
     }
 
-    /// <summary>The cause and the path, apart from <see cref="Format"/>, whose text older nodes parse.</summary>
+    /// <summary>Formats the cause and the path kind. They are kept out of <see cref="Format"/>, whose text older nodes
+    /// parse.</summary>
     public readonly string? FormatMarks() => Cause == 0 && PathKind == 0 ? null
         : string.Create(CultureInfo.InvariantCulture, $"{Cause:x}-{_causeWords:x}-{PathKind:x}-{(IsPathData ? 1 : 0)}");
 

@@ -9,8 +9,8 @@ internal static class IpAddressText
     private const int Groups = 8;
 
     /// <param name="address">At least 16 bytes.</param>
-    /// <param name="length">4 also for an IPv4 address that is written as IPv6, <c>::ffff:10.0.0.1</c>; else
-    /// 16.</param>
+    /// <param name="length">The bytes written: 4 for IPv4, even if it is written as IPv6 (<c>::ffff:10.0.0.1</c>);
+    /// otherwise 16.</param>
     public static bool TryParse(ReadOnlySpan<byte> text, Span<byte> address, out int length)
     {
         length = 4;
@@ -79,7 +79,7 @@ internal static class IpAddressText
 
         if (gap < 0) return group == Groups;
         if (group == Groups) return false;
-        // What follows the gap moves to the end.
+        // Move the groups after "::" to the end of the address.
         var moved = (group - gap) * 2;
         address.Slice(gap * 2, moved).CopyTo(address[(BytesMax - moved)..]);
         address[(gap * 2)..(BytesMax - moved)].Clear();

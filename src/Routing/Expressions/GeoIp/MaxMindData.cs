@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Weir.Routing.Expressions.GeoIp;
 
-/// <summary>Kinds of values, numbered as the format has them.</summary>
+/// <summary>The data types of the MaxMind DB format, with the numbers that the format gives them.</summary>
 public enum MaxMindKind : byte
 {
     Pointer = 1,
@@ -21,23 +21,24 @@ public enum MaxMindKind : byte
 }
 
 /// <summary>A value's kind and where its content lies in the data section.</summary>
-/// <param name="Size">Bytes of a text or number, members of a container, a truth itself.</param>
-/// <param name="Start">Of the content.</param>
+/// <param name="Size">The length in bytes of a text or number, the member count of a map or array, or the value of a
+/// boolean.</param>
+/// <param name="Start">The offset of the content in the section.</param>
 public readonly record struct MaxMindValue(MaxMindKind Kind, int Size, int Start);
 
 /// <summary>The data section of a MaxMind database, or its metadata. Every read is checked: a damaged file gives no
 /// value.</summary>
-/// <remarks>A map or array holds its members one after another; a pointer leads to a value elsewhere, never to another
-/// pointer.</remarks>
+/// <remarks>A map or array stores its members one after another. A pointer refers to a value elsewhere, never to
+/// another pointer.</remarks>
 public readonly struct MaxMindData(ReadOnlyMemory<byte> section)
 {
-    // A size below this stands in the control byte itself.
+    // A size below this is stored in the control byte itself.
     private const int SizeInlineMax = 29;
 
     public ReadOnlySpan<byte> Bytes => section.Span;
 
-    /// <summary>Reads the value at a place, behind its pointer if it is one.</summary>
-    /// <param name="at">Then behind the value's head; behind the pointer if it is one.</param>
+    /// <summary>Reads the value at an offset. If the value is a pointer, follows it.</summary>
+    /// <param name="at">The offset. It is advanced past the value's header, or past the pointer.</param>
     public bool TryRead(ref int at, out MaxMindValue value)
     {
         if (!TryHead(ref at, out value)) return false;
@@ -46,10 +47,11 @@ public readonly struct MaxMindData(ReadOnlyMemory<byte> section)
         return TryHead(ref target, out value) && value.Kind != MaxMindKind.Pointer;
     }
 
-    /// <summary>Goes behind a value and all that it holds.</summary>
+    /// <summary>Advances the offset past a value and everything that it contains.</summary>
     public bool TrySkip(ref int at)
     {
-        // Each round takes a byte at least, so a count that lies ends with the section.
+        // Each iteration consumes at least one byte, so the loop stops at the end of the section even if a count is
+        // corrupt.
         for (var left = 1L; left > 0; left--)
         {
             if (!TryHead(ref at, out var value)) return false;
@@ -101,7 +103,7 @@ public readonly struct MaxMindData(ReadOnlyMemory<byte> section)
         return TryRead(ref at, out last);
     }
 
-    /// <summary>A whole number of at most 64 bits.</summary>
+    /// <summary>Reads an unsigned integer of at most 64 bits.</summary>
     public bool TryWhole(MaxMindValue value, out ulong number)
     {
         number = 0;
@@ -110,7 +112,7 @@ public readonly struct MaxMindData(ReadOnlyMemory<byte> section)
         return true;
     }
 
-    /// <summary>A number that may have a fraction or a sign.</summary>
+    /// <summary>Reads a double, a float or a signed 32-bit integer.</summary>
     public bool TryReal(MaxMindValue value, out double number)
     {
         var content = HasContent(value.Kind) ? Bytes.Slice(value.Start, value.Size) : default;
@@ -124,7 +126,7 @@ public readonly struct MaxMindData(ReadOnlyMemory<byte> section)
         return double.IsFinite(number);
     }
 
-    /// <summary>A number beyond 64 bits, of at most 16 bytes.</summary>
+    /// <summary>Reads an unsigned integer of up to 128 bits.</summary>
     public UInt128 Large(MaxMindValue value)
     {
         UInt128 number = 0;
@@ -142,7 +144,7 @@ public readonly struct MaxMindData(ReadOnlyMemory<byte> section)
         return number;
     }
 
-    /// <summary>Reads control byte and size; of a value with content, that it lies within the section.</summary>
+    /// <summary>Reads a value's control byte and size, and checks that its content lies within the section.</summary>
     private bool TryHead(ref int at, out MaxMindValue value)
     {
         value = default;

@@ -2,15 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Weir.Routing.Expressions.GeoIp;
 
-/// <summary>A MaxMind database: what is known of networks, by address. Immutable; any number of threads; a lookup
-/// allocates nothing.</summary>
-/// <remarks>
-/// A binary tree over the bits of an address, 16 zero bytes, the data section, a marker, and metadata. The file is
-/// trusted in nothing: damage leads to an address without data.
-/// </remarks>
+/// <summary>A MaxMind database, which maps IP addresses to records about their networks. Immutable and thread-safe. A
+/// lookup allocates nothing.</summary>
+/// <remarks>The file has a binary tree over the bits of an address, 16 zero bytes, the data section, a marker, and
+/// metadata. Every read is checked, so a damaged file only causes lookups to find nothing.</remarks>
 public sealed class MaxMindDatabase
 {
-    /// <summary>Where metadata is looked for, from the end.</summary>
+    /// <summary>The metadata is searched for in this many bytes at the end of the file.</summary>
     private const int MetadataBytesMax = 128 * 1024;
 
     private const int SeparatorBytes = 16;
@@ -35,15 +33,15 @@ public sealed class MaxMindDatabase
             _ipv4Root = Child(_ipv4Root, 0);
     }
 
-    /// <summary>What places refer to.</summary>
+    /// <summary>The data section, which the offsets of records refer to.</summary>
     public MaxMindData Data { get; }
 
     private static ReadOnlySpan<byte> Marker =>
         [0xab, 0xcd, 0xef, (byte)'M', (byte)'a', (byte)'x', (byte)'M', (byte)'i', (byte)'n', (byte)'d', (byte)'.',
             (byte)'c', (byte)'o', (byte)'m'];
 
-    /// <param name="file">All of it; not to be changed any more.</param>
-    /// <param name="database">Null when refused.</param>
+    /// <param name="file">The whole file. The caller must not change it afterwards.</param>
+    /// <param name="database">Null if the file is invalid.</param>
     /// <param name="error">What is wrong with the file.</param>
     public static bool TryOpen(
         ReadOnlyMemory<byte> file, [NotNullWhen(true)] out MaxMindDatabase? database, out string error)
@@ -88,9 +86,9 @@ public sealed class MaxMindDatabase
         return true;
     }
 
-    /// <summary>Finds what is known of an address.</summary>
+    /// <summary>Looks up the record of an address.</summary>
     /// <param name="address">4 or 16 bytes.</param>
-    /// <returns>False when nothing is.</returns>
+    /// <returns>False if the database has no record for the address.</returns>
     public bool TryFind(ReadOnlySpan<byte> address, out MaxMindValue record)
     {
         record = default;
@@ -123,7 +121,7 @@ public sealed class MaxMindDatabase
         return Data.TryRead(ref at, out var record) && record.Kind == MaxMindKind.Map;
     }
 
-    /// <summary>The record of a node that an address goes to by its next bit.</summary>
+    /// <summary>Returns the left (0) or right (1) record of a tree node.</summary>
     private uint Child(uint node, int side)
     {
         var bytes = _tree.Span.Slice((int)(node * (ulong)_recordBits / 4), _recordBits / 4);
@@ -132,7 +130,7 @@ public sealed class MaxMindDatabase
             case 24:
                 return Number(bytes.Slice(side * 3, 3));
             case 28:
-                // The byte in the middle holds the highest four bits of both.
+                // The middle byte holds the highest four bits of both records.
                 var high = side == 0 ? (uint)bytes[3] >> 4 : bytes[3] & 0xfu;
                 return high << 24 | Number(bytes.Slice(side * 4, 3));
             default:

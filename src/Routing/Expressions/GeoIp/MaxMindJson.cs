@@ -3,13 +3,14 @@ using System.Text.Json;
 
 namespace Weir.Routing.Expressions.GeoIp;
 
-/// <summary>Writes what a database knows as JSON, for expressions over it.</summary>
+/// <summary>Writes a record of a MaxMind database as JSON, so that JMESPath expressions can be evaluated on
+/// it.</summary>
 internal static class MaxMindJson
 {
-    /// <summary>Containers within each other; a damaged file may nest without end.</summary>
+    /// <summary>The deepest nesting of maps and arrays. A damaged file could nest without end.</summary>
     public const int DepthMax = 32;
 
-    /// <summary>Values of a record; pointers let a small file describe a huge one.</summary>
+    /// <summary>The most values in one record. With pointers, a small file can describe a huge record.</summary>
     public const int ValuesMax = 10_000;
 
     /// <returns>False when the record is damaged or too large.</returns>

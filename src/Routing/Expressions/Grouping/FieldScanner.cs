@@ -8,7 +8,7 @@ internal ref struct FieldScanner(ReadOnlySpan<byte> line, bool isJson)
     private readonly ReadOnlySpan<byte> _line = line;
     private int _at;
 
-    /// <summary>Empty for an element of an array.</summary>
+    /// <summary>The name of the current field; empty for an element of an array.</summary>
     public ReadOnlySpan<byte> Name { get; private set; }
 
     /// <summary>Where the value begins, after its opening quote.</summary>
@@ -16,7 +16,7 @@ internal ref struct FieldScanner(ReadOnlySpan<byte> line, bool isJson)
 
     public int End { get; private set; }
 
-    /// <summary>After the value and its closing quote.</summary>
+    /// <summary>The offset after the current value and its closing quote.</summary>
     public readonly int Position => _at;
 
     /// <summary>0 for a top-level field.</summary>

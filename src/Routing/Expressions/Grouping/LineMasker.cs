@@ -23,7 +23,7 @@ internal sealed class LineMasker
 
     public LineMasker() => _text = new TextMasker(_template);
 
-    /// <returns>Valid until the next call.</returns>
+    /// <returns>The template, which is valid until the next call.</returns>
     public Span<byte> Mask(ReadOnlySpan<byte> line)
     {
         Clear();

@@ -15,7 +15,7 @@ internal sealed class Pattern
 
     public long Lines { get; set; }
 
-    /// <summary>Of the line text, without labels and metadata.</summary>
+    /// <summary>The total size of the lines' text, without labels and metadata.</summary>
     public long Bytes { get; set; }
 
     /// <summary>Lines at level error or above.</summary>
@@ -44,7 +44,8 @@ internal sealed class Pattern
         if (Services.Count < ServicesMax && !Services.Contains(service)) Services.Add(service);
     }
 
-    /// <param name="scale">Extrapolates a sample.</param>
+    /// <param name="scale">A factor for the other pattern's lines, bytes and errors, to extrapolate from a
+    /// sample.</param>
     public void AddCounts(Pattern other, double scale = 1)
     {
         if (other.Bytes > Bytes) Example = other.Example;

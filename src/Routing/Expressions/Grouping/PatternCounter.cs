@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.Grouping;
 /// <summary>Counts lines by pattern. Allocates only for a new or wider template; not thread-safe.</summary>
 /// <param name="from">Start of the first bucket, ns. Earlier lines count for the preceding period.</param>
 /// <param name="step">Length of a bucket, ns.</param>
-/// <param name="buckets">0: timestamps are ignored.</param>
+/// <param name="buckets">The number of buckets. With 0, timestamps are ignored.</param>
 internal sealed class PatternCounter(long from = 0, long step = 1, int buckets = 0)
 {
     private readonly LineMasker _masker = new();
@@ -17,8 +17,8 @@ internal sealed class PatternCounter(long from = 0, long step = 1, int buckets =
 
     public PatternTable Table { get; } = new();
 
-    /// <summary>The pieces of a stack trace count as "other": they say nothing by themselves, and dropping one would
-    /// cut the trace.</summary>
+    /// <summary>Counts a line. Lines that continue a stack trace count as "other", because they mean nothing by
+    /// themselves, and dropping one would cut the trace.</summary>
     public void Add(LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> line)
     {
         if (!_pieces.Add(stream, level, line)) AddLine(stream, timestamp, level, line);

@@ -11,12 +11,14 @@ internal sealed class PatternTable
 
     private const int RulesMax = 4 * PatternsMax;
 
-    /// <summary>Sets of variable positions that are tried for a template with unknown keywords.</summary>
+    /// <summary>The most sets of variable positions that are tried for a template whose keywords match no
+    /// pattern.</summary>
     private const int PositionSetsMax = 64;
 
     private const int MergeRoundsMax = 8;
 
-    /// <summary>Templates that overflow after an eviction before the next one, so random text stays cheap.</summary>
+    /// <summary>After an eviction, this many new templates are counted as "other" before the next eviction. This keeps
+    /// random text cheap.</summary>
     private const int OverflowsMin = 4 * PatternsMax;
 
     private readonly Dictionary<ulong, Pattern> _patterns = [];
@@ -32,7 +34,7 @@ internal sealed class PatternTable
     /// <summary>Counts the lines that have no pattern of their own.</summary>
     public Pattern Other { get; } = new();
 
-    /// <param name="template">Is overwritten.</param>
+    /// <param name="template">The line's template, which this method overwrites.</param>
     /// <returns>The pattern in which to count the line; valid until the next call.</returns>
     public Pattern Add(Span<byte> template)
     {
@@ -48,8 +50,8 @@ internal sealed class PatternTable
         return Include(pattern, key, template);
     }
 
-    /// <param name="template">Is overwritten.</param>
-    /// <returns>Null if its lines are in <see cref="Other"/>.</returns>
+    /// <param name="template">The line's template, which this method overwrites.</param>
+    /// <returns>Null if the template's lines are counted in <see cref="Other"/>.</returns>
     public Pattern? Find(Span<byte> template) => Resolve(ref template, out _);
 
     /// <summary>Merges the patterns, moves those beyond the limit to <see cref="Other"/>, and lists the rest with the

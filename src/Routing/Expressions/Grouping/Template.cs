@@ -18,7 +18,7 @@ internal static class Template
 
     public const byte Mark = 3;
 
-    /// <summary>A set of keyword positions fits into 64 bits.</summary>
+    /// <summary>The most keywords in a template, so that a set of keyword positions fits into 64 bits.</summary>
     public const int KeywordsMax = 64;
 
     /// <summary>The keyword for an id in a URL path. Its wildcard does not match a slash.</summary>

@@ -6,21 +6,23 @@ namespace Weir.Routing.Expressions.Grouping;
 /// <summary>Renders a template for people, for Loki's API, and as a regular expression.</summary>
 internal static class TemplateText
 {
-    /// <summary>A longer expression loses its end, so that it fits into a filter and a URL.</summary>
+    /// <summary>A longer expression is truncated, so that it fits into a filter and a URL.</summary>
     public const int ExpressionLengthMax = 1800;
 
-    /// <summary>The longest escape, and the final anchor.</summary>
+    /// <summary>The length of the longest escape plus the final anchor.</summary>
     private const int EscapeLengthMax = 11;
 
-    /// <summary>Is free once the marks are removed.</summary>
+    /// <summary>Reuses the byte of <see cref="Template.Mark"/>, which no longer occurs once the marks are
+    /// removed.</summary>
     private const char SegmentWildcard = (char)Template.Mark;
 
-    /// <summary>With <c>&lt;*&gt;</c> for each run of wildcards.</summary>
+    /// <summary>Renders a template for people, with <c>&lt;*&gt;</c> for each run of wildcards.</summary>
     public static string ToDisplay(byte[] template) => string.Join("<*>", SplitLiterals(Decode(template)));
 
-    /// <summary>In the syntax of LogQL's pattern filter, which cannot escape <c>&lt;</c>.</summary>
-    /// <remarks>Its placeholder cannot be empty, so an optional wildcard also covers a character next to it. It ends
-    /// at the first occurrence of the next literal, so the last one also covers the closing punctuation.</remarks>
+    /// <summary>Renders a template in the syntax of LogQL's pattern filter, which cannot escape <c>&lt;</c>.</summary>
+    /// <remarks>A LogQL placeholder cannot be empty, so an optional wildcard also covers a character next to it. A
+    /// placeholder ends at the first occurrence of the next literal, so the last placeholder also covers the closing
+    /// punctuation.</remarks>
     public static string ToLokiPattern(byte[] template)
     {
         var any = new Rune(Template.AnyWord);

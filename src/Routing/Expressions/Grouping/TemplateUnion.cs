@@ -35,7 +35,8 @@ internal sealed class TemplateUnion
         }
     }
 
-    /// <summary>For gaps with the same separators: only the tokens that differ become wildcards.</summary>
+    /// <summary>Merges two gaps if they have the same separators. Only the tokens that differ become
+    /// wildcards.</summary>
     private bool TryAddAligned(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
     {
         var start = _length;
@@ -89,7 +90,8 @@ internal sealed class TemplateUnion
         AddValues(one[done..], other);
     }
 
-    /// <summary>Unless the texts align, one wildcard replaces all but their common ends.</summary>
+    /// <summary>Merges two texts. If their separators do not align, one wildcard replaces everything between their
+    /// common prefix and suffix.</summary>
     private void AddValues(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
     {
         const byte quote = (byte)'"';

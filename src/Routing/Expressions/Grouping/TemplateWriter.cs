@@ -5,7 +5,8 @@ internal sealed class TemplateWriter
 {
     public const int BytesMax = 1024;
 
-    /// <summary>Punctuation that is absorbed between two wildcards, as in a timestamp or a list of numbers.</summary>
+    /// <summary>The most bytes of punctuation between two wildcards that are merged into one wildcard, as in a
+    /// timestamp or a list of numbers.</summary>
     private const int JoinedBytesMax = 3;
 
     private readonly byte[] _bytes = new byte[BytesMax + 1];

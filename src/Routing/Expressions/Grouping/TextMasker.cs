@@ -37,7 +37,7 @@ internal sealed class TextMasker(TemplateWriter template)
     [Flags]
     private enum Traits : byte { None = 0, Hex = 1, Letter = 2, Digit = 4, Dot = 8, Joiner = 16, Path = 32, Wide = 64 }
 
-    /// <summary>Keywords of the current line, apart from levels.</summary>
+    /// <summary>The number of keywords in the current line, not counting levels.</summary>
     public int Words { get; set; }
 
     public void Add(ReadOnlySpan<byte> text, Keywords keywords)
@@ -53,7 +53,8 @@ internal sealed class TextMasker(TemplateWriter template)
         }
     }
 
-    /// <summary>Adds a URL path. Each segment is a keyword, and all ids are the same one.</summary>
+    /// <summary>Adds a URL path. Each segment is a keyword, and every id becomes
+    /// <see cref="Template.AnySegment"/>.</summary>
     /// <remarks>An id or a query string makes a different pattern. Otherwise <c>/health</c> would end in a wildcard,
     /// and its stage would also drop <c>/healthcare</c>.</remarks>
     public void AddPath(ReadOnlySpan<byte> path)
@@ -89,7 +90,7 @@ internal sealed class TextMasker(TemplateWriter template)
     private void AddWildcardFor(ReadOnlySpan<byte> text) =>
         template.AddWildcard(text.ContainsAnyInRange((byte)0, (byte)' ') ? Template.AnyText : Template.AnyWord);
 
-    /// <returns>Where the next token begins, as for the other tokens.</returns>
+    /// <returns>The index at which the next token begins.</returns>
     private int AddSeparator(ReadOnlySpan<byte> text, int at, Keywords keywords)
     {
         switch ((char)text[at])
@@ -122,7 +123,8 @@ internal sealed class TextMasker(TemplateWriter template)
         return at + 1;
     }
 
-    /// <summary>The path after an HTTP method. In an access log, the status is the last keyword.</summary>
+    /// <summary>Adds the path after an HTTP method. In an access log, the status that follows becomes the last
+    /// keyword.</summary>
     private int AddRequest(ReadOnlySpan<byte> text, int at)
     {
         (_previous, _previousWord) = (WordKind.Other, default);
@@ -201,7 +203,8 @@ internal sealed class TextMasker(TemplateWriter template)
         return end;
     }
 
-    /// <summary>An assigned or quoted word, the user of an access log, or the host of a syslog line.</summary>
+    /// <summary>Whether the word is a value: it is assigned or quoted, or is the user of an access log or the host of a
+    /// syslog line.</summary>
     private static bool IsValue(ReadOnlySpan<byte> text, int start, int end) => text[..start] switch
     {
         [.., (byte)'='] => true,
@@ -213,11 +216,13 @@ internal sealed class TextMasker(TemplateWriter template)
         _ => false,
     };
 
-    /// <summary>A host or file name, as opposed to a logger or a function.</summary>
+    /// <summary>Whether a dotted word is a host or file name, as opposed to the name of a logger or a
+    /// function.</summary>
     private static bool IsDottedName(ReadOnlySpan<byte> after, Traits traits) =>
         (traits & Traits.Dot) != 0 && after is not ([(byte)':', (byte)' ', ..] or [(byte)'(', ..]);
 
-    /// <summary>For letters from a to f: a long run, or a part of a MAC or IPv6 address.</summary>
+    /// <summary>Whether a word of the letters a to f is a number: it is long, or is part of a MAC or IPv6
+    /// address.</summary>
     private static bool IsHexNumber(ReadOnlySpan<byte> text, int start, int end) => end - start >= HexBytesMin
         || (end - start is 2 or 4 && (text[..start] is [.., (byte)':'] || text[end..] is [(byte)':', > (byte)' ', ..]));
 
@@ -226,7 +231,8 @@ internal sealed class TextMasker(TemplateWriter template)
         && digit == word.LastIndexOfAny(Digits) && char.IsAsciiLetter((char)word[digit - 1])
         && word[digit..].ContainsAny((byte)'_', (byte)'.');
 
-    /// <returns>Bytes of the <c>\uXXXX</c> escapes at the start: many JSON encoders write only ASCII.</returns>
+    /// <returns>The length in bytes of the <c>\uXXXX</c> escapes at the start of the text. Many JSON encoders write
+    /// only ASCII.</returns>
     private static int CountEscapedLetters(ReadOnlySpan<byte> text)
     {
         var length = 0;

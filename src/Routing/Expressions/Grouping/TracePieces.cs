@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Grouping;
 
-/// <summary>Recognizes the lines that continue a stack trace, among lines that come stream by stream. It parses only
-/// those that can belong to one. Not thread-safe.</summary>
+/// <summary>Recognizes the lines that continue a stack trace, among lines that arrive grouped by stream. Parses only
+/// the lines that can belong to a trace. Not thread-safe.</summary>
 internal sealed class TracePieces
 {
     private EntryJoiner _joiner;

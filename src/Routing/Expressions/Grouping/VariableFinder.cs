@@ -15,10 +15,11 @@ internal sealed class VariableFinder
     /// <summary>A word is rare if another word of its template is in this many times more templates.</summary>
     private const int RareFactor = 16;
 
-    /// <summary>Variants needed for a URL path, or for several variables at once.</summary>
+    /// <summary>The fewest variants that make a URL path segment a variable, or several keywords at once.</summary>
     private const int ManyVariants = 16;
 
-    // Approximate counts by hash. They spare a list for each of the many candidates with a single member.
+    // Approximate counts by hash. They avoid allocating a list for each of the many candidate groups with a single
+    // member.
     private readonly ushort[] _counts = new ushort[1 << 18];
 
     /// <summary>Lists groups to merge, the largest first. The caller merges each before it takes the next.</summary>
@@ -55,8 +56,9 @@ internal sealed class VariableFinder
         }
     }
 
-    /// <summary>Levels, HTTP methods and status codes never become variables, so errors stay apart.</summary>
-    /// <returns>Their positions, and those of URL path segments.</returns>
+    /// <summary>Finds the keywords that never become variables, so that errors stay apart: levels, HTTP methods and
+    /// status codes.</summary>
+    /// <returns>The positions of those keywords, and the positions of URL path segments, as bit sets.</returns>
     public static (ulong Fixed, ulong Paths) ClassifyKeywords(ReadOnlySpan<byte> template)
     {
         var (bit, kept, paths) = (1UL, 0UL, 0UL);
@@ -116,7 +118,8 @@ internal sealed class VariableFinder
                 yield return new(Template.GetKey(Words, Rare), Rare);
         }
 
-        /// <summary>The fewer words remain, the likelier it is that the variants are different messages.</summary>
+        /// <summary>Returns how many variants are needed to make these positions variables. The fewer keywords remain,
+        /// the likelier it is that the variants are different messages.</summary>
         public int GetVariantsMin(ulong positions) => CountRemaining(positions) switch
         {
             _ when (positions & ~Paths) == 0 => ManyVariants,
@@ -127,8 +130,8 @@ internal sealed class VariableFinder
             _ => 4,
         };
 
-        /// <summary>Whether the word is exactly where a busier pattern has a one-word wildcard, as an id is that
-        /// happens to have no digit.</summary>
+        /// <summary>Whether the word is exactly where a busier pattern has a one-word wildcard. This happens with an id
+        /// that has no digit.</summary>
         public bool FillsWildcard(Pattern parent, ulong position)
         {
             if (!BitOperations.IsPow2(position) || (position & Paths) != 0 || CountRemaining(position) < 2

@@ -27,7 +27,8 @@ internal static class Vocabulary
     public static WordKind Find(ReadOnlySpan<byte> word) =>
         word.Length <= WordBytesMax && Kinds.TryGetValue(Hash(word), out var kind) ? kind : WordKind.Other;
 
-    /// <summary>Only in upper case, because "get" and "delete" are also ordinary words.</summary>
+    /// <summary>Whether the word is an HTTP method in upper case. In lower case, "get" and "delete" are ordinary
+    /// words.</summary>
     public static bool IsMethod(ReadOnlySpan<byte> word) =>
         word is [_, >= (byte)'A' and <= (byte)'Z', ..] && Find(word) == WordKind.HttpMethod;
 

@@ -10,7 +10,7 @@ internal readonly ref struct CanonicalJson
 {
     private readonly byte[] _rented;
 
-    /// <param name="json">Accepted by <see cref="JsonScanner"/>.</param>
+    /// <param name="json">Text that <see cref="JsonScanner"/> has accepted.</param>
     public CanonicalJson(ReadOnlySpan<byte> json)
     {
         _rented = ArrayPool<byte>.Shared.Rent(json.Length * (1 + JsonQuote.GrowthMax));

@@ -6,20 +6,21 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>Reads strings whose escapes are <c>\"</c>, 16 bytes a step. JSON within JSON, as in Docker's files, has one
-/// every few bytes.</summary>
-/// <remarks>A step compares each byte with the one behind it, so it reads 17.</remarks>
+/// <summary>Reads JSON strings with many <c>\"</c> escapes, 16 bytes per step. JSON inside a JSON string, as in
+/// Docker's log files, has such an escape every few bytes.</summary>
+/// <remarks>A step compares each byte with the next one, so it reads 17 bytes.</remarks>
 internal static class EscapedQuotes
 {
     private const int Step = 16;
     private const int Half = Step / 2;
 
-    /// <summary>By the backslashes among eight bytes, a bit each: the places of the other bytes.</summary>
+    /// <summary>A shuffle table. The index is a bit mask of the backslashes among eight bytes, and the value lists the
+    /// positions of the other bytes.</summary>
     private static readonly ulong[] Others = ListOthers();
 
-    /// <summary>Goes over plain bytes and escaped quotes. It may stop early.</summary>
-    /// <param name="at">A backslash that begins an escape.</param>
-    /// <returns>A place that is not within an escape.</returns>
+    /// <summary>Skips plain bytes and escaped quotes. May stop before the first other escape.</summary>
+    /// <param name="at">The index of a backslash that begins an escape.</param>
+    /// <returns>An index that is not inside an escape.</returns>
     public static int Skip(ReadOnlySpan<byte> json, int at)
     {
         for (; json.Length - at > Step; at += Step)
@@ -36,9 +37,9 @@ internal static class EscapedQuotes
         return json[at] == '\\' ? at : at + 1;
     }
 
-    /// <summary>Copies the text without the backslashes of its quotes, up to another escape or its last
-    /// bytes.</summary>
-    /// <param name="to">At least as long as the text. Bytes behind those written are scratch.</param>
+    /// <summary>Copies the text and decodes each <c>\"</c>. Stops at any other escape, or when 16 bytes or fewer
+    /// remain.</summary>
+    /// <param name="to">At least as long as the text. Bytes after the written ones may be overwritten too.</param>
     /// <returns>Bytes read and written.</returns>
     public static (int Read, int Written) Unescape(ReadOnlySpan<byte> text, Span<byte> to)
     {
@@ -77,7 +78,8 @@ internal static class EscapedQuotes
     private static Vector128<byte> Find(Vector128<byte> block, char unit) =>
         Vector128.Equals(block, Vector128.Create((byte)unit));
 
-    /// <summary>The native build is for every x86-64, so it takes the instruction only where it is asked for.</summary>
+    /// <summary>Checks for SSSE3 explicitly, because the native build targets every x86-64 processor and would not use
+    /// the instruction otherwise.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> Shuffle(Vector128<byte> block, Vector128<byte> places) =>
         Ssse3.IsSupported ? Ssse3.Shuffle(block, places) : Vector128.ShuffleNative(block, places);

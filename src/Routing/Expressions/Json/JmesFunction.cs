@@ -3,10 +3,10 @@ using System.Globalization;
 namespace Weir.Routing.Expressions.Json;
 
 /// <summary>A function of the JMESPath standard.</summary>
-/// <param name="Name">As written.</param>
-/// <param name="Least">Arguments at the least.</param>
-/// <param name="Most">Arguments at the most.</param>
-/// <param name="Body">Its arguments' number is checked, their kinds are not.</param>
+/// <param name="Name">The name by which expressions call the function.</param>
+/// <param name="Least">The minimum number of arguments.</param>
+/// <param name="Most">The maximum number of arguments.</param>
+/// <param name="Body">The implementation. The number of arguments has been checked, but their types have not.</param>
 internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesArguments, JmesValue> Body)
 {
     private static readonly Dictionary<string, JmesFunction> Known = new JmesFunction[]
@@ -48,7 +48,7 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
         "split", "trim", "trim_left", "trim_right", "upper", "zip",
     ];
 
-    /// <exception cref="JmesException">Unknown, or not with that many arguments.</exception>
+    /// <exception cref="JmesException">The function is unknown, or does not accept that many arguments.</exception>
     public static JmesFunction Find(string name, int arguments)
     {
         if (!Known.TryGetValue(name, out var function))
@@ -77,7 +77,7 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
     private static JmesValue Join(JmesArguments call)
     {
         var texts = call.Texts(1).ToArray();
-        // Before it is made: the texts may be one text many times.
+        // Charge the budget before allocating the result, because the array may repeat one long text many times.
         call.Budget.Spend(texts.Sum(text => (long)text.Length + call.Text(0).Length));
         return JmesValue.Of(string.Join(call.Text(0), texts));
     }
@@ -150,9 +150,9 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
     private static JmesValue Sort(JmesArguments call, Func<JmesValue, JmesValue> key)
     {
         var keyed = call.Items(0).Select(item => (Item: item, Key: key(item))).ToList();
-        // LINQ's sort is stable, as the standard wants it.
+        // LINQ's sort is stable, as the JMESPath standard requires.
         var order = Comparer<JmesValue>.Create((one, other) => Order(call, one, other));
-        foreach (var pair in keyed) Order(call, keyed[0].Key, pair.Key); // one kind throughout, before sorting
+        foreach (var pair in keyed) Order(call, keyed[0].Key, pair.Key); // throws unless all keys have the same type
         return JmesValue.Of(keyed.OrderBy(pair => pair.Key, order).Select(pair => pair.Item).ToList());
     }
 
@@ -165,7 +165,7 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
     }
 }
 
-/// <summary>The arguments of a call, checked as they are taken.</summary>
+/// <summary>The arguments of a function call. Each accessor checks the argument's type.</summary>
 internal sealed class JmesArguments(string name, JmesValue[] values, JmesBudget budget)
 {
     public string Name => name;

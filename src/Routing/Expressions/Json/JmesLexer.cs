@@ -10,13 +10,13 @@ internal enum JmesTokenKind : byte
     OpenBracket, CloseBracket, OpenFilter, Flatten, OpenParenthesis, CloseParenthesis, OpenBrace, CloseBrace,
 }
 
-/// <param name="Kind">What it is.</param>
-/// <param name="Text">As written; of a quoted identifier, what it names.</param>
-/// <param name="Value">Of a literal.</param>
-/// <param name="At">Its offset.</param>
+/// <param name="Kind">The type of the token.</param>
+/// <param name="Text">The token as written. For a quoted identifier, the decoded name.</param>
+/// <param name="Value">The value of a literal.</param>
+/// <param name="At">The token's offset in the expression.</param>
 internal readonly record struct JmesToken(JmesTokenKind Kind, string Text, JmesValue Value, int At);
 
-/// <summary>Cuts an expression into tokens.</summary>
+/// <summary>Splits a JMESPath expression into tokens.</summary>
 internal sealed class JmesLexer(string text)
 {
     private static readonly (string Text, JmesTokenKind Kind)[] Signs =
@@ -35,7 +35,8 @@ internal sealed class JmesLexer(string text)
 
     private int _at;
 
-    /// <exception cref="JmesException">A character that begins nothing, a quote that does not close.</exception>
+    /// <exception cref="JmesException">The text has an unknown character, an unclosed quote, or an invalid
+    /// literal.</exception>
     public List<JmesToken> Read()
     {
         var tokens = new List<JmesToken>();

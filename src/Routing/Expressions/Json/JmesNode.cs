@@ -1,6 +1,6 @@
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>A part of an expression.</summary>
+/// <summary>A node in the syntax tree of a JMESPath expression.</summary>
 internal abstract record JmesNode
 {
     public abstract JmesValue Evaluate(JmesValue input, JmesBudget budget);
@@ -20,7 +20,8 @@ internal abstract record JmesNode
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget) => Value;
     }
 
-    /// <summary>The right side works on what the left one gives: <c>a.b</c>, <c>a | b</c>, <c>a[0]</c>.</summary>
+    /// <summary>Evaluates the right side on the result of the left side: <c>a.b</c>, <c>a | b</c>,
+    /// <c>a[0]</c>.</summary>
     public sealed record Chain(JmesNode Left, JmesNode Right, bool PassesNull) : JmesNode
     {
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget)
@@ -63,7 +64,7 @@ internal abstract record JmesNode
         }
     }
 
-    /// <summary>Applies the right side to each item; what gives null is left out.</summary>
+    /// <summary>Evaluates the right side on each item of the left side, and omits null results.</summary>
     public sealed record Projection(JmesNode Left, JmesNode? Condition, JmesNode Right, bool OfValues) : JmesNode
     {
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget)
@@ -133,7 +134,8 @@ internal abstract record JmesNode
             JmesValue.Of(!Item.Evaluate(input, budget).IsTrue);
     }
 
-    /// <summary><c>||</c> and <c>&amp;&amp;</c>: the left value where it decides, else the right one.</summary>
+    /// <summary><c>||</c> and <c>&amp;&amp;</c>. Returns the left value if it decides the result, and otherwise the
+    /// right value.</summary>
     public sealed record Either(JmesNode Left, JmesNode Right, bool IsOr) : JmesNode
     {
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget)
@@ -185,7 +187,7 @@ internal abstract record JmesNode
         }
     }
 
-    /// <summary><c>&amp;expression</c>, an argument of <c>sort_by</c> and its like.</summary>
+    /// <summary><c>&amp;expression</c>, an argument of functions such as <c>sort_by</c>.</summary>
     public sealed record Reference(JmesNode Item) : JmesNode
     {
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget) => JmesValue.Of(Item);
@@ -203,22 +205,23 @@ internal abstract record JmesNode
     }
 }
 
-/// <summary>What one evaluation may cost, so that no line stalls a pipeline.</summary>
+/// <summary>Limits the work of one evaluation, so that no line can stall a pipeline.</summary>
 internal sealed class JmesBudget
 {
-    /// <summary>Values visited and characters made.</summary>
+    /// <summary>The most steps in one evaluation. Each value visited and each character produced is a step.</summary>
     public const int StepsMax = 1_000_000;
 
     private long _spent;
 
-    /// <exception cref="JmesException">More than the limit.</exception>
+    /// <exception cref="JmesException">The evaluation has exceeded <see cref="StepsMax"/>.</exception>
     public void Spend(long steps)
     {
         _spent += steps;
         if (_spent > StepsMax) throw new JmesException($"takes more than {StepsMax} steps");
     }
 
-    /// <summary>Counts a value as if written out: parts that it holds more than once count each time.</summary>
+    /// <summary>Charges the budget for a value's size when serialized. A part that the value contains more than once
+    /// counts each time.</summary>
     public void Measure(JmesValue value)
     {
         Spend(1);
@@ -236,9 +239,10 @@ internal sealed class JmesBudget
     }
 }
 
-/// <summary>An expression cannot be read or does not fit the values it meets.</summary>
+/// <summary>A JMESPath expression cannot be parsed, or cannot be evaluated on the given values.</summary>
 internal sealed class JmesException(string message) : Exception(message)
 {
-    /// <summary>Go compiles the expression, and meets this mistake only when it evaluates it.</summary>
+    /// <summary>Whether Go's implementation compiles the expression, and reports this error only on
+    /// evaluation.</summary>
     public bool IsLateInGo { get; init; }
 }

@@ -2,17 +2,18 @@ using System.Globalization;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>Reads a JMESPath expression by binding powers, as the standard's reference parser does. As in Alloy, it
-/// also has the arithmetic of JMESPath Community.</summary>
+/// <summary>Parses a JMESPath expression with binding powers (a Pratt parser), as the standard's reference parser does.
+/// As in Alloy, the arithmetic of JMESPath Community is supported too.</summary>
 internal sealed class JmesParser
 {
-    /// <summary>Expressions within each other.</summary>
+    /// <summary>The deepest nesting of expressions.</summary>
     public const int DepthMax = 100;
 
-    /// <summary>Characters of an expression: as many as a regular expression may have.</summary>
+    /// <summary>The most characters in an expression. Regular expressions have the same limit.</summary>
     public const int LengthMax = 250_000;
 
-    /// <summary>Operators of an expression. Each puts what is left of it one deeper, and so needs stack.</summary>
+    /// <summary>The most operators in an expression. Each operator nests its left side one level deeper, which needs
+    /// stack space.</summary>
     public const int OperatorsMax = 2048;
 
     private const int ProjectionStops = 10;
@@ -27,7 +28,7 @@ internal sealed class JmesParser
 
     private JmesToken Token => _tokens[_at];
 
-    /// <exception cref="JmesException">Not an expression.</exception>
+    /// <exception cref="JmesException">The text is not a valid expression.</exception>
     public static JmesNode Parse(string text)
     {
         if (text.Length > LengthMax) throw new JmesException($"longer than {LengthMax} characters");
@@ -107,7 +108,7 @@ internal sealed class JmesParser
             case JmesTokenKind.OpenParenthesis:
                 var inner = Expression(0);
                 Expect(JmesTokenKind.CloseParenthesis, "\")\"");
-                // Ends a projection: what follows works on the whole of it.
+                // Parentheses end a projection, so the next operator works on the whole result.
                 return new JmesNode.Chain(inner, new JmesNode.Current(), PassesNull: true);
             default:
                 _at--;
@@ -152,7 +153,8 @@ internal sealed class JmesParser
     private JmesNode.Projection Project(JmesNode left, JmesNode? condition, int power, bool ofValues) =>
         new(left, condition, ProjectedBy(power), ofValues);
 
-    /// <summary>What a projection applies to each item: as far as the expression binds more than a pipe.</summary>
+    /// <summary>Parses the expression that a projection applies to each item. It ends at a weakly binding operator,
+    /// such as a pipe.</summary>
     private JmesNode ProjectedBy(int power)
     {
         if (PowerOf(Token.Kind) < ProjectionStops) return new JmesNode.Current();
@@ -168,7 +170,8 @@ internal sealed class JmesParser
         return Project(left, condition, 21, ofValues: false);
     }
 
-    /// <summary>Behind an opening bracket: an index, a slice, a star, or a list of expressions.</summary>
+    /// <summary>Parses the text after an opening bracket: an index, a slice, a star, or a list of
+    /// expressions.</summary>
     private JmesNode Bracket(JmesNode left, bool mayList)
     {
         if (Token.Kind is JmesTokenKind.Number or JmesTokenKind.Colon) return Position(left);

@@ -6,14 +6,12 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>A JMESPath expression. Immutable; any number of threads.</summary>
-/// <remarks>
-/// Expressions that only name keys need no evaluation: see <see cref="KeyPath"/>. Others read the whole document, at
-/// the cost of its parsed form.
-/// </remarks>
+/// <summary>A compiled JMESPath expression. Immutable and thread-safe.</summary>
+/// <remarks>An expression that only names keys needs no evaluation: see <see cref="KeyPath"/>. Any other expression
+/// parses the whole document into memory.</remarks>
 public sealed class JmesPath
 {
-    /// <summary>Containers within each other; deeper documents count as malformed.</summary>
+    /// <summary>The deepest nesting of objects and arrays. A deeper document counts as malformed.</summary>
     public const int DocumentDepthMax = 1024;
 
     private readonly JmesNode _node;
@@ -26,15 +24,15 @@ public sealed class JmesPath
         if (TryKeys(node, keys)) KeyPath = keys;
     }
 
-    /// <summary>As its author wrote it.</summary>
+    /// <summary>The source text of the expression.</summary>
     public string Expression { get; }
 
-    /// <summary>The keys, where the expression is nothing but keys with dots between; else null.</summary>
+    /// <summary>The keys, if the expression consists only of keys separated by dots; otherwise null.</summary>
     public IReadOnlyList<string>? KeyPath { get; }
 
-    /// <param name="expression">JMESPath.</param>
-    /// <param name="path">Null when refused.</param>
-    /// <param name="error">Why, and at what offset.</param>
+    /// <param name="expression">The source text of the expression.</param>
+    /// <param name="path">Null if the expression is invalid.</param>
+    /// <param name="error">The reason why the expression is invalid, usually with the offset.</param>
     public static bool TryCompile(string expression, [NotNullWhen(true)] out JmesPath? path, out string error) =>
         TryCompile(expression, out path, out error, out _);
 
@@ -59,10 +57,12 @@ public sealed class JmesPath
     }
 
     /// <summary>Evaluates the expression over a document.</summary>
-    /// <param name="json">A JSON text; bytes that are no UTF-8 read as U+FFFD.</param>
-    /// <param name="target">Text as it is, a number as Go prints it, else JSON; nothing for null.</param>
-    /// <param name="kind">What it is.</param>
-    /// <param name="error">Malformed JSON, a value of the wrong kind, or a limit.</param>
+    /// <param name="json">A JSON text. Invalid UTF-8 is read as U+FFFD.</param>
+    /// <param name="target">Receives the result: a string without quotes, a number as Go prints it, nothing for null,
+    /// and JSON for anything else.</param>
+    /// <param name="kind">The type of the result.</param>
+    /// <param name="error">The reason for a failure: malformed JSON, a value of the wrong type, or an exceeded
+    /// limit.</param>
     public bool TryEvaluate(ReadOnlySpan<byte> json, IBufferWriter<byte> target, out JmesKind kind, out string error)
     {
         kind = JmesKind.Null;

@@ -5,18 +5,17 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>What a value is, in JMESPath's words.</summary>
+/// <summary>The types of JMESPath values.</summary>
 public enum JmesKind : byte { Null, Boolean, Number, String, Array, Object, Expression }
 
-/// <summary>
-/// A value while an expression is evaluated. What comes from a document is looked at only as far as needed.
-/// </summary>
+/// <summary>A value during the evaluation of an expression. Arrays and objects of the document are read
+/// lazily.</summary>
 internal readonly struct JmesValue
 {
     private static readonly JsonWriterOptions Unescaped =
         new() { Encoder = LineJsonEncoder.Instance, MaxDepth = 2 * JmesPath.DocumentDepthMax };
 
-    // Digits of a number at the most that a double keeps.
+    // The most digits that a double keeps exactly.
     private const int DigitsExactMax = 15;
 
     private readonly object? _content;
@@ -61,7 +60,7 @@ internal readonly struct JmesValue
 
     public JmesNode Expression => (JmesNode)_content!;
 
-    /// <summary>JMESPath's truth: neither null, false, nor empty.</summary>
+    /// <summary>Whether JMESPath treats the value as true: it is not null, false or empty.</summary>
     public bool IsTrue => Kind switch
     {
         JmesKind.Null => false,
@@ -96,7 +95,7 @@ internal readonly struct JmesValue
     public JmesValue Item(int index) =>
         _content is List<JmesValue> made ? made[index] : new JmesValue(_element[index]);
 
-    /// <summary>Of a key that occurs twice the last one counts.</summary>
+    /// <summary>Returns the member with this name, or null. If a key occurs twice, the last value is used.</summary>
     public JmesValue Member(string name)
     {
         if (Kind != JmesKind.Object) return Null;
@@ -171,8 +170,8 @@ internal readonly struct JmesValue
         }
     }
 
-    /// <summary>A number of the document with more digits than a double keeps, or beyond its range, stays as it is
-    /// written.</summary>
+    /// <summary>Formats the number. A number from the document keeps its original text if it has more digits than a
+    /// double keeps, or is beyond a double's range.</summary>
     private string NumberText()
     {
         var written = _element.ValueKind == JsonValueKind.Number ? _element.GetRawText() : "";

@@ -4,15 +4,15 @@ using System.Runtime.Intrinsics;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>A key as it stood in the line before, with its quotes and its colon. Lines of one program mostly have the
-/// same keys in the same order.</summary>
+/// <summary>A key of the previous line, with its quotes and colon, cached for a fast comparison. The lines of one
+/// program mostly have the same keys in the same order.</summary>
 internal readonly struct JsonKey
 {
     private readonly Vector128<byte> _text;
     private readonly uint _mask;
     private readonly JsonPathNode? _parent;
 
-    /// <param name="text">Longer ones than 16 bytes are not found again.</param>
+    /// <param name="text">The key's text. A text of more than 16 bytes is not cached, and never matches.</param>
     /// <param name="parent">The object that the key is in.</param>
     public JsonKey(ReadOnlySpan<byte> text, JsonPathNode parent, JsonPathNode? child)
     {
@@ -27,7 +27,7 @@ internal readonly struct JsonKey
         Child = child;
     }
 
-    /// <summary>Bytes with quotes and colon.</summary>
+    /// <summary>The length of the key in bytes, with its quotes and colon.</summary>
     public int Length { get; }
 
     /// <summary>Null when the key is not wanted.</summary>

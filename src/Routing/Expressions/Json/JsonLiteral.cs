@@ -4,12 +4,11 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>Texts of JSON values that the grammar allows: strings without their escapes, numbers as Go prints
-/// them.</summary>
+/// <summary>Decodes valid JSON strings, and formats JSON numbers as Go prints them.</summary>
 internal static class JsonLiteral
 {
-    /// <summary>Longest number that <see cref="FormatNumber"/> makes: 309 digits, or a sign, "0." and 340 of a
-    /// fraction.</summary>
+    /// <summary>The longest output of <see cref="FormatNumber"/>: 309 digits, or a sign, "0." and 340 fraction
+    /// digits.</summary>
     public const int NumberBytesMax = 400;
 
     private const int DigitsExactMax = 15;
@@ -49,7 +48,7 @@ internal static class JsonLiteral
     public static bool IsUnicode(ReadOnlySpan<byte> text) =>
         System.Text.Unicode.Utf8.IsValid(text) && HasWholePairs(text);
 
-    /// <summary>Whether a text with valid escapes has none of half a surrogate pair.</summary>
+    /// <summary>Whether a text with valid escapes has no escape of an unpaired surrogate.</summary>
     public static bool HasWholePairs(ReadOnlySpan<byte> text)
     {
         if (!text.Contains((byte)'\\') || text.IndexOf("\\u"u8) < 0) return true;
@@ -67,7 +66,8 @@ internal static class JsonLiteral
         return true;
     }
 
-    /// <summary>The text is as Go would print the number: no exponent, nothing to round, no zero too many.</summary>
+    /// <summary>Whether the text is already as Go would print the number: no exponent, nothing to round, and no
+    /// trailing zero in a fraction.</summary>
     public static bool IsCanonicalNumber(ReadOnlySpan<byte> number)
     {
         if (number.Length > DigitsExactMax) return false;
@@ -149,7 +149,8 @@ internal static class JsonLiteral
         return written + count - whole;
     }
 
-    /// <summary>Decodes the escape whose <c>u</c> is next, and the second half of its pair.</summary>
+    /// <summary>Decodes a <c>\uXXXX</c> escape, starting at its <c>u</c>. For a surrogate pair, also consumes the
+    /// second escape.</summary>
     private static int UnescapeUnit(ref ReadOnlySpan<byte> text, Span<byte> to)
     {
         var unit = HexUnit(text.Slice(1, 4));

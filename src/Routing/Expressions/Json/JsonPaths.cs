@@ -12,7 +12,7 @@ internal sealed class JsonPaths
 
     public JsonPathNode Root { get; }
 
-    /// <summary>How many different paths there are: the length of the tokens that a scan fills.</summary>
+    /// <summary>The number of distinct paths, which is also the number of tokens that a scan fills.</summary>
     public int Count => _leaves.Count;
 
     public static JsonPaths Build(IEnumerable<string[]> paths)
@@ -55,10 +55,11 @@ internal sealed class JsonPathNode
 
     public bool IsWanted { get; set; }
 
-    /// <summary>The token that the key's value fills, or -1 when only keys below it are wanted.</summary>
+    /// <summary>The index of the token that receives the key's value, or -1 if only keys below it are wanted.</summary>
     public int Leaf { get; set; } = -1;
 
-    /// <summary>The range of leaves at and below this key.</summary>
+    /// <summary>The first leaf at or below this key. With <see cref="LeafCount"/>, it gives the range of those
+    /// leaves.</summary>
     public int FirstLeaf { get; set; }
 
     public int LeafCount { get; set; }
@@ -80,7 +81,7 @@ internal sealed class JsonPathNode
         _keys = Array.ConvertAll(Names, Encoding.UTF8.GetBytes);
     }
 
-    /// <returns>The child of this key, unescaped; null when it is not wanted.</returns>
+    /// <returns>The child with this decoded key; null if the key is not wanted.</returns>
     public JsonPathNode? Find(ReadOnlySpan<byte> key)
     {
         var keys = _keys;

@@ -7,14 +7,15 @@ namespace Weir.Routing.Expressions.Json;
 /// too.</summary>
 internal static class JsonQuote
 {
-    /// <summary>Bytes that one byte of the text can become.</summary>
+    /// <summary>The most bytes that one byte of the text can become when escaped.</summary>
     public const int GrowthMax = 6;
 
     private static readonly SearchValues<byte> Plain = SearchValues.Create(
         [.. Enumerable.Range(0x20, 0x60).Select(unit => (byte)unit).Except([.. "\"\\<>&"u8])]);
 
-    /// <summary>Writes a string with its quotes; bytes that are no UTF-8 become <c>\ufffd</c>.</summary>
-    /// <param name="to">At least <see cref="GrowthMax"/> times the text, and two.</param>
+    /// <summary>Writes a string with its quotes. Invalid UTF-8 becomes <c>\ufffd</c>.</summary>
+    /// <param name="to">At least <see cref="GrowthMax"/> times the length of the text, plus two bytes for the
+    /// quotes.</param>
     /// <returns>Bytes written.</returns>
     public static int Write(ReadOnlySpan<byte> text, Span<byte> to)
     {
@@ -36,7 +37,7 @@ internal static class JsonQuote
             }
             else written += WriteEscape(rune.Value, to[written..]);
 
-            // Go counts bad bytes one by one.
+            // Go replaces each invalid byte separately.
             text = text[(status == OperationStatus.Done ? length : 1)..];
         }
 

@@ -7,23 +7,22 @@ namespace Weir.Routing.Expressions.Json;
 
 internal enum JsonTokenKind : byte { Missing, Null, True, False, Number, String, Container }
 
-/// <summary>A value of a JSON text: where it lies. A string's place is without its quotes.</summary>
+/// <summary>The position of a value in a JSON text. The range of a string excludes its quotes.</summary>
 internal readonly record struct JsonToken(JsonTokenKind Kind, int Start, int Length, bool IsEscaped = false);
 
 /// <summary>Finds the values of wanted paths in one pass over a JSON object, and checks the whole of it against the
 /// grammar.</summary>
-/// <remarks>
-/// Allocates nothing; decodes nothing but keys with escapes. Bytes that are no UTF-8 pass in strings, as in Alloy.
-/// Of a key that occurs twice the last one counts. The Read methods take a position and give the one behind what
-/// they have read, or <see cref="Malformed"/>: so it stays in a register.
-/// </remarks>
-/// <param name="keys">The keys of the text before, which are told by one comparison where they come again.</param>
+/// <remarks>Allocates nothing, and decodes only keys with escapes. Strings may have invalid UTF-8, as in Alloy. If a
+/// key occurs twice, the last value is used. The Read methods take a position and return the next one, or
+/// <see cref="Malformed"/>, so that the position stays in a register.</remarks>
+/// <param name="keys">A cache of the previous text's keys. A key that repeats is recognized with one
+/// comparison.</param>
 internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens, Span<JsonKey> keys = default)
 {
-    /// <summary>Containers within each other; deeper texts count as malformed.</summary>
+    /// <summary>The deepest nesting of objects and arrays. A deeper text counts as malformed.</summary>
     public const int DepthMax = 1024;
 
-    // A key with escapes that is longer is in no configuration.
+    // A longer key with escapes is never decoded, because no configuration would name it.
     private const int EscapedKeyBytesMax = 1024;
 
     public const int Malformed = -1;
@@ -33,10 +32,10 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     private readonly Span<JsonKey> _keys = keys;
     private int _keysRead;
 
-    /// <summary>Where the scan stands.</summary>
+    /// <summary>The position from which <see cref="TryMember"/> and <see cref="TryElement"/> continue.</summary>
     public int Offset { get; set; }
 
-    /// <returns>False when the text is malformed or no object; what the tokens hold is then void.</returns>
+    /// <returns>False if the text is malformed or is not an object. The tokens are then invalid.</returns>
     public bool TryScan(JsonPathNode root)
     {
         _tokens.Clear();
@@ -46,9 +45,9 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return at != Malformed && SkipSpace(_json, at) == _json.Length;
     }
 
-    /// <summary>Goes through the members of an object that <see cref="TryScan"/> has found well-formed.</summary>
+    /// <summary>Reads the next member of an object that <see cref="TryScan"/> has found well-formed.</summary>
     /// <param name="key">Without its quotes.</param>
-    /// <returns>False after the last one.</returns>
+    /// <returns>False if there are no more members.</returns>
     public bool TryMember(out JsonToken key, out JsonToken value)
     {
         key = value = default;
@@ -64,10 +63,10 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return true;
     }
 
-    /// <summary>Goes through the elements of an array; <see cref="EndsArray"/> tells whether it is
+    /// <summary>Reads the next element of an array. Afterwards, <see cref="EndsArray"/> checks that it is
     /// well-formed.</summary>
-    /// <param name="isFirst">None has been taken yet.</param>
-    /// <returns>False behind the last one, and at a fault.</returns>
+    /// <param name="isFirst">True if no element has been read yet.</param>
+    /// <returns>False if there are no more elements, or the text is malformed.</returns>
     public bool TryElement(bool isFirst, out JsonToken element)
     {
         element = default;
@@ -81,14 +80,14 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return end != Malformed;
     }
 
-    /// <summary>Whether the array, and the text with it, ends here.</summary>
+    /// <summary>Whether the array ends at <see cref="Offset"/>, with only white space after it.</summary>
     public bool EndsArray()
     {
         var at = SkipSpace(_json, Offset);
         return IsAt(_json, at, (byte)']') && SkipSpace(_json, at + 1) == _json.Length;
     }
 
-    /// <param name="at">Behind the opening brace.</param>
+    /// <param name="at">The index after the opening brace.</param>
     private int ReadObject(int at, JsonPathNode node)
     {
         var json = _json;
@@ -118,7 +117,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         }
     }
 
-    /// <summary>A key, to its value.</summary>
+    /// <summary>Reads a key that is not in the cache, and returns the position of its value.</summary>
     /// <param name="child">Null when the key is not wanted.</param>
     private readonly int ReadOtherKey(int at, JsonPathNode node, int number, out JsonPathNode? child)
     {
@@ -137,7 +136,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
 
     private int ReadWanted(int at, JsonPathNode node)
     {
-        // The last of equal keys counts, also for what the one before held.
+        // The last of duplicate keys wins, so clear the values found below an earlier one.
         if (node.Children.Length > 0) _tokens.Slice(node.FirstLeaf, node.LeafCount).Clear();
         else if (IsAt(_json, at, (byte)'"')) return ReadWantedString(at + 1, ref _tokens[node.Leaf]);
 
@@ -148,7 +147,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return end;
     }
 
-    /// <param name="at">Behind the opening quote.</param>
+    /// <param name="at">The index after the opening quote.</param>
     private readonly int ReadWantedString(int at, ref JsonToken token)
     {
         var end = ReadString(_json, at, out var isEscaped);
@@ -156,7 +155,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return end;
     }
 
-    /// <param name="at">Behind the opening quote.</param>
+    /// <param name="at">The index after the opening quote.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int ReadString(ReadOnlySpan<byte> json, int at, out bool isEscaped)
     {
@@ -165,7 +164,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return isEscaped ? ReadSpecialString(json, special) : special + 1;
     }
 
-    /// <param name="depth">How much of <see cref="DepthMax"/> is used up.</param>
+    /// <param name="depth">The current nesting depth, limited by <see cref="DepthMax"/>.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int ReadValue(ReadOnlySpan<byte> json, int at, int depth) =>
         IsAt(json, at, (byte)'"') ? ReadString(json, at + 1) : ReadOtherValue(json, at, depth);
@@ -183,7 +182,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         };
     }
 
-    /// <summary>An object or array that nobody wants anything of, with whatever is in it.</summary>
+    /// <summary>Validates and skips an object or array that contains no wanted path.</summary>
     private static int ReadContainer(ReadOnlySpan<byte> json, int at, int depth)
     {
         if (depth == DepthMax) return Malformed;
@@ -211,7 +210,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         }
     }
 
-    /// <param name="at">Behind the opening quote.</param>
+    /// <param name="at">The index after the opening quote.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int ReadString(ReadOnlySpan<byte> json, int at)
     {
@@ -232,7 +231,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return ReadSpecialString(json, at);
     }
 
-    /// <summary>The rest of a string that has escapes, or ends with the text.</summary>
+    /// <summary>Reads the rest of a string that has escapes or is near the end of the text.</summary>
     private static int ReadSpecialString(ReadOnlySpan<byte> json, int at)
     {
         for (var isAfterEscape = false; ; isAfterEscape = true)
@@ -249,14 +248,15 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         }
     }
 
-    /// <summary>The next byte that does not stand for itself in a string, or the end of the text.</summary>
+    /// <summary>Finds the next quote, backslash or control character. Returns the length of the text if there is
+    /// none.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int FindSpecial(ReadOnlySpan<byte> json, int at)
     {
         for (; json.Length - at >= Vector128<byte>.Count; at += Vector128<byte>.Count)
             if (SpecialAt(json, at) is not 0 and var special) return at + BitOperations.TrailingZeroCount(special);
 
-        // The last 16 bytes once more, without those that have been seen.
+        // Load the last 16 bytes, and shift out those that were already checked.
         var last = json.Length - Vector128<byte>.Count;
         if (last >= 0)
             return SpecialAt(json, last) >> (at - last) is not 0 and var special
@@ -277,7 +277,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
         return special.ExtractMostSignificantBits();
     }
 
-    /// <param name="at">Behind the backslash.</param>
+    /// <param name="at">The index after the backslash.</param>
     public static int ReadEscape(ReadOnlySpan<byte> json, int at)
     {
         if (at >= json.Length) return Malformed;
@@ -334,7 +334,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     private static int ReadWord(ReadOnlySpan<byte> json, int at, ReadOnlySpan<byte> word) =>
         json[at..].StartsWith(word) ? at + word.Length : Malformed;
 
-    /// <summary>The value that was read from here to there.</summary>
+    /// <summary>Creates the token for the value between two positions.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static JsonToken TokenOf(ReadOnlySpan<byte> json, int start, int end)
     {

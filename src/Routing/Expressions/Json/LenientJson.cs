@@ -13,18 +13,18 @@ internal ref struct LenientJson(ReadOnlySpan<byte> json)
     private readonly ReadOnlySpan<byte> _json = json;
     private int _at;
 
-    /// <summary>Still escaped. Empty in an array.</summary>
+    /// <summary>The current key, with its escapes not yet decoded. Empty in an array.</summary>
     public ReadOnlySpan<byte> Key { get; private set; }
 
     public bool IsKeyEscaped { get; private set; }
 
-    /// <summary>A string has its quotes.</summary>
+    /// <summary>The text of the current value. A string includes its quotes.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
     /// <summary>The value is cut off, or is a word such as <c>NaN</c>.</summary>
     public bool IsUnreadable { get; private set; }
 
-    /// <summary>The value is an object with a flaw inside.</summary>
+    /// <summary>The value is an object that contains malformed JSON.</summary>
     public bool IsFlawedObject { get; private set; }
 
     /// <summary>Reading has stopped at the closing brace or bracket.</summary>
@@ -42,7 +42,7 @@ internal ref struct LenientJson(ReadOnlySpan<byte> json)
     }
 
     /// <inheritdoc cref="Decode"/>
-    /// <param name="text">Without its quotes.</param>
+    /// <param name="text">The string, without its quotes.</param>
     public static int DecodeString(ReadOnlySpan<byte> text, Span<byte> to) =>
         HasValidEscapes(text) ? BlankInvalid(to[..JsonLiteral.Unescape(text, to)]) : 0;
 

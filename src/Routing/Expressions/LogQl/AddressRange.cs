@@ -4,13 +4,14 @@ using System.Net;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>What <c>ip("…")</c> names: an address, a network, or two addresses with a dash.</summary>
+/// <summary>The argument of LogQL's <c>ip("…")</c>: an address, a CIDR network, or two addresses with a dash between
+/// them.</summary>
 internal sealed record AddressRange(bool IsVersion6, UInt128 First, UInt128 Last)
 {
     private static readonly SearchValues<byte> Version4 = SearchValues.Create("0123456789."u8);
     private static readonly SearchValues<byte> Version6 = SearchValues.Create("0123456789abcdefABCDEF:."u8);
 
-    /// <returns>Null when it is none of these.</returns>
+    /// <returns>Null if the text is not an address, a network or a range.</returns>
     public static AddressRange? Parse(string text)
     {
         var parts = text.Split(['/', '-'], 2);
@@ -30,7 +31,7 @@ internal sealed record AddressRange(bool IsVersion6, UInt128 First, UInt128 Last
         return first with { First = first.First & ~mask, Last = first.First | mask };
     }
 
-    /// <summary>Whether the text has such an address anywhere.</summary>
+    /// <summary>Whether the text contains an address of this range.</summary>
     public bool IsIn(ReadOnlySpan<byte> text)
     {
         var letters = IsVersion6 ? Version6 : Version4;
@@ -49,7 +50,7 @@ internal sealed record AddressRange(bool IsVersion6, UInt128 First, UInt128 Last
     private static AddressRange? Read(ReadOnlySpan<byte> text)
     {
         var isVersion6 = text.Count((byte)':') >= 2;
-        // .NET would also take 1.2 for an address.
+        // Count the dots, because .NET would also parse 1.2 as an address.
         if ((!isVersion6 && text.Count((byte)'.') != 3) || !IPAddress.TryParse(text, out var address)) return null;
         Span<byte> bytes = stackalloc byte[16];
         if (!address.TryWriteBytes(isVersion6 ? bytes : bytes[12..], out _)) return null;

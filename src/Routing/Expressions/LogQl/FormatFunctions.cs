@@ -7,7 +7,8 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <summary>The functions of <c>line_format</c> and <c>label_format</c>: those of templates, and Loki's own.</summary>
 internal static class FormatFunctions
 {
-    /// <summary>A function, and the variable of the surroundings that it gives.</summary>
+    /// <summary>The name of the function that returns the current line, and of the variable in
+    /// <see cref="TemplateSurroundings"/> that holds the line.</summary>
     public const string Line = "__line__";
 
     private static readonly Dictionary<string, TemplateFunction> Own = new TemplateFunction[]
@@ -27,7 +28,7 @@ internal static class FormatFunctions
         new("alignRight", 2, 2, call => Align(call, isLeft: false)),
     }.ToDictionary(function => function.Name, StringComparer.Ordinal);
 
-    /// <exception cref="TemplateException">There is none of that name.</exception>
+    /// <exception cref="TemplateException">There is no supported function with that name.</exception>
     public static TemplateFunction Find(string name) => name is "now" or "ago" or "env" or "expandenv" or "toDateInZone"
         ? throw new TemplateException($"function \"{name}\" is not supported: query Loki directly")
         : Own.GetValueOrDefault(name) ?? TemplateFunctions.Find(name);
@@ -49,7 +50,7 @@ internal static class FormatFunctions
         ? ((time.Seconds * 1_000_000_000 + time.Nanosecond) / unit).ToString(CultureInfo.InvariantCulture)
         : throw call.Misfit(0, "time.Time");
 
-    /// <summary>The number of digits tells the unit, from days to nanoseconds.</summary>
+    /// <summary>Parses a Unix time. The number of digits determines the unit, from days to nanoseconds.</summary>
     private static TemplateTime ReadEpoch(TemplateCall call)
     {
         var text = call.Text(0);

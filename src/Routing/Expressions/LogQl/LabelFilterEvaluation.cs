@@ -3,13 +3,13 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>Conditions on the labels of one line, the extracted ones among them.</summary>
+/// <summary>Evaluates label filters on the labels of one line, including the extracted labels.</summary>
 public static class LabelFilterEvaluation
 {
     /// <summary>A double holds every whole number of this many digits.</summary>
     private const int ExactDigitsMax = 15;
 
-    /// <param name="valueOf">A label's text; "" where it is absent.</param>
+    /// <param name="valueOf">Returns the value of a label, or "" if the label is absent.</param>
     public static bool IsMatch(this LabelFilter filter, Func<string, string> valueOf) => filter switch
     {
         BothFilter both => both.Left.IsMatch(valueOf) && both.Right.IsMatch(valueOf),
@@ -41,7 +41,8 @@ public static class LabelFilterEvaluation
         return TryRead(characters[..Encoding.UTF8.GetChars(text, characters)], unit, out value);
     }
 
-    /// <summary>A text that is no such number matches nothing.</summary>
+    /// <summary>Parses a number, a duration in seconds or a size in bytes. Returns false for any other text, which then
+    /// matches no comparison.</summary>
     internal static bool TryRead(ReadOnlySpan<char> text, NumberUnit unit, out double value)
     {
         switch (unit)

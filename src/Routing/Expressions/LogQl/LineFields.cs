@@ -9,14 +9,15 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <summary>The fields of a line, as the parsers of LogQL find them.</summary>
 internal static class LineFields
 {
-    /// <summary>Nesting of a JSON line that is followed.</summary>
+    /// <summary>The deepest nesting of a JSON line that is read.</summary>
     public const int JsonDepthMax = 64;
 
-    /// <summary>What <c>stage.pack</c> calls the line.</summary>
+    /// <summary>The key under which <c>stage.pack</c> stores the original line.</summary>
     private const string PackedLine = "_entry";
 
-    /// <summary>Values in objects at any depth, named by their path with underscores.</summary>
-    /// <returns>False when the line is no JSON object. The fields before its flaw are still found.</returns>
+    /// <summary>Reports the scalar values of a JSON object at any depth. Each is named by its path, joined with
+    /// underscores.</summary>
+    /// <returns>False if the line is not a valid JSON object. The fields before the error are still reported.</returns>
     public static bool TryReadJson(ReadOnlySpan<byte> line, Action<string, string> found) =>
         TryWalkJson(line, (path, value) => found(NameOf(path.Aggregate(JoinKeys)), value));
 
@@ -33,8 +34,8 @@ internal static class LineFields
     /// <summary>Arrays, objects and null do not become labels.</summary>
     public static bool IsScalar(ReadOnlySpan<byte> value) => value[0] is not ((byte)'{' or (byte)'[' or (byte)'n');
 
-    /// <param name="packed">Null when the object is not one of <c>stage.pack</c>.</param>
-    /// <returns>False when the line is no JSON object.</returns>
+    /// <param name="packed">The original line; null if the object was not written by <c>stage.pack</c>.</param>
+    /// <returns>False if the line is not a valid JSON object.</returns>
     public static bool TryUnpack(ReadOnlySpan<byte> line, Action<string, string> found, out string? packed)
     {
         packed = null;
@@ -55,8 +56,9 @@ internal static class LineFields
         return members.IsComplete;
     }
 
-    /// <param name="isStrict">It ends at the first word that is no pair; else that word is left out.</param>
-    /// <returns>False when there was such a word.</returns>
+    /// <param name="isStrict">If true, reading stops at the first word that is not a pair. Otherwise such words are
+    /// skipped.</param>
+    /// <returns>False if the line has a word that is not a pair.</returns>
     public static bool TryReadLogfmt(ReadOnlySpan<byte> line, bool isStrict, Action<string, string> found)
     {
         var pairs = new LogfmtScanner(line);
@@ -74,7 +76,7 @@ internal static class LineFields
         return !pairs.IsMalformed;
     }
 
-    /// <summary>The label that a field becomes.</summary>
+    /// <summary>Converts the name of a field to a valid label name.</summary>
     public static string NameOf(string field)
     {
         if (LabelText.IsName(field)) return field;

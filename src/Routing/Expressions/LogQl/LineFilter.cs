@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>A condition on a line: it has, or has not, any of these texts, patterns or addresses. Allocates only
-/// for addresses.</summary>
+/// <summary>A LogQL line filter: tests whether a line contains any of the given texts, patterns or addresses, or none
+/// of them. Allocates only for addresses.</summary>
 public sealed class LineFilter
 {
     private readonly byte[][] _texts;
@@ -28,7 +28,7 @@ public sealed class LineFilter
 
     internal PatternFilter[] PatternFilters { get; init; } = [];
 
-    /// <summary>What each line that matches holds; empty when there is no such text.</summary>
+    /// <summary>Text that every matching line contains; empty if there is no such text.</summary>
     internal ReadOnlySpan<byte> Required =>
         !IsNegated && _texts.Length == 1 && _patterns.Length + Addresses.Length == 0 ? _texts[0] : [];
 

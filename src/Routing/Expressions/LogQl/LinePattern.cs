@@ -3,16 +3,16 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>A pattern of LogQL: literal text with captures, <c>&lt;name&gt;</c>, or <c>&lt;_&gt;</c> for what is not
-/// wanted. Immutable; any number of threads; matching allocates nothing.</summary>
-/// <remarks>A capture goes up to the first occurrence of the literal behind it, so matching is linear.</remarks>
+/// <summary>A LogQL pattern: literal text with captures, <c>&lt;name&gt;</c>, or <c>&lt;_&gt;</c> for text to skip.
+/// Immutable and thread-safe. Matching allocates nothing.</summary>
+/// <remarks>A capture ends at the first occurrence of the literal after it, so matching takes linear time.</remarks>
 public sealed class LinePattern
 {
     private const string Unwanted = "_";
 
     private readonly byte[] _start;
 
-    // Each capture with the literal behind it, empty after the last capture.
+    // Each capture with the literal after it. The literal is empty if the pattern ends with the capture.
     private readonly (bool IsWanted, byte[] End)[] _captures;
 
     private LinePattern(string start, List<(string Name, string End)> captures)
@@ -22,12 +22,12 @@ public sealed class LinePattern
         Names = [.. captures.Select(capture => capture.Name).Where(name => name != Unwanted)];
     }
 
-    /// <summary>The names of the wanted captures, in their order; none twice.</summary>
+    /// <summary>The names of the captures other than <c>&lt;_&gt;</c>, in order. There are no duplicates.</summary>
     public IReadOnlyList<string> Names { get; }
 
     /// <param name="text">The pattern.</param>
-    /// <param name="pattern">Null when refused.</param>
-    /// <param name="error">Why.</param>
+    /// <param name="pattern">Null if the pattern is invalid.</param>
+    /// <param name="error">The reason why the pattern is invalid.</param>
     public static bool TryCompile(string text, [NotNullWhen(true)] out LinePattern? pattern, out string error)
     {
         pattern = null;
@@ -61,11 +61,10 @@ public sealed class LinePattern
     }
 
     /// <summary>Matches a line from its start.</summary>
-    /// <param name="bounds">Two for each name: start and end of the capture.</param>
-    /// <returns>
-    /// How many captures were filled, from the first on: where the literal behind one does not occur, it takes the rest
-    /// of the line, and those behind it are not filled. -1 when the line is empty or begins otherwise.
-    /// </returns>
+    /// <param name="bounds">Receives the start and the end of each named capture, two values per name.</param>
+    /// <returns>The number of captures that were filled. If the literal after a capture is missing, that capture takes
+    /// the rest of the line, and later captures are not filled. -1 if the line is empty or does not start with the
+    /// pattern's first literal.</returns>
     public int Match(ReadOnlySpan<byte> line, Span<int> bounds)
     {
         if (line.IsEmpty || !line.StartsWith(_start)) return -1;
@@ -88,7 +87,7 @@ public sealed class LinePattern
         return filled;
     }
 
-    /// <summary>Length of the capture with which a text begins, 0 where it begins with none.</summary>
+    /// <summary>Returns the length of the capture at the start of the text, or 0 if there is none.</summary>
     private static int CaptureLength(ReadOnlySpan<char> text)
     {
         if (text is not ['<', (>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or '_', ..]) return 0;

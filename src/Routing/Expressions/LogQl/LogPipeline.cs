@@ -7,10 +7,10 @@ using Weir.Routing.Expressions.Templates;
 namespace Weir.Routing.Expressions.LogQl;
 
 /// <summary>Runs a query's stages over single lines, and extracts all their fields.</summary>
-/// <remarks>Not thread-safe. What it keeps of a line is valid until the next one.</remarks>
+/// <remarks>Not thread-safe. The results for a line are valid until the next line is run.</remarks>
 public sealed class LogPipeline(LogQuery query)
 {
-    /// <summary>Label of a line that a stage could not work on, as Loki names it.</summary>
+    /// <summary>Loki's label for a line that a stage could not process.</summary>
     internal const string ErrorLabel = "__error__";
 
     internal const string JsonError = "JSONParserErr";
@@ -25,10 +25,10 @@ public sealed class LogPipeline(LogQuery query)
     /// <summary>Labels after the stages: the stream's, its metadata and the extracted ones.</summary>
     public IReadOnlyDictionary<string, string> Labels => _labels;
 
-    /// <summary>What <c>unwrap</c> has read of the line; NaN: no number.</summary>
+    /// <summary>The number that <c>unwrap</c> has read from the line, or NaN if there is none.</summary>
     public double Number { get; internal set; }
 
-    /// <summary>Of the next line, ns since the epoch: formats may ask for it.</summary>
+    /// <summary>The timestamp of the next line, in nanoseconds since the epoch. Templates can read it.</summary>
     internal long Timestamp { get; set; }
 
     /// <summary>The line after the stages.</summary>
@@ -53,7 +53,7 @@ public sealed class LogPipeline(LogQuery query)
         foreach (var name in _labels.Keys) _given.Add(name);
     }
 
-    /// <summary>Takes over the result of stages that ran elsewhere.</summary>
+    /// <summary>Sets a label that <see cref="HintedPipeline"/> computed for the stages that it ran itself.</summary>
     /// <param name="value">Null removes the label.</param>
     internal void SetLabel(string name, string? value)
     {
@@ -95,10 +95,11 @@ public sealed class LogPipeline(LogQuery query)
 
     private string ValueOf(string label) => _labels.GetValueOrDefault(label, "");
 
-    /// <summary>A label of the stream wins; the extracted one gets a name of its own, as Loki does it.</summary>
+    /// <summary>Returns the name for an extracted field. As in Loki, it gets the suffix <c>_extracted</c> if the stream
+    /// or the metadata has that label.</summary>
     private string NameFor(string name) => _given.Contains(name) ? $"{name}_extracted" : name;
 
-    /// <summary>Of two fields with one name the first counts.</summary>
+    /// <summary>Adds an extracted field as a label. If two fields have the same name, the first wins.</summary>
     private void Extract(string name, string value)
     {
         if (name.Length > 0) _labels.TryAdd(NameFor(name), value);
@@ -177,7 +178,7 @@ public sealed class LogPipeline(LogQuery query)
         }
     }
 
-    /// <returns>Null when the template fails; the line is marked then.</returns>
+    /// <returns>Null if the template fails. The line then gets the <c>__error__</c> label.</returns>
     private string? Format(IReadOnlyList<string> parts, GoTemplate? template, ReadOnlySpan<byte> line)
     {
         if (template is null) return string.Concat(parts.Select((part, i) => i % 2 == 0 ? part : ValueOf(part)));
@@ -190,7 +191,7 @@ public sealed class LogPipeline(LogQuery query)
         return null;
     }
 
-    /// <returns>False: the line has no such label, so it is not in the answer.</returns>
+    /// <returns>False if the line lacks the label, which excludes the line from the result.</returns>
     private bool TryUnwrap(UnwrapStage stage)
     {
         if (!_labels.Remove(stage.Label, out var text)) return false;
@@ -209,7 +210,7 @@ public sealed class LogPipeline(LogQuery query)
         }
     }
 
-    /// <summary>A label that is not there is the empty text.</summary>
+    /// <summary>Gives a template the line's labels. A missing label is the empty string.</summary>
     private sealed class FormatData(Dictionary<string, string> labels) : ITemplateData
     {
         public bool TryGet(string name, out object? value)

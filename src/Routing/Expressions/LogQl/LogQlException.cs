@@ -1,7 +1,7 @@
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>A query that cannot be understood, or that Weir does not answer.</summary>
-/// <param name="position">Offset of the character at fault, from 0.</param>
+/// <summary>A LogQL query is invalid, or uses a feature that Weir does not support.</summary>
+/// <param name="position">The zero-based offset of the offending character.</param>
 public sealed class LogQlException(string query, int position, string message)
     : Exception($"parse error at line {LineOf(query, position)}, col {ColumnOf(query, position)}: {message}")
 {

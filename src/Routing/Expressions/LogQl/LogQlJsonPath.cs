@@ -6,17 +6,17 @@ namespace Weir.Routing.Expressions.LogQl;
 
 internal enum JsonLookup : byte { Missing, Found, Unreadable }
 
-/// <summary>Where a value stands in a JSON line: <c>request.headers["User-Agent"]</c>, <c>servers[0]</c>.</summary>
-/// <param name="steps">Names of fields, and places in arrays.</param>
+/// <summary>The path of a value in a JSON line: <c>request.headers["User-Agent"]</c>, <c>servers[0]</c>.</summary>
+/// <param name="steps">The steps of the path. Each is a field name or an array index.</param>
 internal sealed class LogQlJsonPath(IReadOnlyList<(string? Name, int Index)> steps)
 {
     private const int EscapedKeyBytesMax = 1024;
 
-    /// <summary>Null for a place in an array.</summary>
+    /// <summary>The field name of each step as UTF-8; null for an array index.</summary>
     private readonly byte[]?[] _keys =
         [.. steps.Select(step => step.Name is null ? null : Encoding.UTF8.GetBytes(step.Name))];
 
-    /// <returns>Null when it is malformed.</returns>
+    /// <returns>Null if the path is malformed.</returns>
     public static LogQlJsonPath? Parse(string text)
     {
         var steps = new List<(string?, int)>();
@@ -50,8 +50,9 @@ internal sealed class LogQlJsonPath(IReadOnlyList<(string? Name, int Index)> ste
         return steps.Count > 0 ? new LogQlJsonPath(steps) : null;
     }
 
-    /// <summary>As in Loki, the first match counts, and flaws elsewhere in the line do not matter.</summary>
-    /// <param name="value">For <see cref="LenientJson.Decode"/>; empty unless it is found.</param>
+    /// <summary>Finds the value in a line. As in Loki, the first match is used, and malformed JSON elsewhere in the
+    /// line is ignored.</summary>
+    /// <param name="value">The raw value, for <see cref="LenientJson.Decode"/>; empty unless it is found.</param>
     public JsonLookup Find(ReadOnlySpan<byte> line, out ReadOnlySpan<byte> value)
     {
         value = default;

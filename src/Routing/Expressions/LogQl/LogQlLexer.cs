@@ -21,10 +21,10 @@ internal readonly record struct LogQlToken(LogQlTokenKind Kind, string Text, int
     public override string ToString() => Kind == LogQlTokenKind.End ? "the end of the query" : $"\"{Text}\"";
 }
 
-/// <summary>Cuts a query into tokens. Linear; a query longer than <see cref="LengthMax"/> is refused.</summary>
+/// <summary>Splits a query into tokens in linear time. Rejects a query longer than <see cref="LengthMax"/>.</summary>
 internal static class LogQlLexer
 {
-    /// <summary>Characters of the longest query, as Loki has it.</summary>
+    /// <summary>The most characters in a query. Loki has the same limit.</summary>
     public const int LengthMax = 128 * 1024;
 
     // Longer signs first: "|=" must not be read as "|".

@@ -3,8 +3,10 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>Reads queries of Loki's language, as far as Weir answers them; what it does not answer it names.</summary>
-/// <remarks>Recursive descent with a depth limit; this type knows selectors and metric queries.</remarks>
+/// <summary>Parses the part of LogQL that Weir supports. The error for an unsupported feature names that
+/// feature.</summary>
+/// <remarks>A recursive descent parser with a depth limit. This class parses selectors and metric queries, and its base
+/// class parses the stages.</remarks>
 public sealed class LogQlParser : LogStageParser
 {
     private static readonly string[] LineFunctions =
@@ -18,7 +20,7 @@ public sealed class LogQlParser : LogStageParser
 
     private static readonly string[] RangeFunctions = [.. LineFunctions.Union(NumberFunctions)];
 
-    // What binds least comes first.
+    // Ordered by precedence, lowest first.
     private static readonly string[][] Operators =
         [["or"], ["and", "unless"], ["==", "!=", ">", ">=", "<", "<="], ["+", "-"], ["*", "/", "%"], ["^"]];
 
@@ -33,8 +35,8 @@ public sealed class LogQlParser : LogStageParser
     {
     }
 
-    /// <summary>Any query.</summary>
-    /// <exception cref="LogQlException">It cannot be understood.</exception>
+    /// <summary>Parses a log query or a metric query.</summary>
+    /// <exception cref="LogQlException">The query is invalid or not supported.</exception>
     public static LogQlQuery Parse(string query)
     {
         var parser = new LogQlParser(query);
@@ -43,8 +45,8 @@ public sealed class LogQlParser : LogStageParser
         return parsed;
     }
 
-    /// <summary>A selector with line filters alone: what <c>stage.match</c> takes.</summary>
-    /// <exception cref="LogQlException">It is more than that, or cannot be understood.</exception>
+    /// <summary>Parses a selector followed only by line filters, as <c>stage.match</c> accepts it.</summary>
+    /// <exception cref="LogQlException">The query is invalid, or has other stages.</exception>
     public static LogQuery ParseMatcher(string query)
     {
         var parser = new LogQlParser(query);
@@ -60,8 +62,8 @@ public sealed class LogQlParser : LogStageParser
         return new LogQuery(selector, filters);
     }
 
-    /// <summary>A selector alone: what <c>match[]</c> takes.</summary>
-    /// <exception cref="LogQlException">It cannot be understood.</exception>
+    /// <summary>Parses a selector without stages, as the parameter <c>match[]</c> accepts it.</summary>
+    /// <exception cref="LogQlException">The selector is invalid.</exception>
     public static StreamSelector ParseSelectorAlone(string query)
     {
         var parser = new LogQlParser(query);
@@ -201,8 +203,9 @@ public sealed class LogQlParser : LogStageParser
         return query with { By = grouping?.Names, IsWithout = grouping?.IsWithout ?? false };
     }
 
-    /// <summary>The range follows the selector, the stages, or parentheses around them.</summary>
-    /// <returns>Its range is zero if there was none yet.</returns>
+    /// <summary>Parses the log query inside a range function. The range, such as <c>[5m]</c>, can follow the selector,
+    /// the stages, or parentheses around them.</summary>
+    /// <returns>The query. Its range is zero if no range has been read yet.</returns>
     private RangeQuery ParseLogRange(string function)
     {
         Enter();

@@ -26,7 +26,7 @@ public static class LogQlQuantity
         ("ki", 1L << 10), ("mi", 1L << 20), ("gi", 1L << 30), ("ti", 1L << 40), ("pi", 1L << 50),
     ];
 
-    /// <summary><c>1h30m</c>, <c>1.5s</c>: numbers and units in a row.</summary>
+    /// <summary>Parses a duration, which is a sequence of numbers with units: <c>1h30m</c>, <c>1.5s</c>.</summary>
     public static bool TryDuration(string text, out TimeSpan duration) => TryDuration(text.AsSpan(), out duration);
 
     internal static bool TryDuration(ReadOnlySpan<char> text, out TimeSpan duration)
@@ -46,7 +46,7 @@ public static class LogQlQuantity
         return true;
     }
 
-    /// <summary><c>10KB</c>, <c>1.5MiB</c>, <c>2 Gi</c>.</summary>
+    /// <summary>Parses a size: <c>10KB</c>, <c>1.5MiB</c>, <c>2 Gi</c>.</summary>
     public static bool TryBytes(string text, out double bytes) => TryBytes(text.AsSpan(), out bytes);
 
     internal static bool TryBytes(ReadOnlySpan<char> text, out double bytes)

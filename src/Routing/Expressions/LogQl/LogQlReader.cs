@@ -1,12 +1,12 @@
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>The tokens of a query, and how far they are parsed.</summary>
+/// <summary>The base of the LogQL parsers: holds the tokens of a query and the current position.</summary>
 public abstract class LogQlReader
 {
-    /// <summary>Nesting of parentheses and aggregations.</summary>
+    /// <summary>The deepest nesting of parentheses and aggregations.</summary>
     private const int DepthMax = 64;
 
-    /// <summary>Operators of one query: what they join is nested as deep.</summary>
+    /// <summary>The most operators in one query. Each operator can make the syntax tree one level deeper.</summary>
     private const int OperatorsMax = 500;
 
     private readonly string _query;
@@ -25,7 +25,8 @@ public abstract class LogQlReader
 
     private protected LogQlToken Next => _tokens[Math.Min(_next + 1, _tokens.Count - 1)];
 
-    /// <summary>Enters parentheses or a function; <see cref="Leave"/> them.</summary>
+    /// <summary>Counts one level of nesting for parentheses or a function. Call <see cref="Leave"/> at its
+    /// end.</summary>
     private protected void Enter()
     {
         if (++_depth > DepthMax) throw Fault($"the query nests deeper than {DepthMax}");
@@ -45,7 +46,7 @@ public abstract class LogQlReader
         return token;
     }
 
-    /// <param name="keyword">In lower case, or a sign.</param>
+    /// <param name="keyword">A keyword in lower case, or a sign.</param>
     private protected bool TryTake(string keyword)
     {
         if (Current.Keyword != keyword) return false;

@@ -6,7 +6,7 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <summary>Writes a query on one line, with the usual blanks and without its comments.</summary>
 internal static class LogQlText
 {
-    /// <exception cref="LogQlException">It cannot be understood.</exception>
+    /// <exception cref="LogQlException">The query is invalid or not supported.</exception>
     public static string Format(string query)
     {
         LogQlParser.Parse(query);

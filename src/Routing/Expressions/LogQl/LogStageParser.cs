@@ -170,7 +170,8 @@ public abstract class LogStageParser : LogQlReader
             ? ([], template) : throw Fault(error, token);
     }
 
-    /// <returns>Null unless it is texts with <c>{{.label}}</c> between them, which need no template.</returns>
+    /// <returns>The template split into alternating literal text and label names; null if it has any action other than
+    /// <c>{{.label}}</c>.</returns>
     private static List<string>? CutAtLabels(string template)
     {
         var parts = new List<string>();

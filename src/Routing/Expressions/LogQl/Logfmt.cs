@@ -8,7 +8,8 @@ namespace Weir.Routing.Expressions.LogQl;
 /// accepts quotes and equals signs in bare words, unknown escapes and unclosed quotes.</remarks>
 public static class Logfmt
 {
-    /// <summary><c>key=value key="quoted value" flag</c>: a key alone has an empty value.</summary>
+    /// <summary>Splits a line into pairs: <c>key=value key="quoted value" flag</c>. A key without a value gets the
+    /// empty string.</summary>
     public static IEnumerable<(string Key, string Value)> Pairs(string line)
     {
         for (var at = 0; at < line.Length;)

@@ -5,8 +5,8 @@ namespace Weir.Routing.Expressions.LogQl;
 
 public enum MatchKind : byte { Equal, NotEqual, Regex, NotRegex }
 
-/// <summary>One condition on a label's text; a label that is absent is the empty string.</summary>
-/// <param name="Pattern">Anchored; null unless the kind is a regex one.</param>
+/// <summary>A condition on the value of one label. A missing label has the empty string as its value.</summary>
+/// <param name="Pattern">The anchored regular expression; null unless the kind is <c>=~</c> or <c>!~</c>.</param>
 public sealed record LabelMatcher(string Name, MatchKind Kind, string Value, GoRegex? Pattern)
 {
     public bool IsMatch(string value) => Kind switch
@@ -18,10 +18,11 @@ public sealed record LabelMatcher(string Name, MatchKind Kind, string Value, GoR
     };
 }
 
-/// <summary><c>{app="x", level!~"debug|trace"}</c></summary>
+/// <summary>A stream selector: <c>{app="x", level!~"debug|trace"}</c>.</summary>
 public sealed record StreamSelector(IReadOnlyList<LabelMatcher> Matchers)
 {
-    /// <summary>Costs a regex match a regex matcher: remember the answer for a label set.</summary>
+    /// <summary>Whether all matchers accept the labels. Each regex matcher runs its regex, so callers should cache the
+    /// result for a label set.</summary>
     public bool IsMatch(LabelSet labels)
     {
         foreach (var matcher in Matchers)

@@ -3,10 +3,10 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>A query: of lines or of numbers.</summary>
+/// <summary>A parsed LogQL query: a log query or a metric query.</summary>
 public abstract record LogQlQuery;
 
-/// <summary><c>{app="x"} |= "error" | json | status >= 500</c></summary>
+/// <summary>A log query: <c>{app="x"} |= "error" | json | status >= 500</c>.</summary>
 public sealed record LogQuery(StreamSelector Selector, IReadOnlyList<LogStage> Stages) : LogQlQuery
 {
     /// <summary>Whether the line filters let a line through.</summary>
@@ -21,12 +21,13 @@ public sealed record LogQuery(StreamSelector Selector, IReadOnlyList<LogStage> S
     internal IEnumerable<LineFilter> LeadingFilters =>
         Stages.TakeWhile(stage => stage is LineFilterStage).Select(stage => ((LineFilterStage)stage).Filter);
 
-    /// <summary>Whether lines with the same labels and metadata may come out differently.</summary>
+    /// <summary>Whether any stage depends on the line's text, and not only on its labels and metadata.</summary>
     internal bool ReadsLines => !Stages.All(stage => stage is LabelFilterStage or LabelListStage);
 }
 
 /// <summary><c>rate({app="x"}[5m])</c>, <c>max_over_time({app="x"} | json | unwrap took [5m]) by (path)</c></summary>
-/// <param name="Function">It counts lines, or takes the numbers of an <see cref="UnwrapStage"/>.</param>
+/// <param name="Function">The range function. It either counts lines, or aggregates the numbers from an
+/// <see cref="UnwrapStage"/>.</param>
 public sealed record RangeQuery(string Function, LogQuery Lines, TimeSpan Range, TimeSpan Offset) : LogQlQuery
 {
     public bool IsUnwrapped => Lines.Stages.Any(stage => stage is UnwrapStage);
@@ -34,7 +35,8 @@ public sealed record RangeQuery(string Function, LogQuery Lines, TimeSpan Range,
     /// <summary>The first argument of quantile_over_time.</summary>
     public double Quantile { get; init; }
 
-    /// <summary>Labels that series keep or, where <see cref="IsWithout"/>, lose; null: all stay.</summary>
+    /// <summary>The labels of <c>by</c>, or of <c>without</c> if <see cref="IsWithout"/> is set. Null if there is no
+    /// grouping, so that series keep all labels.</summary>
     public IReadOnlyList<string>? By { get; init; }
 
     public bool IsWithout { get; init; }
@@ -42,7 +44,8 @@ public sealed record RangeQuery(string Function, LogQuery Lines, TimeSpan Range,
 
 /// <summary><c>sum by (app) (rate(…))</c></summary>
 /// <param name="Function">sum, avg, min, max, count, stddev, stdvar, topk, bottomk, sort or sort_desc.</param>
-/// <param name="By">Labels kept, or where <paramref name="IsWithout"/>, taken away; null: all are merged.</param>
+/// <param name="By">The labels of <c>by</c>, or of <c>without</c> if <paramref name="IsWithout"/> is set. Null if all
+/// series are merged into one.</param>
 /// <param name="Count">The k of topk and bottomk.</param>
 public sealed record AggregateQuery(
     string Function, LogQlQuery Inner, IReadOnlyList<string>? By, bool IsWithout, int Count) : LogQlQuery;
@@ -57,15 +60,17 @@ public sealed record NumberQuery(double Value) : LogQlQuery;
 /// <summary><c>vector(1)</c>: a series without labels.</summary>
 public sealed record VectorQuery(double Value) : LogQlQuery;
 
-/// <summary><c>sum(rate(…)) / sum(rate(…)) > 0.1</c>: series with the same labels are taken together.</summary>
+/// <summary>A binary operation, such as <c>sum(rate(…)) / sum(rate(…)) > 0.1</c>. By default it pairs series with the
+/// same labels.</summary>
 /// <param name="Operator">Arithmetic, a comparison, or one of and, or, unless.</param>
-/// <param name="IsBool">A comparison gives 1 and 0; else it keeps the values for which it holds.</param>
+/// <param name="IsBool">With the <c>bool</c> modifier, a comparison returns 1 or 0. Without it, a comparison filters
+/// the values.</param>
 public sealed record BinaryQuery(string Operator, LogQlQuery Left, LogQlQuery Right, bool IsBool) : LogQlQuery
 {
     internal VectorMatching Matching { get; init; } = VectorMatching.AllLabels;
 }
 
-/// <summary>The default, <c>group_left</c> and <c>group_right</c>.</summary>
+/// <summary>The cardinality of a vector match: the default, <c>group_left</c> or <c>group_right</c>.</summary>
 internal enum MatchCardinality : byte { OneToOne, ManyToOne, OneToMany }
 
 /// <summary><c>on (app) group_left (team)</c></summary>
@@ -77,14 +82,15 @@ internal sealed record VectorMatching(
     public static readonly VectorMatching AllLabels = new(IsOn: false, [], MatchCardinality.OneToOne, []);
 }
 
-/// <summary>What happens to a line on its way to the answer.</summary>
+/// <summary>A stage in the pipeline of a log query.</summary>
 public abstract record LogStage;
 
 /// <summary><c>|= "a" or "b"</c></summary>
 public sealed record LineFilterStage(LineFilter Filter) : LogStage;
 
 /// <summary><c>| json</c> or <c>| json status="response.status"</c>.</summary>
-/// <param name="Wanted">Label and path; empty: everything.</param>
+/// <param name="Wanted">The label and the JSON path of each field to extract. If empty, all fields are
+/// extracted.</param>
 public sealed record JsonLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage
 {
     internal IReadOnlyList<(string Label, LogQlJsonPath Path)> Paths { get; } =
@@ -94,7 +100,8 @@ public sealed record JsonLineStage(IReadOnlyList<KeyValuePair<string, string>> W
 /// <summary><c>| logfmt</c> or <c>| logfmt status, code="status"</c>.</summary>
 public sealed record LogfmtLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage
 {
-    /// <summary><c>--strict</c>: it ends at a word that is no pair, and marks the line.</summary>
+    /// <summary><c>--strict</c>: parsing stops at a word that is not a pair, and the line gets an error
+    /// label.</summary>
     internal bool IsStrict { get; init; }
 
     /// <summary><c>--keep-empty</c>: a key without a value becomes a label too.</summary>
@@ -111,18 +118,20 @@ internal sealed record DecolorizeLineStage : LogStage;
 public sealed record LabelFilterStage(LabelFilter Filter) : LogStage;
 
 /// <summary><c>| line_format "{{.method}} {{.path}}"</c></summary>
-/// <param name="Parts">Texts, and at odd places names of labels.</param>
+/// <param name="Parts">Literal text at even indexes, and label names at odd indexes.</param>
 public sealed record LineFormatStage(IReadOnlyList<string> Parts) : LogStage
 {
-    /// <summary>In the place of the parts, where it has more than texts and labels.</summary>
+    /// <summary>Used instead of the parts if the format has more than literal text and labels; otherwise
+    /// null.</summary>
     internal GoTemplate? Template { get; init; }
 }
 
 /// <summary><c>| label_format a=b, c="{{.d}}!"</c></summary>
 public sealed record LabelFormatStage(IReadOnlyList<LabelFormat> Labels) : LogStage;
 
-/// <param name="Parts">As those of <see cref="LineFormatStage"/>.</param>
-/// <param name="IsRename">The label of the second part is gone afterwards.</param>
+/// <param name="Parts">Alternating literal text and label names, as in <see cref="LineFormatStage"/>.</param>
+/// <param name="IsRename">Whether this is a rename, <c>a=b</c>. The source label, which is the second part, is then
+/// removed.</param>
 public sealed record LabelFormat(string Label, IReadOnlyList<string> Parts, bool IsRename)
 {
     /// <inheritdoc cref="LineFormatStage.Template"/>
@@ -135,13 +144,13 @@ public sealed record RegexpCaptureStage(GoRegex Pattern) : LogStage;
 /// <summary><c>| pattern "&lt;ip> - &lt;_>"</c></summary>
 public sealed record PatternCaptureStage(LinePattern Pattern) : LogStage;
 
-/// <summary><c>| unwrap duration(took)</c>: the label's number is what a range function takes of the line.</summary>
+/// <summary><c>| unwrap duration(took)</c>: uses the label's number as the line's sample in a range function.</summary>
 public sealed record UnwrapStage(string Label, NumberUnit Unit) : LogStage;
 
 /// <summary><c>| drop a, b</c> and <c>| keep a, b</c>.</summary>
 public sealed record LabelListStage(IReadOnlyList<string> Names, bool IsKeep) : LogStage
 {
-    /// <summary>Further labels, which count only with such a value.</summary>
+    /// <summary>Entries such as <c>level="debug"</c>, which drop or keep a label only if its value matches.</summary>
     internal IReadOnlyList<LabelMatcher> Matchers { get; init; } = [];
 }
 

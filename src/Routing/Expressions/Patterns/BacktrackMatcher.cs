@@ -2,10 +2,10 @@ using System.Numerics;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>
-/// Finds a match and its groups by trying choices in order, no (instruction, place) twice: linear in both.
-/// </summary>
-/// <remarks>For short texts: what it has visited takes a bit for each fork and join at each place.</remarks>
+/// <summary>Finds a match and its groups by backtracking. No instruction is tried twice at the same position, so the
+/// time is linear in both the pattern and the text.</summary>
+/// <remarks>Only for short texts, because the visited table needs one bit for each fork and join at each
+/// position.</remarks>
 internal sealed class BacktrackMatcher(PatternProgram program)
 {
     /// <summary>Bits of the visited table: 32 KiB, the first-level cache of most processors.</summary>
@@ -20,7 +20,8 @@ internal sealed class BacktrackMatcher(PatternProgram program)
 
     private ulong[] _visited = new ulong[16];
 
-    // Old is the former bound to restore, or else the number of places before At that are tried after it.
+    // In a Restore job, Old is the bound's former value. In any other job, it is how many positions before At remain to
+    // be tried.
     private (int Instruction, int At, int Old)[] _jobs = new (int, int, int)[64];
     private int _jobCount;
 
@@ -29,10 +30,11 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     /// <summary>
     /// Finds the match that begins at <paramref name="start"/> and does not go past <paramref name="end"/>.
     /// </summary>
-    /// <param name="text">Valid UTF-8; assertions look at all of it.</param>
+    /// <param name="text">Valid UTF-8. Assertions see the whole text.</param>
     /// <param name="start">Where the match begins.</param>
-    /// <param name="end">Nothing is consumed from here on.</param>
-    /// <param name="bounds">Start and end of the match and of each group; -1 where a group took no part.</param>
+    /// <param name="end">The match cannot consume anything at or after this offset.</param>
+    /// <param name="bounds">Receives the start and end of the match and of each group; -1 for a group that did not
+    /// participate.</param>
     public bool TryMatch(ReadOnlySpan<byte> text, int start, int end, Span<int> bounds)
     {
         var words = (_rows.Count * (end - start + 1) + 63) / 64;
@@ -107,8 +109,9 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         }
     }
 
-    /// <summary>Takes the turns of a loop over one set at once, up to a place that it has visited.</summary>
-    /// <param name="firstBit">Of the loop, at the place after the first character.</param>
+    /// <summary>Runs many iterations of a loop over one character set at once, and stops at a position that was already
+    /// visited.</summary>
+    /// <param name="firstBit">The loop's bit in the visited table, for the position after the first character.</param>
     /// <returns>The bytes consumed.</returns>
     private int VisitRun(AsciiRun loop, ReadOnlySpan<byte> text, int firstBit)
     {
@@ -127,8 +130,9 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         return run;
     }
 
-    /// <returns>The characters that a loop over one set takes without trying its exit: all for a greedy loop, and for a
-    /// lazy one those that the exit rejects. Null for other instructions.</returns>
+    /// <returns>The characters that a loop over one set consumes without trying its exit: all of them for a greedy
+    /// loop, and for a lazy loop only those that the exit rejects. Null if the instruction is not such a
+    /// loop.</returns>
     private static AsciiRun? FindLoop(PatternProgram program, int index)
     {
         var (operation, first, second) = program.Instructions[index];
@@ -146,8 +150,8 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     private static bool IsBody(PatternProgram program, int index, int loop) =>
         program.Instructions[index] is { Operation: PatternOperation.Consume } body && body.Next == loop;
 
-    /// <summary>Gives forks and joins a row of the visited table, and other instructions -1: with one way in, they are
-    /// reached no more often than their predecessor.</summary>
+    /// <summary>Assigns each fork and join a row of the visited table. Other instructions get -1: they have one
+    /// predecessor, so they cannot be reached more often than it is.</summary>
     private static (int[], int) AssignRows(PatternProgram program)
     {
         var ways = new int[program.Instructions.Length];

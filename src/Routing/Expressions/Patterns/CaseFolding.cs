@@ -2,10 +2,11 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Which code points differ in case only: Unicode's simple folding, which Go's <c>(?i)</c> uses.</summary>
+/// <summary>Unicode's simple case folding, which Go's <c>(?i)</c> uses: finds the code points that differ only in
+/// case.</summary>
 internal static class CaseFolding
 {
-    /// <summary>No code point above it has a case.</summary>
+    /// <summary>The highest code point that has a case.</summary>
     public const int RuneMax = 0x1E943;
 
     // Simple foldings that the runtime's invariant mapping leaves out: long s, and the two capital forms of sharp s
@@ -14,7 +15,8 @@ internal static class CaseFolding
 
     private static readonly Lazy<Dictionary<int, int[]>> Orbits = new(Build);
 
-    /// <summary>The others of a code point's orbit; empty where it has no case.</summary>
+    /// <summary>Returns the other code points that differ from this one only in case; empty if it has no
+    /// case.</summary>
     public static int[] Orbit(int rune) => Orbits.Value.TryGetValue(rune, out var orbit) ? orbit : [];
 
     private static Dictionary<int, int[]> Build()

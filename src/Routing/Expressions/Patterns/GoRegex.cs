@@ -7,10 +7,8 @@ namespace Weir.Routing.Expressions.Patterns;
 /// <summary>
 /// A regular expression as Go's <c>regexp</c> compiles it: RE2's syntax, leftmost-first, linear in the text.
 /// </summary>
-/// <remarks>
-/// Works on UTF-8 as it stands; bytes that are none read as U+FFFD, one each. Any number of threads; warm calls
-/// allocate nothing. No text makes it slower than <see cref="PatternCompiler.InstructionsMax"/> steps a character.
-/// </remarks>
+/// <remarks>Matches UTF-8 bytes directly, and reads each invalid byte as U+FFFD. Thread-safe, and allocates nothing
+/// once warm. No text costs more than <see cref="PatternCompiler.InstructionsMax"/> steps per character.</remarks>
 public sealed class GoRegex
 {
     private const int SpareMax = 16;
@@ -25,7 +23,8 @@ public sealed class GoRegex
         _plan = new PatternPlan(node, BoundsEach);
     }
 
-    /// <summary>As its author wrote it, without what anchors it.</summary>
+    /// <summary>The source text of the pattern, without the anchors that <see cref="TryCompileAnchored"/>
+    /// adds.</summary>
     public string Pattern { get; }
 
     /// <summary>The name of each group, "" where it has none; index 0 stands for the whole match.</summary>
@@ -34,20 +33,19 @@ public sealed class GoRegex
     /// <summary>Length of the span that <see cref="TryMatch(ReadOnlySpan{byte}, Span{int})"/> fills.</summary>
     public int BoundsEach => GroupNames.Count * 2;
 
-    /// <param name="pattern">Go's syntax.</param>
-    /// <param name="regex">Null when refused.</param>
-    /// <param name="error">What Go would say, and the offset.</param>
+    /// <param name="pattern">The pattern, in Go's syntax.</param>
+    /// <param name="regex">Null if the pattern is invalid.</param>
+    /// <param name="error">The error message in Go's wording, with the offset.</param>
     public static bool TryCompile(string pattern, [NotNullWhen(true)] out GoRegex? regex, out string error) =>
         TryCompile(pattern, isAnchored: false, out regex, out error);
 
-    /// <summary>
-    /// For relabelling and matchers: the pattern must match the whole text, and <c>.</c> takes newlines too.
-    /// </summary>
+    /// <summary>Compiles a pattern for relabelling and label matchers: it must match the whole text, and <c>.</c> also
+    /// matches a newline.</summary>
     public static bool TryCompileAnchored(string pattern, [NotNullWhen(true)] out GoRegex? regex, out string error) =>
         TryCompile(pattern, isAnchored: true, out regex, out error);
 
-    /// <summary>For patterns of the program itself.</summary>
-    /// <exception cref="ArgumentException">Refused.</exception>
+    /// <summary>Compiles a pattern that is a constant in Weir's own code.</summary>
+    /// <exception cref="ArgumentException">The pattern is invalid.</exception>
     public static GoRegex Compile(string pattern) =>
         TryCompile(pattern, out var regex, out var error) ? regex : throw new ArgumentException(error, nameof(pattern));
 
@@ -62,11 +60,9 @@ public sealed class GoRegex
     public bool IsMatch(string text) => IsMatch(Encoding.UTF8.GetBytes(text));
 
     /// <summary>Finds the leftmost match.</summary>
-    /// <param name="text">Any bytes.</param>
-    /// <param name="bounds">
-    /// <see cref="BoundsEach"/> long, or 2 where groups do not matter: start and end of the match, then of each group,
-    /// as offsets into the text; -1 where a group took no part.
-    /// </param>
+    /// <param name="text">The text, which need not be valid UTF-8.</param>
+    /// <param name="bounds">Receives the start and end offsets of the match, then those of each group; -1 for a group
+    /// that did not participate. Its length is <see cref="BoundsEach"/>, or 2 if the groups are not needed.</param>
     public bool TryMatch(ReadOnlySpan<byte> text, Span<int> bounds)
     {
         if (text.IndexOf(_plan.Required) < 0) return false;
@@ -74,10 +70,11 @@ public sealed class GoRegex
         return search.TryNext(bounds);
     }
 
-    /// <summary>Goes through all matches that do not overlap, as Go's <c>FindAll</c> does. Dispose it.</summary>
+    /// <summary>Iterates over all non-overlapping matches, as Go's <c>FindAll</c> does. The caller must dispose of the
+    /// result.</summary>
     public PatternSearch Search(ReadOnlySpan<byte> text) => new(this, text);
 
-    /// <summary>Replaces each match by what the template makes of it.</summary>
+    /// <summary>Replaces each match with the expanded replacement.</summary>
     public string ReplaceAll(string text, GoReplacement replacement)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -96,8 +93,8 @@ public sealed class GoRegex
         return replaced.Append(Encoding.UTF8.GetString(bytes.AsSpan(kept))).ToString();
     }
 
-    /// <summary>Fills the template from the leftmost match.</summary>
-    /// <returns>False when there is none.</returns>
+    /// <summary>Expands the replacement with the groups of the leftmost match.</summary>
+    /// <returns>False if the pattern does not match.</returns>
     public bool TryExpand(string text, GoReplacement replacement, out string expanded)
     {
         var bytes = Encoding.UTF8.GetBytes(text);

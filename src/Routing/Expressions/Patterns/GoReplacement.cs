@@ -39,13 +39,13 @@ public sealed class GoReplacement
 
     public string Template { get; }
 
-    /// <summary>Takes the text as it is, dollars included.</summary>
+    /// <summary>Creates a replacement that inserts the text literally, including any dollar signs.</summary>
     public static GoReplacement Literal(string text) => new(text, isLiteral: true);
 
-    /// <param name="regex">Whose match it is.</param>
-    /// <param name="text">What was matched.</param>
-    /// <param name="bounds">The match's, as the pattern filled them.</param>
-    /// <param name="target">What the template makes is added.</param>
+    /// <param name="regex">The pattern that matched.</param>
+    /// <param name="text">The text in which the pattern matched.</param>
+    /// <param name="bounds">The bounds of the match and its groups.</param>
+    /// <param name="target">Receives the expanded replacement.</param>
     public void Append(GoRegex regex, ReadOnlySpan<byte> text, ReadOnlySpan<int> bounds, StringBuilder target)
     {
         foreach (var (part, isName) in _parts)
@@ -62,7 +62,8 @@ public sealed class GoReplacement
         }
     }
 
-    /// <returns>The group that took part; of several with one name the first that did; -1 for none.</returns>
+    /// <returns>The index of the group with this number or name, or -1 if it did not participate in the match. Of
+    /// several groups with one name, the first that participated.</returns>
     private static int GroupOf(GoRegex regex, string name, ReadOnlySpan<int> bounds)
     {
         if (int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var index))

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>The patterns that a <see cref="GrokPattern"/> knows by name. Those that lines of logs are mostly made
-/// of.</summary>
+/// <summary>The built-in named patterns of <see cref="GrokPattern"/>. They cover the most common parts of log
+/// lines.</summary>
 internal static class GrokDefinitions
 {
     public static IReadOnlyDictionary<string, string> All { get; } =

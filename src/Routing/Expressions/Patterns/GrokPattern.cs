@@ -4,14 +4,17 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>A regular expression that is put together of named ones: <c>%{IP:client} %{INT:status:int}</c>.</summary>
-/// <remarks>Any number of threads.</remarks>
+/// <summary>A Grok pattern, which is a regular expression composed of named patterns: <c>%{IP:client}
+/// %{INT:status:int}</c>.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class GrokPattern
 {
-    /// <summary>Of a pattern with all that it names put in. The largest known ones have 10 000.</summary>
+    /// <summary>The most characters in a pattern after all names are expanded. The largest known patterns have
+    /// 10,000.</summary>
     private const int CharactersMax = PatternCompiler.InstructionsMax;
 
-    private const int DepthMax = 30; // patterns within each other: one that names itself has no end
+    // the deepest nesting of named patterns, which stops a pattern that refers to itself
+    private const int DepthMax = 30;
 
     private readonly GoRegex _regex;
     private readonly List<(int Group, string Name, string Type)> _fields;
@@ -19,9 +22,11 @@ internal sealed class GrokPattern
     private GrokPattern(GoRegex regex, List<(int Group, string Name, string Type)> fields) =>
         (_regex, _fields) = (regex, fields);
 
-    /// <param name="definitions">Patterns by name, before those of <see cref="GrokDefinitions"/>.</param>
-    /// <param name="namedOnly">Whether parts without a name of their own are left out.</param>
-    /// <param name="error">What is wrong; "" where nothing is.</param>
+    /// <param name="definitions">Custom patterns by name. They take precedence over
+    /// <see cref="GrokDefinitions"/>.</param>
+    /// <param name="namedOnly">Whether a pattern without a field name, such as <c>%{IP}</c>, is matched without being
+    /// captured.</param>
+    /// <param name="error">The reason why the pattern is invalid; "" on success.</param>
     public static bool TryCompile(
         string pattern, IReadOnlyDictionary<string, string> definitions, bool namedOnly,
         [NotNullWhen(true)] out GrokPattern? compiled, out string error)
@@ -42,8 +47,9 @@ internal sealed class GrokPattern
         return true;
     }
 
-    /// <summary>Adds the parts that were found, as text, long, double or bool.</summary>
-    /// <param name="error">A part that is not of the type that the pattern says.</param>
+    /// <summary>Adds the captured fields to <paramref name="found"/>, as string, long, double or bool. Returns false
+    /// only if a conversion fails; a text that does not match adds nothing.</summary>
+    /// <param name="error">Names a field whose text cannot be converted to its declared type; "" on success.</param>
     public bool TryMatch(string text, IDictionary<string, object?> found, out string error)
     {
         error = "";
@@ -69,8 +75,8 @@ internal sealed class GrokPattern
         _ => text,
     };
 
-    /// <summary>Puts patterns in the place of their names. Groups get names that every regular expression
-    /// takes.</summary>
+    /// <summary>Expands the named patterns into one regular expression. Groups get generated names, because a field's
+    /// name may be invalid as a group name.</summary>
     private sealed class Expansion(IReadOnlyDictionary<string, string> definitions, bool namedOnly)
     {
         public const char GroupPrefix = 'g';
@@ -111,7 +117,8 @@ internal sealed class GrokPattern
         private static bool IsAt(string text, int at, string part) =>
             string.CompareOrdinal(text, at, part, 0, part.Length) == 0;
 
-        /// <returns>That of <c>(?P&lt;name&gt;</c>, which may have dots here; "" where no such group begins.</returns>
+        /// <returns>The name in <c>(?P&lt;name&gt;</c>, which may contain dots in Grok; "" if no named group begins
+        /// here.</returns>
         private static string GroupNameAt(string pattern, int at)
         {
             var start = IsAt(pattern, at, "(?P<") ? at + 4 : IsAt(pattern, at, "(?<") ? at + 3 : -1;

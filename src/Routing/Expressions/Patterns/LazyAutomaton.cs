@@ -4,19 +4,19 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>A deterministic automaton made as the texts need it: one table look-up a character once warm.</summary>
-/// <remarks>
-/// A state is the ordered list of instructions that wait for a character. Whether a place ends a match is known one
-/// character later, when assertions can look at it; so transitions, not states, carry the match. One user at a time.
-/// </remarks>
+/// <summary>A deterministic automaton (DFA) whose states are built on demand. Once warm, it needs one table lookup per
+/// character.</summary>
+/// <remarks>A state is the ordered list of instructions that wait for a character. Whether a match ends at a position
+/// is known only one character later, when assertions can see that character, so the match flag is on transitions and
+/// not on states. Not thread-safe.</remarks>
 internal sealed class LazyAutomaton
 {
-    /// <summary>
-    /// Table cells and remembered instructions kept, 4 bytes each; past it the automaton starts anew.
-    /// </summary>
+    /// <summary>The most table cells and cached instructions that are kept, at 4 bytes each. Beyond this, the automaton
+    /// is reset.</summary>
     public const int CellsMax = 256 * 1024;
 
-    /// <summary>A long list of names gets more, since it has a state for each character: up to 16 MiB.</summary>
+    /// <summary>The limit for a large pattern, such as a long list of names, which has a state for each character: 16
+    /// MiB.</summary>
     private const int CellsOfListsMax = 4 * 1024 * 1024;
 
     private const int Dead = 0;
@@ -39,9 +39,10 @@ internal sealed class LazyAutomaton
     private int _generation;
     private int _cells;
 
-    /// <param name="program">Forwards or reversed.</param>
+    /// <param name="program">The compiled pattern, forward or reversed.</param>
     /// <param name="isUnanchored">A match may begin anywhere.</param>
-    /// <param name="isLongest">Of the matches from one place the longest, not the preferred one.</param>
+    /// <param name="isLongest">Whether to find the longest match from a position, instead of the one with the highest
+    /// priority.</param>
     public LazyAutomaton(PatternProgram program, bool isUnanchored, bool isLongest)
     {
         _program = program;
@@ -63,14 +64,15 @@ internal sealed class LazyAutomaton
         Reset();
     }
 
-    // The kinds of the character before a state, as far as assertions tell them apart; each by a code point of it.
+    // One sample code point for each kind of preceding character that assertions can distinguish.
     private static ReadOnlySpan<int> Kinds => [PatternText.None, '\n', 'a', ' '];
 
     /// <summary>Reads forwards from <paramref name="from"/>; finds where the leftmost match ends.</summary>
     /// <param name="text">Valid UTF-8.</param>
-    /// <param name="from">What lies before it is seen by assertions only.</param>
-    /// <param name="isAnyEnough">Stop at the first sign of a match: only whether there is one is asked.</param>
-    /// <returns>The end, or -1.</returns>
+    /// <param name="from">The offset at which the search starts. Only assertions see the text before it.</param>
+    /// <param name="isAnyEnough">Whether to stop at the first match found, for a caller that only asks whether there is
+    /// a match.</param>
+    /// <returns>The offset at which the match ends, or -1 if there is no match.</returns>
     public int FindEnd(ReadOnlySpan<byte> text, int from, bool isAnyEnough)
     {
         var state = StartAfter(from > 0 ? PatternText.RuneBefore(text, from, out _) : PatternText.None);
@@ -169,9 +171,8 @@ internal sealed class LazyAutomaton
         return _starts[header >> 1] = InternSeeds();
     }
 
-    /// <summary>
-    /// A state's first number: the kind of the character before it, and whether matches may still begin.
-    /// </summary>
+    /// <summary>Computes the first number of a state, which encodes the kind of the preceding character and whether a
+    /// match may still begin.</summary>
     private int Header(int before, bool isSearching)
     {
         var kind = before switch
@@ -201,10 +202,10 @@ internal sealed class LazyAutomaton
         return id;
     }
 
-    /// <summary>Works out a transition and remembers it.</summary>
-    /// <param name="state">Renumbered when the automaton had to start anew.</param>
-    /// <param name="runeClass">The class of the character to come; the last one is the end of the text.</param>
-    /// <returns>(the next state + 1) × 2, + 1 when the place before the character ends a match.</returns>
+    /// <summary>Computes a transition and caches it.</summary>
+    /// <param name="state">The current state. It gets a new number if the automaton is reset.</param>
+    /// <param name="runeClass">The class of the next character. The last class stands for the end of the text.</param>
+    /// <returns>(the next state + 1) × 2, plus 1 if a match ends before the character.</returns>
     private int Build(ref int state, int runeClass)
     {
         if (_cells > _cellsMax)
@@ -232,7 +233,7 @@ internal sealed class LazyAutomaton
         return _next[state * _stride + runeClass] = (next + 1) << 1 | (isMatch ? 1 : 0);
     }
 
-    /// <returns>Whether a match was met that rules out all of lower priority.</returns>
+    /// <returns>Whether a match was reached that rules out all alternatives of lower priority.</returns>
     private bool Follow(int first, int before, int after, int runeClass, ref bool isMatch)
     {
         var pending = 0;

@@ -3,13 +3,12 @@ using System.Numerics;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>
-/// Finds groups in one pass, for patterns in which the next character always decides: most of those for log lines.
-/// </summary>
-/// <remarks>Any number of users. Two of them may create the same loop, and either result is right.</remarks>
+/// <summary>Finds a match and its groups in one pass, for patterns in which the next character always decides the next
+/// step. Most patterns for log lines are of this kind.</summary>
+/// <remarks>Thread-safe. Two threads may create the same cached loop, and either result is correct.</remarks>
 internal sealed class OnePassMatcher
 {
-    /// <summary>Table cells of a pattern, 12 bytes each; larger ones are matched in another way.</summary>
+    /// <summary>The most table cells for one pattern, at 12 bytes each. Larger patterns use another matcher.</summary>
     public const int CellsMax = 64 * 1024;
 
     // An action: which assertions must hold (6 bits), whether a match met before it wins, and the bounds to save.
@@ -27,7 +26,7 @@ internal sealed class OnePassMatcher
     private int[] _next = []; // (next node + 1), negative where the step has an action or a match to record; 0: none
     private ulong[] _actions = [];
     private ulong[] _matches = [];
-    private AsciiRun?[] _loops = []; // by node: the characters that lead back to it, with nothing to do
+    private AsciiRun?[] _loops = []; // by node: the characters that lead back to the same node without an action
 
     private OnePassMatcher(PatternProgram program)
     {
@@ -44,7 +43,8 @@ internal sealed class OnePassMatcher
         return false;
     }
 
-    /// <summary>As <see cref="BacktrackMatcher.TryMatch"/>.</summary>
+    /// <summary>Finds a match and its groups, with the same parameters as
+    /// <see cref="BacktrackMatcher.TryMatch"/>.</summary>
     public bool TryMatch(ReadOnlySpan<byte> text, int start, int end, Span<int> bounds)
     {
         Span<int> open = stackalloc int[bounds.Length];
@@ -138,9 +138,8 @@ internal sealed class OnePassMatcher
         return true;
     }
 
-    /// <summary>
-    /// Nothing to do but go on: also where a match ends here and the next place certainly ends a better one.
-    /// </summary>
+    /// <summary>Whether a transition needs no action and no recorded match. That includes a match that ends here when a
+    /// better match is certain to end at the next position.</summary>
     private bool IsPlain(int cell) => _actions[cell] == 0
         && ((_matches[cell / _classCount] & (NoMatch | AtTextEnd)) != 0
             || (_matches[_next[cell] - 1] & (NoMatch | Assertions)) == 0);
@@ -153,7 +152,7 @@ internal sealed class OnePassMatcher
         return _nodes.Count - 1;
     }
 
-    /// <returns>False when some character would leave a choice.</returns>
+    /// <returns>False if some character allows more than one next step, so that the pattern is not one-pass.</returns>
     private bool TryBuildNode(int node)
     {
         var seen = new HashSet<int>();

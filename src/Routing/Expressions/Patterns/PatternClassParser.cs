@@ -4,7 +4,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Reads what stands for a set of code points: brackets and the escapes that may stand in them.</summary>
+/// <summary>Parses the character classes of a regular expression: bracket expressions, and the escapes that can appear
+/// in them.</summary>
 internal sealed class PatternClassParser(string text, int start, PatternFlags flags)
 {
     private readonly int _open = start;
@@ -12,7 +13,7 @@ internal sealed class PatternClassParser(string text, int start, PatternFlags fl
 
     private bool Folds => flags.HasFlag(PatternFlags.FoldCase);
 
-    /// <summary>Reads <c>[…]</c>; <paramref name="end"/> is behind the closing bracket.</summary>
+    /// <summary>Parses <c>[…]</c>, and sets <paramref name="end"/> to the index after the closing bracket.</summary>
     public RuneRanges ParseBrackets(out int end)
     {
         var set = new RuneRanges();
@@ -31,8 +32,8 @@ internal sealed class PatternClassParser(string text, int start, PatternFlags fl
     }
 
     /// <summary>Reads an escape that stands for a code point or a class.</summary>
-    /// <param name="set">What the escape stands for is added.</param>
-    /// <param name="end">Behind the escape.</param>
+    /// <param name="set">Receives the code points of the escape.</param>
+    /// <param name="end">The index after the escape.</param>
     /// <param name="rune">The code point, or -1 for a class.</param>
     public void ParseEscape(RuneRanges set, out int end, out int rune)
     {

@@ -1,13 +1,14 @@
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Turns a parsed pattern into instructions, forwards or to be read from the end of the text.</summary>
+/// <summary>Compiles a parsed pattern into instructions, for matching either forwards or backwards.</summary>
 internal sealed class PatternCompiler
 {
-    /// <summary>Instructions of a pattern, about one for each of its characters; a match costs at most this many steps
-    /// a character. The lists of metric names in Helm charts have 13,000.</summary>
+    /// <summary>The most instructions in a pattern, which has about one per character. Matching costs at most this many
+    /// steps per character of text. The lists of metric names in Helm charts have 13,000.</summary>
     public const int InstructionsMax = 250_000;
 
-    /// <summary>Instructions times the bounds of groups: <see cref="ThreadMatcher"/> keeps a number for each.</summary>
+    /// <summary>The limit on instructions times group bounds. <see cref="ThreadMatcher"/> stores a number for each
+    /// combination.</summary>
     public const int BoundCellsMax = 100_000_000;
 
     private readonly List<Instruction> _instructions = [];
@@ -19,7 +20,7 @@ internal sealed class PatternCompiler
 
     /// <param name="node">The pattern.</param>
     /// <param name="isReversed">For reading the text from its end; such a program saves no groups.</param>
-    /// <exception cref="PatternException">It has too many instructions.</exception>
+    /// <exception cref="PatternException">The pattern has too many instructions.</exception>
     public static PatternProgram Compile(PatternNode node, bool isReversed)
     {
         var compiler = new PatternCompiler(isReversed);
@@ -48,7 +49,8 @@ internal sealed class PatternCompiler
         return _instructions.Count - 1;
     }
 
-    /// <returns>Where the node's instructions begin; they go on at <paramref name="next"/>.</returns>
+    /// <returns>The index of the node's first instruction. Its last instructions continue at
+    /// <paramref name="next"/>.</returns>
     private int Emit(PatternNode node, int next) => node switch
     {
         PatternNode.Set set => EmitSet(set.Ranges, next),
@@ -136,7 +138,8 @@ internal sealed class PatternCompiler
         ? Add(PatternOperation.Split, body, after)
         : Add(PatternOperation.Split, after, body);
 
-    /// <summary>A long list of names has few different characters, and the alphabet costs work for each set.</summary>
+    /// <summary>Lets equal sets share one index. A long list of names has few distinct characters, and building the
+    /// alphabet costs work for each set.</summary>
     private sealed class SameRanges : IEqualityComparer<RuneRanges>
     {
         public static readonly SameRanges Instance = new();

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>What an assertion of no width looks at.</summary>
+/// <summary>The kinds of zero-width assertions.</summary>
 internal enum Look : byte { TextStart, TextEnd, LineStart, LineEnd, WordBoundary, NoWordBoundary }
 
 /// <summary>A pattern as parsed, its flags already resolved into sets and greediness.</summary>
@@ -16,17 +16,17 @@ internal abstract record PatternNode
 
     public sealed record Sequence(IReadOnlyList<PatternNode> Items) : PatternNode;
 
-    /// <summary>The first that matches wins.</summary>
+    /// <summary>An alternation. The first alternative that matches wins.</summary>
     public sealed record Choice(IReadOnlyList<PatternNode> Items) : PatternNode;
 
-    /// <param name="Most">-1: without end.</param>
+    /// <param name="Most">The maximum count, or -1 for no limit.</param>
     public sealed record Repeat(PatternNode Item, int Least, int Most, bool IsGreedy) : PatternNode;
 
-    /// <param name="Index">From 1, by opening parenthesis.</param>
+    /// <param name="Index">The group's number, counted from 1 in the order of the opening parentheses.</param>
     public sealed record Group(PatternNode Item, int Index) : PatternNode;
 }
 
-/// <summary>Where and why a pattern is refused.</summary>
+/// <summary>A regular expression is invalid. The message says why and where.</summary>
 internal sealed class PatternException(string reason) : Exception($"error parsing regexp: {reason}")
 {
     public PatternException(string reason, string excerpt, int offset)

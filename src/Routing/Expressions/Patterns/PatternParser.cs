@@ -8,10 +8,10 @@ namespace Weir.Routing.Expressions.Patterns;
 /// </summary>
 internal sealed class PatternParser
 {
-    /// <summary>Parentheses inside parentheses, as in Go.</summary>
+    /// <summary>The deepest nesting of parentheses, as in Go.</summary>
     public const int DepthMax = 1000;
 
-    /// <summary>The highest repeat count, also of counts multiplied by nesting; as in Go.</summary>
+    /// <summary>The highest repeat count, as in Go. It also limits the product of nested counts.</summary>
     public const int RepeatMax = 1000;
 
     private readonly string _text;
@@ -27,9 +27,10 @@ internal sealed class PatternParser
     }
 
     /// <param name="text">The pattern.</param>
-    /// <param name="flags">As they stand at the pattern's start.</param>
-    /// <param name="groupNames">One a group, "" where it has none; the first stands for the whole match.</param>
-    /// <exception cref="PatternException">Not a pattern Go accepts.</exception>
+    /// <param name="flags">The flags in effect at the start of the pattern.</param>
+    /// <param name="groupNames">The name of each group, or "" for an unnamed group. Index 0 stands for the whole
+    /// match.</param>
+    /// <exception cref="PatternException">The pattern is not valid in Go's syntax.</exception>
     public static PatternNode Parse(string text, PatternFlags flags, out IReadOnlyList<string> groupNames)
     {
         var parser = new PatternParser(text, flags);
@@ -69,7 +70,7 @@ internal sealed class PatternParser
     private PatternNode ParseSequence()
     {
         var items = new List<PatternNode>();
-        var repeatStart = -1; // where the operator of the last item began, to refuse a second one
+        var repeatStart = -1; // where the last item's repeat operator began, to reject a second operator
         while (_at < _text.Length && _text[_at] is not ('|' or ')'))
         {
             if (TryParseRepeat(items, ref repeatStart)) continue;
@@ -319,7 +320,7 @@ internal sealed class PatternParser
     }
 }
 
-/// <summary>Flags as they stand at a place of the pattern.</summary>
+/// <summary>The flags in effect at a position of a pattern.</summary>
 [Flags]
 internal enum PatternFlags : byte
 {

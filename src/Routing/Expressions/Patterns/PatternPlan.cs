@@ -2,7 +2,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>How a pattern is best matched: decided once, shared by all who use it.</summary>
+/// <summary>The compiled forms of a pattern, and the facts that decide how to match it. Computed once, and shared by
+/// all threads.</summary>
 internal sealed class PatternPlan
 {
     public PatternPlan(PatternNode node, int boundsEach)
@@ -26,21 +27,23 @@ internal sealed class PatternPlan
 
     public int BoundsEach { get; }
 
-    /// <summary>A match begins at the start of the text or not at all.</summary>
+    /// <summary>Whether a match can begin only at the start of the text.</summary>
     public bool IsAnchored { get; }
 
-    /// <summary>A text, in UTF-8, that every match contains; empty where there is none.</summary>
+    /// <summary>UTF-8 text that every match contains; empty if there is no such text.</summary>
     public byte[] Required { get; }
 
-    /// <summary>The required text, where every match begins with it; else empty.</summary>
+    /// <summary><see cref="Required"/>, if every match begins with it; otherwise empty.</summary>
     public byte[] Prefix { get; }
 
-    /// <summary>Nothing but the required text: finding that is the match.</summary>
+    /// <summary>Whether the pattern is just the literal <see cref="Required"/>, so that a plain search finds the
+    /// match.</summary>
     public bool IsPlainText { get; }
 
     public OnePassMatcher? OnePass { get; }
 
-    /// <summary>What every match passes through, in order; repeated and chosen parts as they are.</summary>
+    /// <summary>Lists the nodes that every match passes through, in order. Repeats and alternations are not
+    /// expanded.</summary>
     private static IEnumerable<PatternNode> Flatten(PatternNode node) => node switch
     {
         PatternNode.Sequence sequence => sequence.Items.SelectMany(Flatten),
@@ -66,12 +69,14 @@ internal sealed class PatternPlan
             .Select(item => char.ConvertFromUtf32(SingleOf(item)))));
     }
 
-    /// <summary>The one code point a node stands for, or -1. U+FFFD may also be a byte that is no UTF-8.</summary>
+    /// <summary>Returns the single code point that a node matches, or -1. U+FFFD gives -1, because it also matches
+    /// invalid UTF-8.</summary>
     private static int SingleOf(PatternNode node) =>
         node is PatternNode.Set { Ranges.Single: var single } && single != 0xFFFD && Rune.IsValid(single) ? single : -1;
 }
 
-/// <summary>What matching needs for one user at a time: the automata as far as built, and work space.</summary>
+/// <summary>The mutable state for matching one pattern: the automata built so far, and work buffers. Used by one thread
+/// at a time.</summary>
 internal sealed class PatternScratch(PatternPlan plan)
 {
     private StartFilter? _filter;
@@ -83,8 +88,10 @@ internal sealed class PatternScratch(PatternPlan plan)
     public Utf8Repair Repair { get; } = new();
 
     /// <param name="text">Valid UTF-8.</param>
-    /// <param name="from">A match begins here at the earliest; what lies before is seen by assertions only.</param>
-    /// <param name="bounds">Empty, 2 long, or as long as the pattern has bounds.</param>
+    /// <param name="from">The earliest offset at which a match may begin. Only assertions see the text before
+    /// it.</param>
+    /// <param name="bounds">Receives the bounds. Empty to test only for a match, of length 2 for the whole match, or of
+    /// full length for all groups.</param>
     public bool TryMatch(ReadOnlySpan<byte> text, int from, Span<int> bounds)
     {
         if (plan.IsAnchored)

@@ -4,10 +4,9 @@ internal enum PatternOperation : byte { Fail, Match, Consume, Split, Save, Asser
 
 /// <summary>One step of a compiled pattern.</summary>
 /// <param name="Operation">What to do.</param>
-/// <param name="Next">The next instruction; of a split, the preferred one.</param>
-/// <param name="Other">
-/// Split: the second choice. Consume: the set's index. Save: the bound's index. Assert: the look.
-/// </param>
+/// <param name="Next">The index of the next instruction. For a split, the preferred branch.</param>
+/// <param name="Other">For Split, the second branch. For Consume, the set's index. For Save, the bound's index. For
+/// Assert, the <see cref="Look"/>.</param>
 internal readonly record struct Instruction(PatternOperation Operation, int Next, int Other);
 
 /// <summary>
@@ -35,7 +34,8 @@ internal sealed class PatternProgram
     public bool Consumes(in Instruction instruction, int runeClass) => Alphabet.Contains(instruction.Other, runeClass);
 }
 
-/// <summary>The code points of a pattern, in classes: members of one class are in the same sets.</summary>
+/// <summary>Divides all code points into equivalence classes for one pattern. The members of a class belong to the same
+/// character sets.</summary>
 internal sealed class RuneAlphabet
 {
     private readonly int[] _starts;

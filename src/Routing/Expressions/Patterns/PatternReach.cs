@@ -1,13 +1,15 @@
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Whether there is any text at all that a pattern matches.</summary>
+/// <summary>Checks whether a pattern can match any text at all.</summary>
 internal static class PatternReach
 {
-    /// <summary>Follows every path through the pattern. Looks at lines and words are taken to hold.</summary>
-    /// <param name="pattern">Go's syntax; one that is malformed counts as matching.</param>
-    /// <param name="isAnchored">It must match the whole text.</param>
-    /// <param name="first">What all texts begin with; null: any, also none at all.</param>
-    /// <returns>False when no text matches, for certain.</returns>
+    /// <summary>Follows every path through the pattern. Assertions about lines and word boundaries are assumed to
+    /// hold.</summary>
+    /// <param name="pattern">The pattern, in Go's syntax. An invalid pattern counts as able to match.</param>
+    /// <param name="isAnchored">Whether the pattern must match the whole text.</param>
+    /// <param name="first">The code point that every text begins with. If null, the text can be anything, including
+    /// empty.</param>
+    /// <returns>False only if it is certain that no text matches.</returns>
     public static bool CanMatch(string pattern, bool isAnchored, int? first = null)
     {
         try
@@ -18,7 +20,7 @@ internal static class PatternReach
         }
         catch (PatternException)
         {
-            return true; // reported by whoever compiles it
+            return true; // the caller that compiles the pattern reports the error
         }
     }
 
@@ -27,14 +29,14 @@ internal static class PatternReach
         var seen = new HashSet<Step>();
         var waiting = new Stack<Step>();
         Push(new Step(program.Start, IsAtStart: true, IsAtEnd: false));
-        // A search may begin anywhere in the text, behind what it begins with.
+        // An unanchored search can also begin after the text's first character.
         if (!isAnchored) Push(new Step(program.Start, IsAtStart: false, IsAtEnd: false));
         while (waiting.TryPop(out var step))
         {
             var instruction = program.Instructions[step.At];
             switch (instruction.Operation)
             {
-                // Nothing was read, and all has to be: only an empty text.
+                // An anchored match that consumed nothing fits only the empty text, which has no first character.
                 case PatternOperation.Match when first is null || !isAnchored || !step.IsAtStart: return true;
                 case PatternOperation.Consume when !step.IsAtEnd && (first is not { } rune || !step.IsAtStart
                     || program.Consumes(instruction, program.Alphabet.ClassOf(rune))):

@@ -26,8 +26,9 @@ public ref struct PatternSearch
         _clean = _scratch.Repair.Clean.Span;
     }
 
-    /// <summary>Finds the next match; an empty one right behind another does not count.</summary>
-    /// <param name="bounds">As for <see cref="GoRegex.TryMatch"/>; empty when only asked whether there is one.</param>
+    /// <summary>Finds the next match. An empty match directly after the previous match is skipped.</summary>
+    /// <param name="bounds">As for <see cref="GoRegex.TryMatch"/>, or empty to test only whether there is a
+    /// match.</param>
     public bool TryNext(scoped Span<int> bounds)
     {
         if (bounds.Length == 0) return _scratch.TryMatch(_clean, _at, bounds);

@@ -2,13 +2,13 @@ using System.Runtime.CompilerServices;
 
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>Reading valid UTF-8 a code point at a time, and what assertions see between two of them.</summary>
+/// <summary>Reads valid UTF-8 one code point at a time, and evaluates assertions between two code points.</summary>
 internal static class PatternText
 {
     /// <summary>No code point: the text's start or end.</summary>
     public const int None = -1;
 
-    /// <summary>The code point at a place before the end.</summary>
+    /// <summary>Decodes the code point that starts at an offset, which must be inside the text.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int RuneAt(ReadOnlySpan<byte> text, int at, out int length)
     {
@@ -22,7 +22,7 @@ internal static class PatternText
         return LongRuneAt(text, at, out length);
     }
 
-    /// <summary>The code point that ends at a place after the start.</summary>
+    /// <summary>Decodes the code point that ends at an offset, which must be greater than 0.</summary>
     public static int RuneBefore(ReadOnlySpan<byte> text, int at, out int length)
     {
         int last = text[at - 1];

@@ -8,7 +8,7 @@ internal sealed class RuneRanges
     private readonly List<(int Low, int High)> _ranges = [];
     private bool _isSorted = true;
 
-    /// <summary>Ascending, disjoint, not adjacent.</summary>
+    /// <summary>The ranges in ascending order. They neither overlap nor touch.</summary>
     public IReadOnlyList<(int Low, int High)> Ranges
     {
         get
@@ -40,7 +40,8 @@ internal sealed class RuneRanges
         foreach (var (low, high) in other.Ranges.ToArray()) Add(low, high);
     }
 
-    /// <summary>Adds a range and whatever differs from its members in case only, as Go's simple folding does.</summary>
+    /// <summary>Adds a range, and all code points that differ from its members only in case, by Go's simple
+    /// folding.</summary>
     public void AddFolded(int low, int high)
     {
         Add(low, high);

@@ -1,8 +1,7 @@
 namespace Weir.Routing.Expressions.Patterns;
 
-/// <summary>
-/// Finds a match and its groups by following all choices at once: linear, whatever the pattern and the text.
-/// </summary>
+/// <summary>Finds a match and its groups by following all alternatives at once (a Pike VM). Takes linear time for any
+/// pattern and text.</summary>
 internal sealed class ThreadMatcher
 {
     private readonly PatternProgram _program;
@@ -15,7 +14,7 @@ internal sealed class ThreadMatcher
     {
         _program = program;
         _boundsEach = boundsEach;
-        // Each instruction is entered once a step and leaves at most two jobs behind.
+        // Each instruction is entered once per step, and pushes at most two jobs.
         _pending = new (int, int, int)[program.Instructions.Length * 2 + 2];
         _now = new Threads(program.Instructions.Length, boundsEach);
         _next = new Threads(program.Instructions.Length, boundsEach);

@@ -26,9 +26,8 @@ internal sealed class Utf8Repair
         Clean = _clean.AsMemory(0, length);
     }
 
-    /// <summary>
-    /// Where a place of the clean copy lies in the text, counted from a pair of places that correspond.
-    /// </summary>
+    /// <summary>Converts an offset in the repaired copy to an offset in the original text, starting from a pair of
+    /// offsets that are known to correspond.</summary>
     public static int TextOffset(ReadOnlySpan<byte> text, int textFrom, int cleanFrom, int clean)
     {
         while (cleanFrom < clean)

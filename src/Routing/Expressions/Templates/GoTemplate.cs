@@ -6,7 +6,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>A template of Go's text/template with Sprig's functions. Immutable; any number of threads.</summary>
+/// <summary>A compiled template of Go's text/template, with Sprig's functions. Immutable and thread-safe.</summary>
 /// <remarks>
 /// Bounded by <see cref="TemplateRun.StepsMax"/> and <see cref="TemplateRun.CharactersMax"/>: a hostile line cannot
 /// stall it. It works on strings, so an execution allocates.
@@ -30,30 +30,31 @@ public sealed class GoTemplate
         UsedNames = syntax.ReadsAll ? null : [.. syntax.Fields, .. syntax.Lookups];
     }
 
-    /// <summary>As its author wrote it.</summary>
+    /// <summary>The source text of the template.</summary>
     public string Text { get; }
 
-    /// <summary>The names that it may read of its data, sorted.</summary>
+    /// <summary>The field names that the template may read from its data, sorted.</summary>
     public IReadOnlyList<string> Fields { get; }
 
     /// <summary>All names that its output can depend on; null if it uses its data as a whole.</summary>
     internal IReadOnlyList<string>? UsedNames { get; }
 
-    /// <summary>Why parts of it fail for every line that reaches them, whatever its values.</summary>
+    /// <summary>The errors of those parts of the template that fail for every line that reaches them, whatever its
+    /// values.</summary>
     public IReadOnlyList<string> Faults { get; }
 
-    /// <param name="text">Go's syntax.</param>
-    /// <param name="template">Null when refused.</param>
-    /// <param name="error">Why.</param>
+    /// <param name="text">The template, in Go's syntax.</param>
+    /// <param name="template">Null if the template is invalid.</param>
+    /// <param name="error">The reason why the template is invalid.</param>
     public static bool TryCompile(string text, [NotNullWhen(true)] out GoTemplate? template, out string error) =>
         TryCompile(text, TemplateFunctions.Find, out template, out error);
 
-    /// <returns>Why Go cannot parse the text either; null if it can, even with a function that Weir does not offer.
-    /// </returns>
+    /// <returns>The syntax error, if Go cannot parse the text either. Null if Go can, even if the text uses a function
+    /// that Weir does not offer.</returns>
     internal static string? FindMistake(string text) =>
         TryCompile(text, TemplateFunctions.FindInSprig, out _, out var error) ? null : error;
 
-    /// <param name="find">Gives a function by its name, or throws.</param>
+    /// <param name="find">Returns the function with the given name, or throws.</param>
     internal static bool TryCompile(
         string text, Func<string, TemplateFunction> find, [NotNullWhen(true)] out GoTemplate? template,
         out string error)
@@ -72,12 +73,12 @@ public sealed class GoTemplate
         }
     }
 
-    /// <summary>Writes what the template makes of the data.</summary>
-    /// <param name="data">Where the names come from; asked for all of them only where the template uses the dot
+    /// <summary>Executes the template on the data, and writes its output.</summary>
+    /// <param name="data">Supplies the fields. All of them are requested only if the template uses the dot
     /// itself.</param>
-    /// <param name="surroundings">For time, chance and environment.</param>
-    /// <param name="target">UTF-8; untouched when it fails.</param>
-    /// <param name="error">A value of the wrong kind, or a limit.</param>
+    /// <param name="surroundings">Supplies the time, random numbers and environment variables.</param>
+    /// <param name="target">Receives the output as UTF-8. Unchanged if the execution fails.</param>
+    /// <param name="error">The reason for a failure, such as a value of the wrong type or an exceeded limit.</param>
     public bool TryExecute(
         ITemplateData data, TemplateSurroundings surroundings, IBufferWriter<byte> target, out string error)
     {
@@ -97,15 +98,16 @@ public sealed class GoTemplate
     }
 }
 
-/// <summary>The patterns that a template's functions were called with.</summary>
+/// <summary>Caches the compiled regular expressions that a template passes to its functions.</summary>
 internal sealed class TemplatePatterns
 {
-    /// <summary>Patterns kept; they are constants as a rule. More are compiled each time.</summary>
+    /// <summary>The most patterns that are cached; they are usually constants. Further patterns are compiled on each
+    /// call.</summary>
     public const int CountMax = 64;
 
     private readonly ConcurrentDictionary<string, GoRegex> _known = new(StringComparer.Ordinal);
 
-    /// <exception cref="TemplateException">Not a pattern.</exception>
+    /// <exception cref="TemplateException">The pattern is invalid.</exception>
     public GoRegex Get(string pattern)
     {
         if (_known.TryGetValue(pattern, out var known)) return known;

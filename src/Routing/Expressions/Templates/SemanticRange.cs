@@ -1,7 +1,7 @@
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Which versions are meant: <c>>= 1.2, &lt; 3 || ~4.1</c>.</summary>
-/// <remarks>Commas and spaces mean and, bars mean or.</remarks>
+/// <summary>A constraint on semantic versions: <c>>= 1.2, &lt; 3 || ~4.1</c>.</summary>
+/// <remarks>Commas and spaces mean AND, and <c>||</c> means OR.</remarks>
 internal sealed class SemanticRange
 {
     private static readonly string[] Operators =
@@ -13,7 +13,7 @@ internal sealed class SemanticRange
     {
     }
 
-    /// <exception cref="TemplateException">No range.</exception>
+    /// <exception cref="TemplateException">The text is not a valid version range.</exception>
     public static SemanticRange Parse(TemplateCall call, string text)
     {
         var range = new SemanticRange();
@@ -35,7 +35,7 @@ internal sealed class SemanticRange
                 }
 
                 var sign = Array.Find(Operators, known => words[i].StartsWith(known, StringComparison.Ordinal)) ?? "";
-                // The version may stand behind a space.
+                // A space may separate the operator from the version.
                 var version = words[i][sign.Length..];
                 if (version.Length == 0 && i + 1 < words.Length) version = words[++i];
                 bounds.Add(Read(call, sign, version));
@@ -64,14 +64,14 @@ internal sealed class SemanticRange
         return new Bound(sign, version!, known.Length);
     }
 
-    /// <param name="Sign">As written; "" is equality.</param>
-    /// <param name="Version">What was left open is 0.</param>
-    /// <param name="Parts">Numbers that were given, 0 to 3.</param>
+    /// <param name="Sign">The operator as written; "" means equality.</param>
+    /// <param name="Version">The version, with 0 for each part that was omitted or is a wildcard.</param>
+    /// <param name="Parts">How many of the version's numbers were given, 0 to 3.</param>
     private sealed record Bound(string Sign, SemanticVersion Version, int Parts)
     {
         public bool Holds(SemanticVersion version)
         {
-            // A pre-release is meant only where one is named.
+            // A pre-release matches only a bound that names a pre-release.
             if (version.Prerelease.Length > 0 && Version.Prerelease.Length == 0) return false;
             var order = version.CompareTo(Version);
             return Sign switch
@@ -90,7 +90,7 @@ internal sealed class SemanticRange
         private bool Agrees(SemanticVersion version, int parts) => (parts < 1 || version.Major == Version.Major)
             && (parts < 2 || version.Minor == Version.Minor) && (parts < 3 || version.Patch == Version.Patch);
 
-        // Up to the first number that is not 0, or that was left open.
+        // With ^, the parts up to the first non-zero number must agree, but no more parts than were given.
         private int CaretParts() => Version.Major > 0 ? Math.Min(Parts, 1) : Version.Minor > 0 ? Math.Min(Parts, 2)
             : Parts;
     }

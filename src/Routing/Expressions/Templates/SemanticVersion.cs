@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Weir.Routing.Expressions.Templates;
 
 /// <summary>A version by SemVer 2; minor and patch may be left out, and a <c>v</c> may stand before it.</summary>
-/// <param name="Prerelease">Behind the dash; "" for a release.</param>
-/// <param name="Metadata">Behind the plus; it has no part in an order.</param>
-/// <param name="Original">As written.</param>
+/// <param name="Prerelease">The text after the dash; "" for a release.</param>
+/// <param name="Metadata">The text after the plus sign. It does not affect the order.</param>
+/// <param name="Original">The text that was parsed.</param>
 internal sealed record SemanticVersion(
     long Major, long Minor, long Patch, string Prerelease, string Metadata, string Original) : ITemplateObject
 {
@@ -36,7 +36,7 @@ internal sealed record SemanticVersion(
         return true;
     }
 
-    /// <exception cref="TemplateException">No version.</exception>
+    /// <exception cref="TemplateException">The text is not a valid semantic version.</exception>
     public static SemanticVersion Parse(TemplateCall call, string text) => TryParse(text, out var version) ? version!
         : throw new TemplateException($"error calling {call.Name}: \"{text}\" is not a semantic version");
 
@@ -89,12 +89,12 @@ internal sealed record SemanticVersion(
     private static bool TryRead(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
-    // Numbers of an ordered one have no zero before them.
+    // In a pre-release, whose identifiers are ordered, a number must not have leading zeros.
     private static bool AreIdentifiers(string text, bool isOrdered) => text.Split('.').All(part => part.Length > 0
         && part.All(unit => char.IsAsciiLetterOrDigit(unit) || unit == '-')
         && !(isOrdered && part.Length > 1 && part[0] == '0' && part.All(char.IsAsciiDigit)));
 
-    // Numbers by their size and before words; words by their letters.
+    // Numbers compare numerically and sort before words. Words compare by their characters.
     private static int Order(string one, string other) => (TryRead(one, out var left), TryRead(other, out var right))
         switch
         {

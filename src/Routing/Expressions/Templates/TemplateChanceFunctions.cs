@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions that ask the process or chance.</summary>
+/// <summary>Sprig's functions that return random values or read environment variables.</summary>
 internal static class TemplateChanceFunctions
 {
     private const string Digits = "0123456789";
@@ -76,7 +76,7 @@ internal static class TemplateChanceFunctions
         return new Guid(bytes, bigEndian: true).ToString("D");
     }
 
-    // $name and ${name}; a dollar before anything else stays.
+    // Expands $name and ${name}. A dollar sign before anything else is kept.
     private static string Expand(TemplateCall call)
     {
         var text = call.Text(0);

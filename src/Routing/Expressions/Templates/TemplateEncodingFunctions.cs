@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Functions of Go and Sprig that encode, sum up and encrypt.</summary>
+/// <summary>The functions of Go and Sprig for encodings, checksums and encryption.</summary>
 internal static class TemplateEncodingFunctions
 {
     private const string Base32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -79,7 +79,7 @@ internal static class TemplateEncodingFunctions
         return text.Append('=', (8 - text.Length % 8) % 8).ToString();
     }
 
-    // What cannot be decoded gives Go's message instead.
+    // For invalid input, returns Go's error message as the result.
     private static string FromBase32(string text)
     {
         var plain = text.Replace("\n", "", StringComparison.Ordinal).Replace("\r", "", StringComparison.Ordinal);
@@ -99,7 +99,7 @@ internal static class TemplateEncodingFunctions
         return Encoding.UTF8.GetString(bytes);
     }
 
-    // AES-256 in CBC, the password's first bytes as key, the start vector before what was encrypted.
+    // AES-256 in CBC mode. The key is the password's first 32 bytes, and the IV precedes the ciphertext.
     private static string Encrypt(TemplateCall call)
     {
         if (call.Text(1).Length == 0) return "";

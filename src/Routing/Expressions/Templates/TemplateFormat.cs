@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.Templates;
 /// <summary>Go's print and printf.</summary>
 internal static class TemplateFormat
 {
-    /// <summary>Characters to which a value may be padded.</summary>
+    /// <summary>The largest width to which a value may be padded, in characters.</summary>
     public const int WidthMax = GoVerb.WidthMax;
 
     /// <summary>As <c>print</c>: a space between two values when neither is a text.</summary>
@@ -27,7 +27,7 @@ internal static class TemplateFormat
     public static string PrintForEscaping(object?[] values) =>
         PrintAll([.. values.Select(value => value ?? TemplateValues.PrintResult(value))], isLine: false);
 
-    /// <param name="run">Pays for the characters; null where nobody counts them.</param>
+    /// <param name="run">The execution whose character budget is charged; null if there is no budget.</param>
     public static string Format(string format, ReadOnlySpan<object?> values, TemplateRun? run)
     {
         var text = new StringBuilder();

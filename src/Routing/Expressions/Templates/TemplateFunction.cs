@@ -3,13 +3,13 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <param name="Name">As templates write it.</param>
-/// <param name="Least">Arguments at the least.</param>
-/// <param name="Most">Arguments at the most.</param>
-/// <param name="Body">Their number is checked, their kinds are not.</param>
+/// <param name="Name">The name by which templates call the function.</param>
+/// <param name="Least">The minimum number of arguments.</param>
+/// <param name="Most">The maximum number of arguments.</param>
+/// <param name="Body">The implementation. The number of arguments has been checked, but their types have not.</param>
 internal sealed record TemplateFunction(string Name, int Least, int Most, Func<TemplateCall, object?> Body)
 {
-    // Constants are tried out where no data is at hand: only the kinds of arguments count.
+    // Placeholder surroundings for trying a call with constant arguments at compile time. Only type errors count.
     private static readonly TemplateSurroundings Trial =
         new(0, TimeZoneInfo.Utc, _ => null, new TemplateChance(new Random(0)));
 
@@ -18,7 +18,8 @@ internal sealed record TemplateFunction(string Name, int Least, int Most, Func<T
         if (MiscountOf(count) is { } miscount) throw new TemplateException(miscount);
     }
 
-    /// <summary>Why a call fails whatever the data; null where that cannot be told.</summary>
+    /// <summary>Returns the reason why a call with these arguments always fails; null if that is not known at compile
+    /// time.</summary>
     public string? FaultOf(IReadOnlyList<TemplateExpression> arguments)
     {
         if (MiscountOf(arguments.Count) is { } miscount) return miscount;
@@ -35,7 +36,7 @@ internal sealed record TemplateFunction(string Name, int Least, int Most, Func<T
         }
         catch (TemplateException)
         {
-            // It may hold for these constants alone, as what a text is read as.
+            // Only type errors count as certain failures. Other errors are left to the execution.
         }
 
         return null;
@@ -53,7 +54,7 @@ internal sealed record TemplateFunction(string Name, int Least, int Most, Func<T
     }
 }
 
-/// <summary>A call's arguments, converted as they are taken.</summary>
+/// <summary>The arguments of a function call. Each accessor converts an argument to the requested type.</summary>
 internal sealed class TemplateCall(string name, object?[] values, TemplateRun run)
 {
     public string Name => name;
@@ -66,10 +67,10 @@ internal sealed class TemplateCall(string name, object?[] values, TemplateRun ru
 
     public object? this[int argument] => values[argument];
 
-    /// <summary>A string, as functions of Go's library take it.</summary>
+    /// <summary>Returns an argument that must be a string, as the functions of Go's library require.</summary>
     public string Text(int argument) => values[argument] as string ?? throw Misfit(argument, "string");
 
-    /// <summary>Any value as text, as most of Sprig's functions take it; nothing is empty.</summary>
+    /// <summary>Returns any argument as text, as most of Sprig's functions accept it. A missing value is "".</summary>
     public string AnyText(int argument) => values[argument] is { } value ? TemplateValues.Print(value) : "";
 
     public long Whole(int argument) => values[argument] switch
@@ -93,7 +94,8 @@ internal sealed class TemplateCall(string name, object?[] values, TemplateRun ru
         _ => throw Misfit(argument, "float64"),
     };
 
-    /// <summary>Any value as a number, as Sprig's arithmetic takes it; nothing is 0.</summary>
+    /// <summary>Returns any argument as an integer, as Sprig's arithmetic accepts it. A missing or non-numeric value is
+    /// 0.</summary>
     public long AnyWhole(int argument) => values[argument] is long or double or bool or string ? Whole(argument) : 0;
 
     /// <inheritdoc cref="AnyWhole"/>

@@ -11,7 +11,8 @@ internal static class TemplateFunctions
 {
     public const int Any = int.MaxValue;
 
-    // Those of Sprig that also come as "must…", which fail where the others hide it: here both fail.
+    // Sprig's functions that also have a "must…" variant, which fails where the plain one hides the error. In Weir,
+    // both variants fail.
     private static readonly HashSet<string> Strict = new(StringComparer.Ordinal)
     {
         "append", "push", "prepend", "first", "rest", "last", "initial", "reverse", "uniq", "without", "has", "slice",
@@ -29,7 +30,8 @@ internal static class TemplateFunctions
 
     private static TemplateFunction[] Core =>
     [
-        new("and", 1, Any, call => call[0]), // decided where it is called: it does not evaluate all arguments
+        // "and" and "or" short-circuit, so TemplateExpression.Call evaluates them itself
+        new("and", 1, Any, call => call[0]),
         new("or", 1, Any, call => call[0]),
         new("not", 1, 1, call => !TemplateValues.IsTrue(call[0])),
         new("eq", 2, Any, call => Enumerable.Range(1, call.Count - 1).Any(i => Same(call, call[0], call[i]))),
@@ -69,13 +71,14 @@ internal static class TemplateFunctions
             SemanticRange.Parse(call, call.Text(0)).Holds(SemanticVersion.Parse(call, call.Text(1)))),
     ];
 
-    /// <exception cref="TemplateException">Unknown.</exception>
+    /// <exception cref="TemplateException">The function is unknown, or Weir does not offer it.</exception>
     public static TemplateFunction Find(string name) => Known.TryGetValue(name, out var function)
         ? function
         : throw new TemplateException(RefusalOf(name) ?? $"function \"{name}\" not defined: "
             + (Suggestion.DidYouMean(name, Known.Keys) ?? "docs/reference/templates.md lists all functions"));
 
-    /// <summary>For parsing only: a function that is not offered is found too, and gives nothing.</summary>
+    /// <summary>Finds a function for a syntax check only. A Sprig function that Weir does not offer is found too, and
+    /// returns null.</summary>
     /// <exception cref="TemplateException">Sprig has no such function.</exception>
     public static TemplateFunction FindInSprig(string name) =>
         RefusalOf(name) is null ? Find(name) : new TemplateFunction(name, 0, Any, _ => null);

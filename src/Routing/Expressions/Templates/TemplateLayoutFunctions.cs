@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions that break, shorten and count out texts.</summary>
+/// <summary>Sprig's functions that wrap and abbreviate text, and that generate sequences of numbers.</summary>
 internal static class TemplateLayoutFunctions
 {
     public static TemplateFunction[] All =>
@@ -15,7 +15,7 @@ internal static class TemplateLayoutFunctions
         new("seq", 0, TemplateFunctions.Any, Sequence),
     ];
 
-    // Counted in bytes, as Go counts.
+    // The width is counted in bytes, as in Go.
     private static string Wrap(TemplateCall call, string text, string newLine, bool breaksWords)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -50,7 +50,7 @@ internal static class TemplateLayoutFunctions
         return Encoding.UTF8.GetString(CollectionsMarshal.AsSpan(wrapped));
     }
 
-    // The middle of a text, dots on one or both sides.
+    // Returns a part of the text, with an ellipsis on one or both sides.
     private static string AbbreviateBoth(TemplateCall call)
     {
         var (left, width, text) = (call.Whole(0), call.Whole(1), call.Text(2));
@@ -58,13 +58,13 @@ internal static class TemplateLayoutFunctions
         const string Dots = "...";
         var from = (int)Math.Min(Math.Min(Math.Max(left, 0), text.Length), text.Length - (width - 3));
         if (from <= 4) return text[..((int)width - 3)] + Dots;
-        // What was moved from the left edge needs room for dots as well.
+        // A part that does not start at the left edge needs room for a second ellipsis.
         if (width < 7) return "";
         return from + width - 3 < text.Length ? Dots + text.AsSpan(from, (int)width - 6).ToString() + Dots
             : Dots + text[(text.Length - ((int)width - 3))..];
     }
 
-    // As the command seq: the last, first and last, or first, step and last.
+    // Like the seq command, takes LAST, or FIRST LAST, or FIRST STEP LAST.
     private static string Sequence(TemplateCall call)
     {
         if (call.Count is 0 or > 3) return "";

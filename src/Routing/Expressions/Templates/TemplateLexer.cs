@@ -5,22 +5,23 @@ namespace Weir.Routing.Expressions.Templates;
 
 internal enum TemplateTokenKind : byte { End, Word, Field, Variable, Dot, Text, Number, Sign }
 
-/// <param name="Kind">What it is.</param>
+/// <param name="Kind">The type of the token.</param>
 /// <param name="Text">
 /// A word, a field without its dot, a variable with its dollar, a string's content, or a sign.
 /// </param>
-/// <param name="Number">Of a number: a long or a double.</param>
-/// <param name="FollowsSpace">Whether a space stands before it.</param>
+/// <param name="Number">The value of a number token: a long or a double.</param>
+/// <param name="FollowsSpace">Whether white space precedes the token.</param>
 internal readonly record struct TemplateToken(
     TemplateTokenKind Kind, string Text, object? Number = null, bool FollowsSpace = false)
 {
     public bool IsSign(string sign) => Kind == TemplateTokenKind.Sign && Text == sign;
 }
 
-/// <summary>Cuts the inside of an action into tokens.</summary>
+/// <summary>Splits the text between <c>{{</c> and <c>}}</c> into tokens.</summary>
 internal static class TemplateLexer
 {
-    /// <exception cref="TemplateException">A character that begins nothing, a quote that does not close.</exception>
+    /// <exception cref="TemplateException">The text has an unexpected character, an unclosed quote or an invalid
+    /// literal.</exception>
     public static List<TemplateToken> Read(string text)
     {
         var tokens = new List<TemplateToken>();

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions of lists and maps. Lists are never changed; of maps, only by <c>set</c>, <c>unset</c> and
-/// <c>merge</c>, which take copies, so that no map can come to hold itself.</summary>
+/// <summary>Sprig's functions for lists and maps. Lists are never modified. Maps are modified only by <c>set</c>,
+/// <c>unset</c> and <c>merge</c>, which copy the values that they insert, so that no map can contain itself.</summary>
 internal static class TemplateListFunctions
 {
     public static IEnumerable<TemplateFunction> All => [.. Lists, .. Maps, .. Kinds];
@@ -70,7 +70,7 @@ internal static class TemplateListFunctions
         _ => TemplateValues.KindOf(value),
     };
 
-    // What is made costs as many steps as it has elements.
+    // Charges one step for each element of a new list.
     private static List<object?> Made(TemplateCall call, List<object?> list)
     {
         call.Run.Spend(list.Count);

@@ -4,10 +4,10 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>A part of a template that writes: text, an action, or a block of them.</summary>
+/// <summary>A node of a template that produces output: text, an action, or a block of them.</summary>
 internal abstract record TemplateNode
 {
-    /// <summary>Nothing but white space.</summary>
+    /// <summary>Whether the node consists only of white space.</summary>
     public virtual bool IsBlank => false;
 
     public abstract void Write(TemplateRun run);
@@ -33,7 +33,8 @@ internal abstract record TemplateNode
         }
     }
 
-    /// <summary>A pipeline; what it gives is written unless it is assigned.</summary>
+    /// <summary>An action that evaluates a pipeline, and writes its value unless the pipeline assigns it to a
+    /// variable.</summary>
     public sealed record Action(TemplatePipeline Pipeline) : TemplateNode
     {
         public override void Write(TemplateRun run)
@@ -89,7 +90,7 @@ internal abstract record TemplateNode
         }
     }
 
-    /// <summary>Another template, for the value of a pipeline or for nothing.</summary>
+    /// <summary>Invokes a named template, with the value of a pipeline as its data or with no data.</summary>
     public sealed record Invocation(string Name, TemplatePipeline? Argument) : TemplateNode
     {
         public override void Write(TemplateRun run) =>
@@ -104,10 +105,11 @@ internal abstract record TemplateNode
 
 internal enum LoopExit : byte { None, Break, Continue }
 
-/// <summary>Commands that hand their value on: <c>.a | ToLower | printf "%s!"</c>, and where it goes.</summary>
-/// <param name="Commands">In order.</param>
-/// <param name="Variables">Declared or assigned.</param>
-/// <param name="IsDeclaration"><c>:=</c>, not <c>=</c>.</param>
+/// <summary>A chain of commands that each pass their value to the next, <c>.a | ToLower | printf "%s!"</c>, with the
+/// variables that receive the result.</summary>
+/// <param name="Commands">The commands, in order.</param>
+/// <param name="Variables">The variables that the pipeline declares or assigns.</param>
+/// <param name="IsDeclaration">True for <c>:=</c>, false for <c>=</c>.</param>
 internal sealed record TemplatePipeline(
     IReadOnlyList<TemplateExpression> Commands, IReadOnlyList<string> Variables, bool IsDeclaration)
 {
@@ -132,14 +134,16 @@ internal sealed record TemplatePipeline(
 /// <summary>A part of a pipeline that has a value.</summary>
 internal abstract record TemplateExpression
 {
-    /// <summary>Stands for: nothing was piped in.</summary>
+    /// <summary>The input of a command into which no value was piped.</summary>
     public static readonly object NoInput = new();
 
-    /// <param name="run">The run.</param>
-    /// <param name="input">What the command before gave, which becomes the last argument.</param>
+    /// <param name="run">The current execution.</param>
+    /// <param name="input">The value of the previous command, which becomes the last argument; or
+    /// <see cref="NoInput"/>.</param>
     public abstract object? Evaluate(TemplateRun run, object? input);
 
-    /// <summary>Parts a method that takes arguments from what it is called on.</summary>
+    /// <summary>If the expression ends with a method that takes arguments, splits it into the target and the method's
+    /// name.</summary>
     public bool TryCutMethod([NotNullWhen(true)] out TemplateExpression? target, out string name)
     {
         target = this switch
@@ -169,7 +173,7 @@ internal abstract record TemplateExpression
         public override object? Evaluate(TemplateRun run, object? input) => Value;
     }
 
-    /// <summary>What is well-formed and fails whatever the data.</summary>
+    /// <summary>An expression that is syntactically valid, but always fails when it is evaluated.</summary>
     public sealed record Failure(string Message) : TemplateExpression
     {
         public override object? Evaluate(TemplateRun run, object? input) => throw new TemplateException(Message);
@@ -227,7 +231,8 @@ internal abstract record TemplateExpression
             return Function.Invoke(new TemplateCall(Function.Name, values, run));
         }
 
-        /// <summary>The first value that decides; what follows it is not evaluated.</summary>
+        /// <summary>Evaluates <c>and</c> or <c>or</c>. Returns the first value that decides the result, without
+        /// evaluating later arguments.</summary>
         private object? Decide(TemplateRun run, object? input)
         {
             object? value = null;
@@ -242,18 +247,20 @@ internal abstract record TemplateExpression
     }
 }
 
-/// <summary>One execution: the dot, the variables, what was written, and what may still be spent.</summary>
+/// <summary>The state of one execution of a template: the dot, the variables, the output, and the remaining
+/// budget.</summary>
 internal sealed class TemplateRun(
     object data, TemplateSurroundings surroundings, TemplatePatterns patterns, TemplateZones zones,
     IReadOnlyDictionary<string, TemplateNode> definitions)
 {
-    /// <summary>Templates that invoke each other: each costs stack.</summary>
+    /// <summary>The deepest nesting of template invocations. Each level uses stack space.</summary>
     public const int InvocationsMax = 1000;
 
-    /// <summary>Commands, calls and iterations of one execution.</summary>
+    /// <summary>The most commands, calls and iterations in one execution.</summary>
     public const int StepsMax = 100_000;
 
-    /// <summary>Characters of all texts that one execution writes or makes on the way.</summary>
+    /// <summary>The most characters that one execution may produce, in its output and its intermediate strings
+    /// together.</summary>
     public const int CharactersMax = 4 * 1024 * 1024;
 
     private readonly List<(string Name, object? Value)> _variables = [("$", data)];
@@ -282,14 +289,14 @@ internal sealed class TemplateRun(
         _written.Append(text);
     }
 
-    /// <exception cref="TemplateException">More than the limit.</exception>
+    /// <exception cref="TemplateException">The execution has exceeded <see cref="StepsMax"/>.</exception>
     public void Spend(int steps)
     {
         _steps += steps;
         if (_steps > StepsMax) throw new TemplateException($"takes more than {StepsMax} steps");
     }
 
-    /// <exception cref="TemplateException">More than the limit.</exception>
+    /// <exception cref="TemplateException">The execution has exceeded <see cref="CharactersMax"/>.</exception>
     public void SpendCharacters(long characters)
     {
         _characters += characters;
@@ -298,8 +305,8 @@ internal sealed class TemplateRun(
 
     public static string NotDefined(string name) => $"template \"{name}\" not defined";
 
-    /// <summary>Writes a template that sees nothing but the value, as its dot and as <c>$</c>.</summary>
-    /// <exception cref="TemplateException">There is none of that name, or it invokes itself without end.</exception>
+    /// <summary>Executes a named template, with the value as its dot and as <c>$</c>.</summary>
+    /// <exception cref="TemplateException">No template has that name, or invocations are nested too deeply.</exception>
     public void Invoke(string name, object? value)
     {
         if (!definitions.TryGetValue(name, out var template)) throw new TemplateException(NotDefined(name));
@@ -332,8 +339,8 @@ internal sealed class TemplateRun(
     }
 }
 
-/// <summary>A template cannot be read, or does not fit the values it meets.</summary>
+/// <summary>A template cannot be parsed, or cannot be executed on the given values.</summary>
 internal class TemplateException(string message) : Exception(message);
 
-/// <summary>An argument is of a kind that its function does not take.</summary>
+/// <summary>An argument has a type that its function does not accept.</summary>
 internal sealed class TemplateMisfitException(string message) : TemplateException(message);

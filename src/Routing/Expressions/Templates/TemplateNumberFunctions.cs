@@ -1,6 +1,6 @@
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions of numbers; a missing value or a text that is no number counts as 0.</summary>
+/// <summary>Sprig's numeric functions. A missing value, or a text that is not a number, counts as 0.</summary>
 internal static class TemplateNumberFunctions
 {
     public static TemplateFunction[] All =>
@@ -33,7 +33,7 @@ internal static class TemplateNumberFunctions
     private static double Fold(TemplateCall call, Func<double, double, double> step) =>
         Enumerable.Range(1, call.Count - 1).Aggregate(call.AnyReal(0), (value, i) => step(value, call.AnyReal(i)));
 
-    // Up from a fraction that the third argument may name, a half without it.
+    // Rounds up if the fraction is at least the third argument, which defaults to 0.5.
     private static object Round(TemplateCall call)
     {
         var unit = Math.Pow(10, Math.Clamp(call.AnyWhole(1), -300, 300));
@@ -51,7 +51,7 @@ internal static class TemplateNumberFunctions
     private static long Divide(TemplateCall call, Func<long, long, long> divide)
     {
         if (call.AnyWhole(1) == 0) throw new TemplateException($"error calling {call.Name}: divide by zero");
-        // The one quotient that does not fit: it would fault.
+        // long.MinValue / -1 overflows and would throw, so it gives 0 here.
         return call.AnyWhole(1) == -1 ? divide(call.AnyWhole(0) == long.MinValue ? 0 : call.AnyWhole(0), -1)
             : divide(call.AnyWhole(0), call.AnyWhole(1));
     }

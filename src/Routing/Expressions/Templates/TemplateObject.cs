@@ -3,24 +3,25 @@ namespace Weir.Routing.Expressions.Templates;
 /// <summary>A value that is more than text, number, list or map: a time or a version.</summary>
 internal interface ITemplateObject
 {
-    /// <summary>As Go's <c>%T</c>.</summary>
+    /// <summary>The type's name, as Go's <c>%T</c> prints it.</summary>
     string Type { get; }
 
-    /// <summary>As Go's reflection names it.</summary>
+    /// <summary>The kind of the type in Go's reflection, such as "struct" or "ptr".</summary>
     string Kind { get; }
 
-    /// <summary>The text that stands for it in JSON.</summary>
+    /// <summary>The string that represents the value in JSON.</summary>
     string Json { get; }
 
-    /// <summary>As Go's <c>%v</c>.</summary>
+    /// <summary>Formats the value as Go's <c>%v</c> does.</summary>
     string ToString();
 
-    /// <summary>A field, or a method that takes nothing.</summary>
-    /// <exception cref="TemplateException">It has none of that name.</exception>
+    /// <summary>Returns a field, or the result of a method without arguments.</summary>
+    /// <exception cref="TemplateException">The value has no member with that name.</exception>
     object? Member(string name);
 
-    /// <summary>A method with arguments; see <see cref="TemplateMethods"/>.</summary>
-    /// <exception cref="TemplateException">It has none of that name, or the arguments do not fit.</exception>
+    /// <summary>Calls a method with arguments; see <see cref="TemplateMethods"/>.</summary>
+    /// <exception cref="TemplateException">The value has no method with that name, or the arguments are
+    /// invalid.</exception>
     object? Call(TemplateCall call);
 }
 

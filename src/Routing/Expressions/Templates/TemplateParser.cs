@@ -3,7 +3,7 @@ namespace Weir.Routing.Expressions.Templates;
 /// <summary>Reads Go's text/template: text and actions between <c>{{</c> and <c>}}</c>.</summary>
 internal sealed class TemplateParser
 {
-    /// <summary>Blocks and parentheses within each other.</summary>
+    /// <summary>The deepest nesting of blocks and parentheses.</summary>
     public const int DepthMax = 100;
 
     private readonly Func<string, TemplateFunction> _find;
@@ -28,7 +28,7 @@ internal sealed class TemplateParser
     private TemplateToken Token => _tokens[_at];
 
     /// <param name="text">The template.</param>
-    /// <exception cref="TemplateException">Not a template.</exception>
+    /// <exception cref="TemplateException">The text is not a valid template.</exception>
     public static TemplateSyntax Parse(string text, Func<string, TemplateFunction> find)
     {
         var parser = new TemplateParser(text, find);
@@ -43,7 +43,8 @@ internal sealed class TemplateParser
     }
 
     /// <summary>Reads up to <c>end</c>, <c>else</c> or the template's end.</summary>
-    /// <param name="ending">The word that ended it; its tokens are at hand, behind the word.</param>
+    /// <param name="ending">The keyword that ended the block, or "" at the end of the template. The current token is
+    /// the one after that keyword.</param>
     private TemplateNode.Block Block(out string ending)
     {
         if (++_depth > DepthMax) throw new TemplateException($"nests deeper than {DepthMax} blocks");
@@ -109,7 +110,8 @@ internal sealed class TemplateParser
             throw new TemplateException($"unexpected \"{Token.Text}\" in {context}");
     }
 
-    /// <summary>Reads the definition of a template, its use, or both in one.</summary>
+    /// <summary>Parses <c>define</c>, <c>template</c>, or <c>block</c>, which both defines and invokes a
+    /// template.</summary>
     private TemplateNode Named(string word)
     {
         if (Token.Kind != TemplateTokenKind.Text)
@@ -120,7 +122,7 @@ internal sealed class TemplateParser
         {
             var readsAll = _readsAll;
             argument = Pipeline(variablesMax: 1);
-            // The data is handed on as it is.
+            // Passing the dot unchanged to another template does not count as reading all its fields.
             if (argument is { Variables: [], Commands: [var only] } && IsData(only)) _readsAll = readsAll;
         }
 
@@ -134,8 +136,8 @@ internal sealed class TemplateParser
     private static bool IsData(TemplateExpression expression) => expression
         is TemplateExpression.Path { Fields: [] } or TemplateExpression.Variable { Name: "$", Fields: [] };
 
-    /// <summary>Reads a body that sees nothing of what is around it. One of white space gives way to any other.
-    /// </summary>
+    /// <summary>Parses the body of a named template, which cannot see the enclosing variables. A definition that is
+    /// only white space is replaced by any other.</summary>
     private void Define(string name, string word)
     {
         var (variables, loops, dots) = (_variables.ToArray(), _loops, _dots);
@@ -239,7 +241,8 @@ internal sealed class TemplateParser
         return true;
     }
 
-    /// <param name="piped">What hands its value to it.</param>
+    /// <param name="piped">The previous command of the pipeline, whose value is passed to this one; null for the first
+    /// command.</param>
     private TemplateExpression Command(TemplateExpression? piped)
     {
         if (Token.Kind == TemplateTokenKind.Word && Token.Text is not ("true" or "false" or "nil"))
@@ -248,7 +251,7 @@ internal sealed class TemplateParser
             var function = _find(_tokens[_at++].Text);
             var readsAll = _readsAll;
             var arguments = Arguments();
-            // These ask the data for one name: it need not be made into a map.
+            // These functions read only one name from the data, so the data need not be converted into a map.
             if (function.Name is "index" or "get" or "hasKey"
                 && arguments is [var data, TemplateExpression.Constant(var key)] && IsData(data))
             {
@@ -262,7 +265,7 @@ internal sealed class TemplateParser
         return Behind(Operand(), piped != null);
     }
 
-    /// <summary>Notes a call that no data makes right: it fails when it is reached.</summary>
+    /// <summary>Creates a call, and records a fault if the call fails for any data.</summary>
     private TemplateExpression.Call Call(
         TemplateFunction function, IReadOnlyList<TemplateExpression> arguments, TemplateExpression? piped = null)
     {
@@ -280,7 +283,8 @@ internal sealed class TemplateParser
 
     private bool HasFields(int at) => _tokens[at] is { Kind: TemplateTokenKind.Field, FollowsSpace: false };
 
-    /// <summary>A value that is no function: only a method takes arguments.</summary>
+    /// <summary>Parses the rest of a command that starts with an operand instead of a function. Only a method can take
+    /// arguments there.</summary>
     private TemplateExpression Behind(TemplateExpression operand, bool isPiped)
     {
         var isCalled = isPiped || (Token.Kind != TemplateTokenKind.End && !Token.IsSign("|") && !Token.IsSign(")"));
@@ -335,7 +339,7 @@ internal sealed class TemplateParser
         }
     }
 
-    /// <summary>A function without arguments, and what is read of its value.</summary>
+    /// <summary>Parses a call without arguments, and any fields that are read from its result.</summary>
     private TemplateExpression Call(string name)
     {
         var call = Call(_find(name), []);
@@ -353,7 +357,7 @@ internal sealed class TemplateParser
         return new TemplateExpression.Nested(pipeline, Fields());
     }
 
-    /// <summary>Fields right behind a value, without a space.</summary>
+    /// <summary>Parses the fields that directly follow a value, without a space.</summary>
     private List<string> Fields()
     {
         var fields = new List<string>();
@@ -362,17 +366,17 @@ internal sealed class TemplateParser
     }
 }
 
-/// <param name="Node">What it writes.</param>
-/// <param name="Fields">Names that are read of the dot, sorted.</param>
-/// <param name="ReadsAll">The dot itself is used, with all names in it.</param>
-/// <param name="Definitions">The templates that it names, and itself.</param>
-/// <param name="Faults">Why parts of it fail whatever the data, when they are reached.</param>
-/// <param name="Lookups">Names that functions read of the dot, as in <c>index . "name"</c>.</param>
+/// <param name="Node">The root node of the template.</param>
+/// <param name="Fields">The field names that the template reads from the dot, sorted.</param>
+/// <param name="ReadsAll">Whether the template uses the dot as a whole, and so needs all its fields.</param>
+/// <param name="Definitions">The named templates that it defines, and the main template itself.</param>
+/// <param name="Faults">The errors of those parts that fail for any data when they are reached.</param>
+/// <param name="Lookups">The names that functions read from the dot, as in <c>index . "name"</c>.</param>
 internal sealed record TemplateSyntax(
     TemplateNode Node, IReadOnlyList<string> Fields, bool ReadsAll,
     IReadOnlyDictionary<string, TemplateNode> Definitions, IReadOnlyList<string> Faults,
     IReadOnlyList<string> Lookups)
 {
-    /// <summary>Its own name, as Alloy and Promtail give it.</summary>
+    /// <summary>The name of the main template, as in Alloy and Promtail.</summary>
     public const string MainName = "pipeline_template";
 }

@@ -1,11 +1,13 @@
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>A part of a template's text: what it writes as it stands, or the tokens of an action.</summary>
+/// <summary>A part of a template's source: either literal text, or the tokens of an action.</summary>
 /// <param name="Text">Null for an action.</param>
 internal readonly record struct TemplatePiece(string? Text, List<TemplateToken> Action)
 {
-    /// <summary>Parts text and actions; a dash at an action's edge takes the white space beside it.</summary>
-    /// <exception cref="TemplateException">Something does not close, or is no token.</exception>
+    /// <summary>Splits a template into text and actions. A dash at the edge of an action trims the adjacent white
+    /// space.</summary>
+    /// <exception cref="TemplateException">An action, comment or string is not closed, or an action has an invalid
+    /// token.</exception>
     public static IReadOnlyList<TemplatePiece> Cut(string text)
     {
         var pieces = new List<TemplatePiece>();
@@ -42,7 +44,7 @@ internal readonly record struct TemplatePiece(string? Text, List<TemplateToken> 
         return pieces;
     }
 
-    /// <summary>Where an action closes; braces in strings do not.</summary>
+    /// <summary>Finds the <c>}}</c> that closes an action, ignoring braces inside strings.</summary>
     private static int EndOf(string text, int at)
     {
         var isComment = text.AsSpan(at).TrimStart().StartsWith("/*");

@@ -3,11 +3,11 @@ using System.Security.Cryptography;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>What a template may ask for beyond its data: the same for all executions of a batch.</summary>
+/// <summary>The inputs of a template other than its data. They are the same for all executions in a batch.</summary>
 /// <param name="Now">Nanoseconds since the epoch.</param>
-/// <param name="Zone">Where times are read and written unless a function names a place.</param>
-/// <param name="Variable">A variable of the process' environment; null when it is not set.</param>
-/// <param name="Chance">For what is drawn by lot.</param>
+/// <param name="Zone">The time zone in which times are parsed and formatted, unless a function names another.</param>
+/// <param name="Variable">Returns an environment variable of the process, or null if it is not set.</param>
+/// <param name="Chance">The source of random values.</param>
 public sealed record TemplateSurroundings(
     long Now, TimeZoneInfo Zone, Func<string, string?> Variable, TemplateChance Chance)
 {
@@ -15,13 +15,11 @@ public sealed record TemplateSurroundings(
     internal Func<object?, string> Print { get; init; } = TemplateValues.PrintResult;
 }
 
-/// <summary>Random bytes for the templates of one batch, from one loop.</summary>
-/// <param name="seeds">Shared by sources, locked while a key is drawn: once a batch, when something is asked
-/// for.</param>
-/// <remarks>
-/// SHA-256 of a key of 32 bytes and a counter. A seed of <see cref="Random"/> has 31 bits: among the sources of a fleet
-/// two would have the same one, and give lines the same identifiers.
-/// </remarks>
+/// <summary>Generates random bytes for the templates of one batch. Not thread-safe.</summary>
+/// <param name="seeds">Supplies the key. It is shared between sources, and is locked once per batch, when the first
+/// random value is needed.</param>
+/// <remarks>The bytes are the SHA-256 of a 32-byte key and a counter. A seed of <see cref="Random"/> has only 31 bits,
+/// so two sources in a fleet could get the same seed, and give their lines the same identifiers.</remarks>
 public sealed class TemplateChance(Random seeds)
 {
     private const int KeyBytes = 32;
@@ -44,7 +42,7 @@ public sealed class TemplateChance(Random seeds)
     }
 
     /// <param name="limit">At least 1.</param>
-    /// <returns>0 to one less than the limit, each as likely as the others.</returns>
+    /// <returns>A uniformly distributed number from 0 to one less than the limit.</returns>
     public ulong Below(ulong limit)
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];
@@ -52,7 +50,7 @@ public sealed class TemplateChance(Random seeds)
         {
             Fill(bytes);
             var drawn = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
-            // What lies above the last whole multiple would favour small numbers.
+            // Reject values above the last whole multiple of the limit, because they would favour small numbers.
             if (drawn < ulong.MaxValue - ulong.MaxValue % limit) return drawn % limit;
         }
     }

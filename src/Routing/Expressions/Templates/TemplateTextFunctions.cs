@@ -5,7 +5,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Functions of texts: Promtail's, whose text comes first, and Sprig's, whose text comes last.</summary>
+/// <summary>String functions. Promtail's take the string as their first argument, and Sprig's as their last.</summary>
 internal static class TemplateTextFunctions
 {
     public static IEnumerable<TemplateFunction> All => [.. Promtail, .. Sprig, .. Patterns];
@@ -65,7 +65,7 @@ internal static class TemplateTextFunctions
         new("md5sum", 1, 1, call => Convert.ToHexStringLower(MD5.HashData(Utf8(call.Text(0))))),
     ];
 
-    // As Go: of ASCII what is neither letter, digit nor underscore, else spaces.
+    // As in Go: an ASCII character other than a letter, digit or underscore, or non-ASCII white space.
     private static bool IsSeparator(char unit) =>
         char.IsAscii(unit) ? !char.IsAsciiLetterOrDigit(unit) && unit != '_' : char.IsWhiteSpace(unit);
 
@@ -93,7 +93,7 @@ internal static class TemplateTextFunctions
     private static string WithoutSuffix(string text, string suffix) =>
         text.EndsWith(suffix, StringComparison.Ordinal) ? text[..^suffix.Length] : text;
 
-    /// <param name="countMax">Replacements; -1 is all of them.</param>
+    /// <param name="countMax">The most replacements to make, or -1 for no limit.</param>
     private static string Replace(TemplateCall call, string text, string old, string replacement, long countMax)
     {
         var replaced = new StringBuilder();
@@ -120,7 +120,7 @@ internal static class TemplateTextFunctions
         return new StringBuilder().Insert(0, call.Text(1), (int)count).ToString();
     }
 
-    /// <summary>Between two byte offsets, as Sprig cuts.</summary>
+    /// <summary>Returns the text between two byte offsets, as Sprig's <c>substr</c> does.</summary>
     private static string Substring(TemplateCall call)
     {
         var bytes = Utf8(call.Text(2));
@@ -152,8 +152,9 @@ internal static class TemplateTextFunctions
         return map;
     }
 
-    /// <summary>The parts between a separator, the first argument; without one, the characters.</summary>
-    /// <param name="countMax">The last part is unsplit; less than 0 for all.</param>
+    /// <summary>Splits the text at the separator in the first argument. An empty separator splits it into
+    /// characters.</summary>
+    /// <param name="countMax">The most parts, of which the last holds the unsplit rest. Negative for no limit.</param>
     private static string[] Parts(TemplateCall call, string text, long countMax)
     {
         var count = countMax < 0 ? int.MaxValue : (int)Math.Min(countMax, int.MaxValue);

@@ -6,16 +6,16 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>A time in a template, and where it is written.</summary>
+/// <summary>A time value in a template, with the UTC offset in which it is formatted.</summary>
 /// <param name="Seconds">Since the epoch, in years 0 to 9999.</param>
-/// <param name="Nanosecond">Of the second.</param>
+/// <param name="Nanosecond">The nanoseconds within the second.</param>
 /// <param name="Offset">Seconds east of UTC.</param>
 internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : ITemplateObject
 {
-    /// <summary>Characters of a layout.</summary>
+    /// <summary>The most characters in a layout.</summary>
     public const int LayoutMax = 1024;
 
-    /// <summary>What Go's zero time is: the first second of year 1.</summary>
+    /// <summary>Go's zero time: the first second of year 1.</summary>
     public static readonly TemplateTime Zero = new(-62_135_596_800, 0, 0);
 
     private const long Second = UnixNanoseconds.PerSecond;
@@ -26,7 +26,7 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
 
     public string Json => Format("2006-01-02T15:04:05.999999999Z07:00");
 
-    /// <exception cref="TemplateException">Outside the years that can be written.</exception>
+    /// <exception cref="TemplateException">The time is outside the years 0 to 9999.</exception>
     public static TemplateTime At(long seconds, int nanosecond, TimeZoneInfo zone) =>
         At(seconds, nanosecond, GoTimeFields.OffsetOf(zone, seconds));
 
@@ -48,7 +48,7 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
         var abbreviations = fields.Zone == 0 ? ZoneAbbreviations.None : ZoneAbbreviations.Of(zone);
         var seconds = fields.SecondsIn(fields.Year == GoTimeFields.Unsaid ? 0 : fields.Year, zone, abbreviations);
         if (seconds is < GoTimeFields.SecondsMin or > GoTimeFields.SecondsMax) return false;
-        // A zone that is not known here is UTC.
+        // An abbreviation that is unknown in this time zone is treated as UTC.
         var isHere = fields.Offset == GoTimeFields.Unsaid
             && (fields.Zone == 0 || abbreviations.TryGetOffset(fields.Zone, seconds, out _));
         time = isHere ? At(seconds, fields.Nanosecond, zone)
@@ -58,7 +58,7 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
 
     public TemplateTime In(TimeZoneInfo zone) => At(Seconds, Nanosecond, zone);
 
-    /// <exception cref="TemplateException">Outside the years that can be written.</exception>
+    /// <exception cref="TemplateException">The result is outside the years 0 to 9999.</exception>
     public TemplateTime Add(TimeSpan span)
     {
         var nanosecond = Nanosecond + span.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick;
@@ -68,7 +68,7 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
         return At(seconds, (int)((nanosecond + Second) % Second), Offset);
     }
 
-    /// <summary>What has passed since another time, to the 100 ns.</summary>
+    /// <summary>Returns the time elapsed since another time, with a resolution of 100 ns.</summary>
     public TimeSpan Since(TemplateTime other) => new((Seconds - other.Seconds) * TimeSpan.TicksPerSecond
         + (Nanosecond - other.Nanosecond) / TimeSpan.NanosecondsPerTick);
 
@@ -150,18 +150,18 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
         ? (Seconds, Nanosecond).CompareTo((other.Seconds, other.Nanosecond)) : throw call.Misfit(0, "time.Time");
 }
 
-/// <summary>The places that a template's functions were called with, also those that are none.</summary>
+/// <summary>Caches the time zones that a template passes to its functions by name, including invalid names.</summary>
 internal sealed class TemplateZones
 {
-    /// <summary>Names kept; they are constants as a rule. Others are UTC, so that no line makes the node read
-    /// files again and again.</summary>
+    /// <summary>The most names that are cached; they are usually constants. Further names resolve to UTC, so that log
+    /// lines cannot make the node read zone files repeatedly.</summary>
     public const int CountMax = 256;
 
     private readonly ConcurrentDictionary<string, TimeZoneInfo> _known = new(StringComparer.Ordinal);
 
-    /// <summary>The place of a name; UTC for one that is none, as Sprig does.</summary>
+    /// <summary>Returns the time zone with this name, or UTC for an unknown name, as Sprig does.</summary>
     /// <param name="name">An IANA name, <c>Local</c> or <c>UTC</c>.</param>
-    /// <param name="local">What <c>Local</c> is.</param>
+    /// <param name="local">The zone that <c>Local</c> stands for.</param>
     public TimeZoneInfo Find(string name, TimeZoneInfo local)
     {
         if (name == "Local") return local;

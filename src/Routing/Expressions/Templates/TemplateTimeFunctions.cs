@@ -3,8 +3,8 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions of time. A date is a time, or a number of seconds since the epoch; of anything else
-/// Sprig makes the present.</summary>
+/// <summary>Sprig's date functions. A date argument is a time, or a number of seconds since the epoch. As in Sprig, any
+/// other value means the current time.</summary>
 internal static class TemplateTimeFunctions
 {
     private const string Day = "2006-01-02";
@@ -62,7 +62,7 @@ internal static class TemplateTimeFunctions
             : throw new TemplateException($"error calling {call.Name}: parsing time \"{call.Text(1)}\" as "
                 + $"\"{call.Text(0)}\"");
 
-    // A text that is no number is 0, as in Sprig.
+    // A text that is not a number counts as 0, as in Sprig.
     private static long Seconds(TemplateCall call)
     {
         var seconds = call[0] switch
@@ -72,12 +72,12 @@ internal static class TemplateTimeFunctions
                 out var number) => number,
             _ => 0,
         };
-        // Go's durations end there, at 292 years.
+        // Go's durations are limited to about 292 years.
         const long Most = long.MaxValue / 1_000_000_000;
         return Math.Clamp(seconds, -Most, Most);
     }
 
-    // The largest unit that has passed more than once.
+    // Formats the duration in the largest unit that it exceeds.
     private static string Round(TemplateCall call)
     {
         var span = call[0] switch

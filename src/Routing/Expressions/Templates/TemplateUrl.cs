@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>Sprig's functions of addresses: taken apart into a map, and put together again.</summary>
+/// <summary>Sprig's URL functions, which parse a URL into a map and join it again.</summary>
 internal static class TemplateUrl
 {
     private const string Unreserved = "-_.~";

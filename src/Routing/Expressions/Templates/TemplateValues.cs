@@ -4,7 +4,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>What a template reads its names from.</summary>
+/// <summary>Supplies the fields that a template reads.</summary>
 public interface ITemplateData
 {
     /// <param name="name">A field of the dot.</param>
@@ -12,7 +12,7 @@ public interface ITemplateData
     /// <returns>False when there is no such name.</returns>
     bool TryGet(string name, out object? value);
 
-    /// <summary>All names and their values, as a map of the caller's own.</summary>
+    /// <summary>Returns all names and their values in a new map, which the caller may modify.</summary>
     SortedDictionary<string, object?> All();
 }
 
@@ -35,10 +35,11 @@ internal sealed class TemplateList(IEnumerable<object?> items) : List<object?>(i
 /// <summary>Values of a template: null, bool, long, double, string, lists, maps, and the data itself.</summary>
 internal static class TemplateValues
 {
-    /// <summary>Most lists and maps inside each other that are gone through: each level costs stack.</summary>
+    /// <summary>The deepest nesting of lists and maps that is traversed. Each level uses stack space.</summary>
     public const int DepthMax = 64;
 
-    /// <summary>The dot of a template that is invoked without data: it has no value, and none has any field.</summary>
+    /// <summary>The dot of a template that is invoked without data. It has no value, and all its fields are missing
+    /// too.</summary>
     public static readonly object Nothing = new();
 
     private const string NoValue = "<no value>";
@@ -77,7 +78,7 @@ internal static class TemplateValues
         return fields.Count > 0 && ReferenceEquals(value, Nothing) ? null : value;
     }
 
-    /// <summary>What a range goes through.</summary>
+    /// <summary>Lists the keys and values that <c>range</c> iterates over.</summary>
     public static IEnumerable<(object? Key, object? Value)> Pairs(object? value) => value switch
     {
         List<object?> list => list.Select((item, index) => ((object?)(long)index, item)),
@@ -99,11 +100,11 @@ internal static class TemplateValues
         _ => ReferenceEquals(value, Nothing) ? "nil" : "map",
     };
 
-    /// <summary>As an action writes its result.</summary>
+    /// <summary>Formats a value as an action prints it. A missing value is <c>&lt;no value&gt;</c>.</summary>
     public static string PrintResult(object? value) => value is null ? NoValue : Print(value);
 
-    /// <summary>As Go's <c>%v</c>.</summary>
-    /// <exception cref="TemplateException">It is too long, or nested too deeply.</exception>
+    /// <summary>Formats a value as Go's <c>%v</c> does.</summary>
+    /// <exception cref="TemplateException">The value is too long, or nested too deeply.</exception>
     public static string Print(object? value)
     {
         var text = new StringBuilder();

@@ -55,7 +55,7 @@ internal static class TemplateWordFunctions
     private static string EachFirst(string text, Func<char, char> change) => string.Concat(text.Select((unit, at) =>
         at == 0 || char.IsWhiteSpace(text[at - 1]) ? change(unit) : unit));
 
-    // httpServer2, HTTPServer, "http server" and http-server have the same two parts.
+    // Splits a name into lower-case words. httpServer, HTTPServer, "http server" and http-server give the same two.
     private static List<string> Parts(string text)
     {
         var parts = new List<string>();
@@ -88,7 +88,7 @@ internal static class TemplateWordFunctions
 
     private static string Folder(string path) => Clean(path[..(path.LastIndexOf('/') + 1)]);
 
-    // Without what leads nowhere: empty parts, ".", and "..", after a name.
+    // Normalizes a path: removes empty segments and ".", and resolves ".." after a name.
     private static string Clean(string path)
     {
         var isRooted = path.StartsWith('/');
@@ -111,7 +111,7 @@ internal static class TemplateWordFunctions
         return dot < 0 || path.IndexOf('/', dot) >= 0 ? "" : path[dot..];
     }
 
-    /// <param name="countMax">-1 for all.</param>
+    /// <param name="countMax">The most matches to return, or -1 for no limit.</param>
     private static List<(int Start, int End, string Text)> Found(TemplateCall call, long countMax)
     {
         var pattern = call.Pattern(0);
@@ -128,7 +128,7 @@ internal static class TemplateWordFunctions
         return found;
     }
 
-    // As Go's: at most so many parts, the last one unsplit; 0 gives none.
+    // As in Go, the count limits the parts, and the last part holds the unsplit rest. A count of 0 gives no parts.
     private static List<object?> Split(TemplateCall call)
     {
         var partsMax = call.Whole(2);

@@ -7,7 +7,8 @@ namespace Weir.Routing.Expressions.Time;
 /// <summary>Durations as Go writes them: <c>1h30m</c>, <c>250ms</c>, <c>1.5s</c>. Resolution is 100 ns.</summary>
 public static class GoDuration
 {
-    /// <summary>More than a <see cref="TimeSpan"/> holds, and far less than a decimal does.</summary>
+    /// <summary>The limit for one term. It is more than a <see cref="TimeSpan"/> can hold, and far less than would
+    /// overflow a decimal.</summary>
     private const double TermNanosecondsMax = 1e22;
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
@@ -15,9 +16,9 @@ public static class GoDuration
     private enum Outcome : byte { Valid, Malformed, MissingUnit, UnknownUnit, TooLong }
 
     /// <summary>Reads a duration.</summary>
-    /// <param name="text">As the configuration has it.</param>
+    /// <param name="text">The duration as written in the configuration.</param>
     /// <param name="value">The duration; zero when false is returned.</param>
-    /// <param name="problem">What is wrong; empty when true is returned.</param>
+    /// <param name="problem">The reason why the text is invalid; empty when true is returned.</param>
     public static bool TryParse(string text, out TimeSpan value, out string problem)
     {
         var rest = text.AsSpan();
@@ -68,8 +69,8 @@ public static class GoDuration
         return text.Append(seconds.ToString("0.#######", CultureInfo.InvariantCulture)).Append('s').ToString();
     }
 
-    /// <param name="rest">Left at the first term that is invalid.</param>
-    /// <param name="nanoseconds">The sum of the terms before it.</param>
+    /// <param name="rest">The text. After a failure, it starts at the first invalid term.</param>
+    /// <param name="nanoseconds">The sum of the valid terms.</param>
     private static Outcome Read(ref ReadOnlySpan<char> rest, out Int128 nanoseconds)
     {
         nanoseconds = 0;

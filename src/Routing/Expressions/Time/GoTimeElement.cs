@@ -1,6 +1,6 @@
 namespace Weir.Routing.Expressions.Time;
 
-/// <summary>What a place of a Go layout stands for.</summary>
+/// <summary>The meaning of one element of a Go time layout.</summary>
 internal enum GoTimeElement : byte
 {
     Text, MonthShort, MonthLong, MonthNumber, MonthPadded, WeekdayShort, WeekdayLong,
@@ -11,11 +11,11 @@ internal enum GoTimeElement : byte
     FractionFixed, FractionOptional,
 }
 
-/// <param name="Element">What it stands for.</param>
-/// <param name="Text">As written in the layout.</param>
+/// <param name="Element">The meaning of this part of the layout.</param>
+/// <param name="Text">The part's text in the layout.</param>
 internal readonly record struct GoTimePart(GoTimeElement Element, string Text)
 {
-    // In the order in which they must be tried: a longer one before its own beginning.
+    // In the order in which they must be tried: each element comes before any element that is a prefix of it.
     private static readonly (string Text, GoTimeElement Element)[] Words =
     [
         ("January", GoTimeElement.MonthLong), ("Jan", GoTimeElement.MonthShort),
@@ -63,7 +63,7 @@ internal readonly record struct GoTimePart(GoTimeElement Element, string Text)
         foreach (var (text, element) in Words)
         {
             if (!rest.StartsWith(text)) continue;
-            // "Month" and "Janet" are words of the text.
+            // In words such as "Month" and "Janet", "Mon" and "Jan" are literal text.
             var isShortName = element is GoTimeElement.MonthShort or GoTimeElement.WeekdayShort;
             if (isShortName && rest.Length > 3 && char.IsAsciiLetterLower(rest[3])) continue;
             part = new GoTimePart(element, text);

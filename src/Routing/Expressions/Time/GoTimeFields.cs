@@ -2,23 +2,24 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Expressions.Time;
 
-/// <summary>A time taken apart.</summary>
+/// <summary>The calendar and clock fields of a time.</summary>
 internal struct GoTimeFields
 {
-    /// <summary>What a text did not say.</summary>
+    /// <summary>The value of a field that the parsed text did not specify.</summary>
     public const int Unsaid = int.MinValue;
 
     private const long SecondsPerDay = 86_400;
     private const long SecondsPerEra = 146_097 * SecondsPerDay;
     private const long RuntimeSecondsMin = -62_135_596_800;
 
-    // A written offset may be a little more than a day: with it, a time must still be one of the calendar's.
+    // A margin for UTC offsets, which can be a little over a day. With the offset added, a time must still be within
+    // the calendar's range.
     private const long OffsetsSeconds = 2 * SecondsPerDay;
 
-    /// <summary>The first second that can be taken apart: of year 0, for times whose text says no year.</summary>
+    /// <summary>The earliest supported second: the start of year 0, which is used for times without a year.</summary>
     public const long SecondsMin = RuntimeSecondsMin - 366 * SecondsPerDay;
 
-    /// <summary>The last one: two days before the end of year 9999.</summary>
+    /// <summary>The latest supported second: two days before the end of year 9999.</summary>
     public const long SecondsMax = 253_402_300_799 - OffsetsSeconds;
 
     public GoTimeFields()
@@ -39,8 +40,8 @@ internal struct GoTimeFields
     /// <summary>Seconds east of UTC.</summary>
     public int Offset = Unsaid;
 
-    /// <summary>The abbreviation of a zone, as <see cref="ZoneAbbreviations.Key"/> packs it; 0 where none is
-    /// said.</summary>
+    /// <summary>The time zone's abbreviation, packed by <see cref="ZoneAbbreviations.Key"/>; 0 if the text has
+    /// none.</summary>
     public ulong Zone;
 
     public static GoTimeFields Of(long nanoseconds, TimeZoneInfo? location)
@@ -56,7 +57,7 @@ internal struct GoTimeFields
     }
 
     /// <param name="seconds">Since the epoch, within <see cref="SecondsMin"/> and <see cref="SecondsMax"/>.</param>
-    /// <param name="nanosecond">Of the second.</param>
+    /// <param name="nanosecond">The nanoseconds within the second.</param>
     /// <param name="offset">Seconds east of UTC, as <see cref="GoTimeReader"/> reads them.</param>
     public static GoTimeFields Of(long seconds, int nanosecond, int offset)
     {
@@ -70,8 +71,8 @@ internal struct GoTimeFields
         };
     }
 
-    /// <param name="location">Where.</param>
-    /// <param name="seconds">When, since the epoch.</param>
+    /// <param name="location">The time zone.</param>
+    /// <param name="seconds">The instant, in seconds since the epoch.</param>
     /// <returns>Seconds east of UTC.</returns>
     public static int OffsetOf(TimeZoneInfo location, long seconds) => (int)location.GetUtcOffset(
         DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, RuntimeSecondsMin, SecondsMax))).TotalSeconds;
@@ -79,12 +80,13 @@ internal struct GoTimeFields
     /// <summary>Sunday is 0.</summary>
     public readonly int Weekday => (int)((Calendar.DaysFromEpoch(Year, Month, Day) % 7 + 11) % 7);
 
-    /// <summary>Works out what the text left open and checks the day, as Go does.</summary>
+    /// <summary>Fills in the fields that the text did not specify, and checks that the day exists, as Go
+    /// does.</summary>
     public bool TryComplete()
     {
         if (IsAfternoon && Hour < 12) Hour += 12;
         else if (IsMorning && Hour == 12) Hour = 0;
-        // A year left open counts as a leap year until it is known.
+        // An unspecified year counts as a leap year until the year is known.
         var year = Year == Unsaid ? 0 : Year;
         if (YearDay != Unsaid && !TryTakeYearDay(year)) return false;
         if (Month == Unsaid) Month = 1;
@@ -92,11 +94,11 @@ internal struct GoTimeFields
         return Day >= 1 && Day <= Calendar.DaysIn(year, Month);
     }
 
-    /// <param name="hasYear">Else the year of now is meant; the one before it for a December read in January, and the
-    /// one after it for a January read in December.</param>
+    /// <param name="hasYear">If false, the current year is used. A December date read in January gets the previous
+    /// year, and a January date read in December gets the next.</param>
     /// <param name="now">Nanoseconds since the epoch.</param>
-    /// <param name="location">Where a time without an offset is meant; null is UTC.</param>
-    /// <param name="abbreviations">What abbreviations of zones mean.</param>
+    /// <param name="location">The time zone of a time without an offset; null means UTC.</param>
+    /// <param name="abbreviations">Resolves the abbreviations of time zones.</param>
     /// <param name="nanoseconds">Since the epoch.</param>
     public readonly bool TryToNanoseconds(
         bool hasYear, long now, TimeZoneInfo? location, ZoneAbbreviations abbreviations, out long nanoseconds)
@@ -131,10 +133,10 @@ internal struct GoTimeFields
         return true;
     }
 
-    /// <summary>The time in a year, in seconds since the epoch.</summary>
-    /// <param name="year">Its year.</param>
-    /// <param name="location">Where a time without an offset is meant; null is UTC.</param>
-    /// <param name="abbreviations">What abbreviations of zones mean; an unknown one is UTC.</param>
+    /// <summary>Returns the time in seconds since the epoch, assuming the given year.</summary>
+    /// <param name="year">The year to assume.</param>
+    /// <param name="location">The time zone of a time without an offset; null means UTC.</param>
+    /// <param name="abbreviations">Resolves the abbreviations of time zones. An unknown abbreviation means UTC.</param>
     public readonly long SecondsIn(int year, TimeZoneInfo? location, ZoneAbbreviations abbreviations)
     {
         var seconds = Calendar.DaysFromEpoch(year, Month, Day) * SecondsPerDay + Hour * 3600 + Minute * 60 + Second;
@@ -143,9 +145,10 @@ internal struct GoTimeFields
         return location != null && year is >= 1 and <= 9998 ? seconds - OffsetAt(location, seconds) : seconds;
     }
 
-    /// <summary>The offset of a wall time, as Go finds it: the wall time taken for UTC gives a first offset, and that
-    /// gives the instant whose offset counts.</summary>
-    /// <remarks>So a time that occurs twice is the first one west of Greenwich, and the second one elsewhere.</remarks>
+    /// <summary>Finds the UTC offset of a wall-clock time as Go does. Reading the wall time as UTC gives a first
+    /// offset, which gives the instant whose offset is used.</summary>
+    /// <remarks>So a wall time that occurs twice resolves to its first occurrence west of Greenwich, and to its second
+    /// elsewhere.</remarks>
     private static long OffsetAt(TimeZoneInfo location, long wallSeconds) =>
         OffsetOf(location, wallSeconds - OffsetOf(location, wallSeconds));
 }

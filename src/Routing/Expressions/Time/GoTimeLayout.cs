@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.Time;
 /// <summary>
 /// A time layout as Go's <c>time</c> package reads it, or a name such as <c>RFC3339</c> or <c>UnixMs</c>.
 /// </summary>
-/// <remarks>Immutable; any number of threads. Reading allocates nothing.</remarks>
+/// <remarks>Immutable and thread-safe. Parsing allocates nothing.</remarks>
 public sealed class GoTimeLayout
 {
     /// <summary>Go's name for the zone of the host.</summary>
@@ -34,20 +34,22 @@ public sealed class GoTimeLayout
             ? ZoneAbbreviations.Of(location ?? TimeZoneInfo.Local) : ZoneAbbreviations.None;
     }
 
-    /// <summary>The layout with a name resolved; the name itself for the Unix formats.</summary>
+    /// <summary>The layout's text. A name such as RFC3339 is replaced by its layout, but a Unix format keeps its
+    /// name.</summary>
     public string Layout { get; }
 
-    /// <summary>Else it is the year of now, but for Decembers read in January and the reverse.</summary>
+    /// <summary>Whether the layout has a year. If not, the current year is assumed, with an adjustment for December
+    /// dates read in January and the reverse.</summary>
     public bool HasYear { get; }
 
-    /// <summary>Else times are in the layout's location.</summary>
+    /// <summary>Whether the layout has a time zone. If not, times are read in the layout's location.</summary>
     public bool HasZone { get; }
 
     /// <param name="layout">A name or a layout of the reference time, Mon Jan 2 15:04:05 MST 2006.</param>
     /// <param name="location">An IANA name, or <c>Local</c> for the zone of the host; empty is UTC. Applies to layouts,
     /// not to names, as in Promtail.</param>
-    /// <param name="compiled">Null when refused.</param>
-    /// <param name="error">Why, and what to write instead.</param>
+    /// <param name="compiled">Null if the layout or the location is invalid.</param>
+    /// <param name="error">The reason for the failure, and what to write instead.</param>
     public static bool TryCompile(
         string layout, string location, [NotNullWhen(true)] out GoTimeLayout? compiled, out string error)
     {
@@ -68,17 +70,18 @@ public sealed class GoTimeLayout
         return true;
     }
 
-    /// <summary>For layouts of the program itself.</summary>
-    /// <exception cref="ArgumentException">Refused.</exception>
+    /// <summary>Compiles a layout that is a constant in Weir's own code.</summary>
+    /// <exception cref="ArgumentException">The layout or the location is invalid.</exception>
     public static GoTimeLayout Compile(string layout, string location = "") =>
         TryCompile(layout, location, out var compiled, out var error) ? compiled
             : throw new ArgumentException(error, nameof(layout));
 
-    /// <summary>The same in another location, if it has one.</summary>
+    /// <summary>Returns this layout with another location. A layout without a location is returned unchanged.</summary>
     internal GoTimeLayout MoveTo(TimeZoneInfo location) => _location is null ? this : new(Layout, _unit, location);
 
-    /// <param name="text">The whole of it must be a time.</param>
-    /// <param name="now">Nanoseconds since the epoch: a layout without a year takes its.</param>
+    /// <param name="text">The text, which must consist only of the time.</param>
+    /// <param name="now">The current time in nanoseconds since the epoch. It supplies the year if the layout has
+    /// none.</param>
     /// <param name="nanoseconds">Since the Unix epoch.</param>
     public bool TryParse(ReadOnlySpan<byte> text, long now, out long nanoseconds)
     {
@@ -89,7 +92,7 @@ public sealed class GoTimeLayout
             && reader.Fields.TryToNanoseconds(HasYear, now, _location, _abbreviations, out nanoseconds);
     }
 
-    /// <summary>Why a text is no such time, in Go's words.</summary>
+    /// <summary>Explains why a text does not match the layout, in the wording of Go's errors.</summary>
     public string Explain(ReadOnlySpan<byte> text)
     {
         var written = Encoding.UTF8.GetString(text);

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Expressions.Time;
 
-/// <summary>The names of Go's layouts and of its calendar.</summary>
+/// <summary>The names of months, weekdays and Go's predefined layouts.</summary>
 internal static class GoTimeNames
 {
     public static readonly string[] Months =

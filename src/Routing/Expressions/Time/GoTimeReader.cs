@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.Time;
 
-/// <summary>Reads a text by the parts of a layout, with Go's allowances.</summary>
+/// <summary>Parses a time by the parts of a layout, with the same leniency as Go.</summary>
 internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
 {
     private readonly ReadOnlySpan<byte> _text = text;
@@ -14,16 +14,15 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
     /// </summary>
     public bool IsStrptime { get; init; }
 
-    /// <summary>How far it came.</summary>
+    /// <summary>The offset in the text that parsing has reached.</summary>
     public int At { get; private set; }
 
     private readonly ReadOnlySpan<byte> Rest => _text[At..];
 
     /// <param name="parts">The layout.</param>
-    /// <param name="texts">Their texts in UTF-8.</param>
-    /// <param name="part">
-    /// The part that did not fit; the number of parts when all did but the text went on or the day is none.
-    /// </param>
+    /// <param name="texts">The text of each part, as UTF-8.</param>
+    /// <param name="part">The index of the part that did not match. It equals the number of parts if all matched, but
+    /// extra text follows or the day does not exist.</param>
     public bool TryRead(GoTimePart[] parts, byte[][] texts, out int part)
     {
         for (part = 0; part < parts.Length; part++)
@@ -36,7 +35,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
                 return false;
             }
 
-            // A fraction is taken behind the seconds even where the layout has none.
+            // A fraction after the seconds is accepted even if the layout has none.
             var hasFraction = part + 1 < parts.Length && parts[part + 1].Element >= GoTimeElement.FractionFixed;
             if (isSecond && !hasFraction && IsFraction()) ReadFraction(int.MaxValue);
         }
@@ -85,7 +84,8 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         }
     }
 
-    /// <summary>A run of spaces in the layout takes any number of them, also none at the end.</summary>
+    /// <summary>Matches literal text. A run of spaces in the layout matches any number of spaces, or the end of the
+    /// text.</summary>
     private bool TryReadText(byte[] text)
     {
         for (var i = 0; i < text.Length; i++)
@@ -209,10 +209,8 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         return TryReadDigits(2, out value) && value < 60;
     }
 
-    /// <summary>
-    /// Reads an abbreviation: what it means is the location's to say. UTC is what it says; the digits of GMT+3 and +03
-    /// are part of the name, as Go takes them.
-    /// </summary>
+    /// <summary>Reads a time zone's abbreviation, which the location resolves later. Only UTC has a fixed meaning. The
+    /// digits of GMT+3 and +03 are part of the name, as in Go.</summary>
     private bool TryReadZoneName()
     {
         if (Rest.StartsWith("UTC"u8))
@@ -231,7 +229,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         return true;
     }
 
-    /// <returns>0 where no abbreviation stands.</returns>
+    /// <returns>The length of the abbreviation at the current position, or 0 if there is none.</returns>
     private readonly int LettersLength()
     {
         var length = 0;
@@ -246,7 +244,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         return isName ? length : 0;
     }
 
-    /// <returns>0 where no sign and hours up to 23 stand.</returns>
+    /// <returns>The length of a sign followed by up to 23 hours, or 0 if the text has no such offset.</returns>
     private readonly int HourOffsetLength(int at)
     {
         if (at + 1 >= _text.Length || _text[at] is not ((byte)'+' or (byte)'-')) return 0;

@@ -66,7 +66,8 @@ internal static class GoTimeWriter
     }
 
     /// <param name="offset">Seconds east.</param>
-    /// <param name="form">0: hours, 1: and minutes, 2: with a colon, 3: and seconds, 4: with colons.</param>
+    /// <param name="form">0 for <c>-07</c>, 1 for <c>-0700</c>, 2 for <c>-07:00</c>, 3 for <c>-070000</c>, 4 for
+    /// <c>-07:00:00</c>.</param>
     private static string Offset(int offset, int form)
     {
         var seconds = Math.Abs(offset);

@@ -6,7 +6,7 @@ namespace Weir.Routing.Expressions.Time;
 /// <summary>Durations as Prometheus writes them, which may have days, weeks and years: <c>1d12h</c>.</summary>
 internal static partial class PrometheusDuration
 {
-    // Of years and weeks, as Prometheus counts them.
+    // As in Prometheus, a year has 365 days and a week has 7.
     private const long HoursOfYear = 365 * 24;
     private const long HoursOfWeek = 7 * 24;
     private const long HoursOfDay = 24;

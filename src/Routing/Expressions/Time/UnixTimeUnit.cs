@@ -5,8 +5,8 @@ using System.Text;
 namespace Weir.Routing.Expressions.Time;
 
 /// <summary>Time as a number since the epoch: <c>Unix</c>, <c>UnixMs</c>, <c>UnixUs</c>, <c>UnixNs</c>.</summary>
-/// <param name="Nanoseconds">In one unit.</param>
-/// <param name="TakesFraction">Decimals are read, down to the nanosecond.</param>
+/// <param name="Nanoseconds">The nanoseconds in one unit.</param>
+/// <param name="TakesFraction">Whether a decimal fraction is accepted. It is read down to the nanosecond.</param>
 internal readonly record struct UnixTimeUnit(long Nanoseconds, bool TakesFraction)
 {
     public static bool TryFind(string name, out UnixTimeUnit unit)

@@ -3,14 +3,13 @@ using System.Collections.Concurrent;
 
 namespace Weir.Routing.Expressions.Time;
 
-/// <summary>What the abbreviations of a location's time zones mean there, from the time zone database.</summary>
-/// <remarks>
-/// Immutable; any number of threads. The runtime knows the offsets of a location but no abbreviation, so they are read
-/// from the location's file (TZif, RFC 9636).
-/// </remarks>
+/// <summary>Maps the time zone abbreviations of one location, such as CET, to their UTC offsets, using the time zone
+/// database.</summary>
+/// <remarks>Immutable and thread-safe. The .NET runtime knows a location's offsets but not its abbreviations, so they
+/// are read from the location's file (TZif, RFC 9636).</remarks>
 internal sealed class ZoneAbbreviations
 {
-    /// <summary>No abbreviation has a meaning.</summary>
+    /// <summary>An instance that knows no abbreviation.</summary>
     public static readonly ZoneAbbreviations None = new(TimeZoneInfo.Utc, []);
 
     // A file of one location is a few kilobytes long.
@@ -30,11 +29,12 @@ internal sealed class ZoneAbbreviations
         _zones = zones;
     }
 
-    /// <summary>Those of a location; none where the database has no file of it.</summary>
+    /// <summary>Returns the abbreviations of a location. There are none if the database has no file for it.</summary>
     public static ZoneAbbreviations Of(TimeZoneInfo location) => Known.GetOrAdd(
         location.Id, static (id, location) => new ZoneAbbreviations(location, ReadFile(id)), location);
 
-    /// <summary>An abbreviation as a number; the largest for one that is too long to be any location's.</summary>
+    /// <summary>Packs an abbreviation into a number. One that is too long to be valid gives
+    /// <see cref="ulong.MaxValue"/>.</summary>
     public static ulong Key(ReadOnlySpan<byte> name)
     {
         if (name.Length > KeyBytes) return ulong.MaxValue;
@@ -43,10 +43,9 @@ internal sealed class ZoneAbbreviations
         return key;
     }
 
-    /// <summary>
-    /// Finds the zone of that name that is in effect then; one that is not in effect means its offset all the same.
-    /// </summary>
-    /// <param name="name">A key.</param>
+    /// <summary>Finds the offset of an abbreviation. Prefers the zone of that name that is in effect at the given time,
+    /// and otherwise uses the first zone of that name.</summary>
+    /// <param name="name">The abbreviation, packed by <see cref="Key"/>.</param>
     /// <param name="wallSeconds">The time on the clock, in seconds since the epoch.</param>
     /// <param name="offset">Seconds east of UTC.</param>
     public bool TryGetOffset(ulong name, long wallSeconds, out int offset)
@@ -80,7 +79,8 @@ internal sealed class ZoneAbbreviations
         }
     }
 
-    /// <summary>Takes the zones of a file: of its second part, with times of 64 bits, where it has one.</summary>
+    /// <summary>Parses the zones of a TZif file. Uses its second block, which has 64-bit times, if the file has
+    /// one.</summary>
     private static (ulong Name, int Offset)[] Parse(ReadOnlySpan<byte> file)
     {
         if (!TryReadHeader(file, out var header)) return [];
@@ -121,7 +121,7 @@ internal sealed class ZoneAbbreviations
         return true;
     }
 
-    /// <summary>The counts of a part of a file, in its order.</summary>
+    /// <summary>The counts in a TZif header, in the order of the file.</summary>
     private readonly record struct FileHeader(int Utc, int Standard, int Leaps, int Times, int Zones, int Names)
     {
         public int BytesBefore(int timeBytes) => Times * (timeBytes + 1);

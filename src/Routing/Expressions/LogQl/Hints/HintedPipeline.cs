@@ -6,12 +6,11 @@ namespace Weir.Routing.Expressions.LogQl.Hints;
 
 /// <summary>Gives the results of <see cref="LogPipeline"/>, but extracts only the fields that the query and its caller
 /// use. Loki calls this parser hints.</summary>
-/// <remarks>
-/// The leading filters, <c>json</c>, <c>logfmt</c>, <c>unwrap</c>, <c>keep</c> and <c>drop</c> run on
-/// <see cref="LabelSlots"/> and allocate nothing. <see cref="LogPipeline"/> continues with the other stages. It starts
-/// over for a line that passes if all labels are wanted, and for a line that is <see cref="StepOutcome.Undecided"/>.
-/// Not thread-safe. What it keeps of a line is valid until the next one.
-/// </remarks>
+/// <remarks>The leading filters, <c>json</c>, <c>logfmt</c>, <c>unwrap</c>, <c>keep</c> and <c>drop</c> run on
+/// <see cref="LabelSlots"/> and allocate nothing. <see cref="LogPipeline"/> continues with the other stages. It runs
+/// all stages again for a line that passes when all labels are wanted, and for a line that is
+/// <see cref="StepOutcome.Undecided"/>. Not thread-safe. The results for a line are valid until the next
+/// line.</remarks>
 internal sealed class HintedPipeline
 {
     private readonly LogPipeline _general;
@@ -23,7 +22,7 @@ internal sealed class HintedPipeline
     private readonly Dictionary<string, string> _labels = new(StringComparer.Ordinal);
     private bool _isInSlots;
 
-    /// <param name="wanted">The labels that the caller reads of a line that passes; null: all.</param>
+    /// <param name="wanted">The labels that the caller reads from a line that passes, or null for all labels.</param>
     public HintedPipeline(LogQuery query, IReadOnlyList<string>? wanted)
     {
         var stages = query.Stages.TakeWhile(SlotSteps.Supports).ToList();
@@ -57,8 +56,9 @@ internal sealed class HintedPipeline
     /// <inheritdoc cref="LogPipeline.LineOf"/>
     public ReadOnlySpan<byte> LineOf(ReadOnlySpan<byte> line) => _isInSlots ? line : _general.LineOf(line);
 
-    /// <param name="decoded">Metadata that comes before the rest, with valid names.</param>
-    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
+    /// <param name="decoded">Additional metadata, which is already decoded and has valid names. It is applied
+    /// first.</param>
+    /// <param name="metadata">The line's structured metadata, encoded for <see cref="MetadataReader"/>.</param>
     /// <returns>False when a filter rejects the line.</returns>
     public bool Run(LabelSet stream, ReadOnlySpan<Label> decoded, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {

@@ -20,7 +20,7 @@ internal sealed class JsonFieldStep(LabelSlots slots)
         return _hasUnreadKey ? StepOutcome.Undecided : StepOutcome.Passed;
     }
 
-    /// <param name="prefix">Where the keys of the enclosing objects lead; null if to no slot.</param>
+    /// <param name="prefix">The tree node for the keys of the enclosing objects; null if they lead to no slot.</param>
     private bool TryRead(ReadOnlySpan<byte> json, NameTree? prefix, int depth)
     {
         var isWhole = true;

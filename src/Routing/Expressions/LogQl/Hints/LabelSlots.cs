@@ -22,7 +22,8 @@ internal sealed class LabelSlots
     private byte[] _bytes = [];
     private int _used;
 
-    /// <param name="names"><c>a_extracted</c> also gets a slot for <c>a</c>, which decides what it holds.</param>
+    /// <param name="names">The labels. A name such as <c>a_extracted</c> also creates a slot for <c>a</c>, because the
+    /// presence of <c>a</c> decides whether a parsed field is renamed.</param>
     public LabelSlots(IEnumerable<string> names)
     {
         _names = [.. names.SelectMany(ListWithOrigins).Distinct(StringComparer.Ordinal)];
@@ -34,10 +35,10 @@ internal sealed class LabelSlots
 
     public IReadOnlyList<string> Names => _names;
 
-    /// <summary>Its indexes are slots.</summary>
+    /// <summary>A trie of <see cref="Names"/>, in which the index of each name is its slot.</summary>
     public NameTree Tree { get; }
 
-    /// <summary>What <c>unwrap</c> has read; NaN: no number.</summary>
+    /// <summary>The number that <c>unwrap</c> has read, or NaN if there is none.</summary>
     public double Number { get; set; }
 
     /// <summary>Empty if the line has no such label.</summary>

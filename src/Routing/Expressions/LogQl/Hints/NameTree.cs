@@ -3,8 +3,8 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.LogQl.Hints;
 
-/// <summary>A trie of label names. It tells which of them a field becomes by <see cref="LineFields.NameOf"/> without
-/// making the name, and rejects most other fields at their first letter.</summary>
+/// <summary>A trie of label names. It finds the name that <see cref="LineFields.NameOf"/> would give to a field without
+/// building the string, and rejects most other fields at their first letter.</summary>
 internal sealed class NameTree
 {
     /// <summary>Bit n stands for the ASCII letter 64 + n.</summary>
@@ -17,7 +17,7 @@ internal sealed class NameTree
     /// <summary>The index of the name that ends here; -1 if none does.</summary>
     public int Index { get; private set; } = -1;
 
-    /// <param name="names">Distinct.</param>
+    /// <param name="names">The names, without duplicates.</param>
     public static NameTree Build(string[] names)
     {
         var root = new NameTree();

@@ -7,8 +7,8 @@ internal enum StepOutcome : byte
     Passed,
     Rejected,
 
-    /// <summary>The line has something that only <see cref="LogPipeline"/> reads exactly, such as invalid UTF-8 or a
-    /// key with blanks around it.</summary>
+    /// <summary>Only <see cref="LogPipeline"/> can evaluate this line exactly, for example because it has invalid UTF-8
+    /// or a key with spaces around it.</summary>
     Undecided,
 }
 
