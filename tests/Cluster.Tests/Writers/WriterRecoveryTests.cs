@@ -83,6 +83,10 @@ public sealed class WriterRecoveryTests(ITestOutputHelper output)
         await Task.WhenAll(TrialFleet.UnitedAsync(one), TrialFleet.UnitedAsync(other));
         await fleet.Lines.FlowAsync(fleet.Hosts[0]);
         await fleet.Lines.ArrivedOnceAsync();
+        var lane = $"{(await other.ShowsAsync("lanes"))["id"]}";
+        await Eventually.SeeAsync(
+            "the unreached writer", () => other.AskAsync("lanes", "resume", lane),
+            resumed => resumed.Errors.Contains($" {one.Name} "));
         var revoked = await other.AskAsync("cluster", "revoke", "h0");
         revoked.Expect(0);
         Assert.Contains($" {one.Name} ", revoked.Errors, StringComparison.Ordinal);

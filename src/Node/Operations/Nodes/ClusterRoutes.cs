@@ -12,7 +12,9 @@ namespace Weir.Node.Operations.Nodes;
 /// <param name="Error">"": it was asked with success.</param>
 internal sealed record WriterRebalanced(string Node, int GivenBack, string Error);
 
-internal sealed record LanePaused(string Lane, bool IsPaused);
+/// <param name="UnreachedWriters">The names of the writers that may be running, but that this node does not hear. Null
+/// from a node of release 0.11.0 or earlier.</param>
+internal sealed record LanePaused(string Lane, bool IsPaused, IReadOnlyList<string>? UnreachedWriters = null);
 
 /// <param name="Nodes">Names of those that try at once; the others had nothing to try again.</param>
 /// <param name="Errors">Of nodes that did not do it.</param>
@@ -130,6 +132,13 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         else if (!cluster.TryPause(id, isPaused))
             await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
                 "too many lanes are paused: resume some of them");
-        else await AdminServer.JsonAsync(context, new LanePaused(id, isPaused));
+        else await AdminServer.JsonAsync(context, new LanePaused(id, isPaused, ListUnreachedWriters(roster)));
     }
+
+    private static List<string> ListUnreachedWriters(Roster roster) =>
+    [
+        .. roster.Nodes.Where(node => node.IsWriter && node.Condition != MemberCondition.Alive)
+            .Where(node => node.Absence?.Status is not (HostStatus.Stopped or HostStatus.Retired))
+            .Select(node => roster.Names.Of(node.Id)).Order(StringComparer.Ordinal),
+    ];
 }

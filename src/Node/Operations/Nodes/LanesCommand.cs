@@ -316,7 +316,15 @@ internal static class LanesCommand
             var lane = parsed.GetValue(id)!;
             var done = await client.PostAsync<LanePaused>(
                 $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/{verb}", null, token);
-            client.Output.WriteLine($"lane {done.Lane} is {(done.IsPaused ? "paused on all nodes" : "resumed")}");
+            var unreached = done.UnreachedWriters ?? [];
+            var paused = unreached.Count == 0 ? "paused on all nodes" : "paused";
+            client.Output.WriteLine($"lane {done.Lane} is {(done.IsPaused ? paused : "resumed")}");
+            foreach (var writer in unreached)
+            {
+                client.Errors.WriteLine(Readable.Line(
+                    $"weir: the writer {writer} is unreachable, and gets the change when it reaches another one"));
+            }
+
             return 0;
         }, cancel));
         return command;
