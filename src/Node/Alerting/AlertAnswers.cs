@@ -1,3 +1,4 @@
+using Weir.Node.HostChecks.Model;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting;
@@ -55,6 +56,9 @@ internal sealed record AlertsAnswer(
     /// <summary>systemd units are checked, but after an upgrade their findings are sent only on request.</summary>
     public bool WithholdsUnitFindings { get; init; }
 
+    /// <summary>From <see cref="FindingNotes"/>.</summary>
+    public IReadOnlyList<string>? NotesOnFindings { get; init; }
+
     /// <summary>The first parts that the host checks cannot see.</summary>
     public IReadOnlyList<UncheckedPart>? Unchecked { get; init; }
 
@@ -77,6 +81,13 @@ internal sealed record AlertView(
 {
     /// <summary>The host check that it is a finding of; null for other alerts.</summary>
     public string? Check { get; init; }
+
+    /// <summary>It is a finding about a Kubernetes workload.</summary>
+    public bool IsOfWorkload =>
+        Check is not null && FindingKind.IsOfWorkload(FindingKind.Find(Check, isCritical: false)?.Check);
+
+    /// <summary>A receiver accepts it. Null in the history, on a host, and from a node of 0.11.0.</summary>
+    public bool? HasReceiver { get; init; }
 
     public IReadOnlyList<string> RemedySteps => RemedySyntax.ListSteps(Annotations.GetValueOrDefault("remedy"));
 

@@ -60,9 +60,9 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
         var answer = new AlertsAnswer(
             settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
             evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
-            [.. Show(shown.Active).OrderBy(alert => alert.State + alert.Name, StringComparer.Ordinal)],
-            [.. Show(shown.Resolved.Concat(shown.Events).Reverse()).OrderByDescending(alert => alert.ResolvedAt)
-                .Take(AlertLimits.HistoryMax)],
+            [.. Show(shown.Active, HasReceiver).OrderBy(alert => alert.State + alert.Name, StringComparer.Ordinal)],
+            [.. Show(shown.Resolved.Concat(shown.Events).Reverse(), _ => null)
+                .OrderByDescending(alert => alert.ResolvedAt).Take(AlertLimits.HistoryMax)],
             [.. state.Silences.Where(one => one.Value.EndsAt > now).Select(it => Describe(it.Key, it.Value))],
             [.. shown.MissingNodes.Where(one => node.IsWriter || one.Status == CountStatus.Blocked)
                 .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
@@ -88,12 +88,25 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             Unchecked = [.. gaps.Take(UncheckedMax)],
             UncheckedCount = gaps.Count,
         };
-        return AdminServer.JsonAsync(context, tenants is null ? answer
-            : answer with { Evaluator = "", Rules = 0, Receivers = [], Silences = [], MissingNodes = [] });
+        return AdminServer.JsonAsync(context, Complete(answer));
 
-        IEnumerable<AlertView> Show(IEnumerable<AlertRecord> alerts) => alerts
+        bool? HasReceiver(AlertRecord alert) =>
+            node.IsHost ? null : settings.Receivers.Exists(receiver => receiver.Accepts(alert));
+
+        IEnumerable<AlertView> Show(IEnumerable<AlertRecord> alerts, Func<AlertRecord, bool?> hasReceiver) => alerts
             .Where(alert => tenants is null || (alert.Tenant.Length > 0 && tenants.Contains(alert.Tenant)))
-            .Select(alert => Describe(alert, state.IsSilenced(alert, now)));
+            .Select(alert => Describe(alert, state.IsSilenced(alert, now)) with { HasReceiver = hasReceiver(alert) });
+    }
+
+    /// <summary>A reader that is limited to tenants sees no settings. A host does not know those of its writers.
+    /// </summary>
+    private static AlertsAnswer Complete(AlertsAnswer answer)
+    {
+        answer = answer with { NotesOnFindings = [] };
+        if (answer.IsLimitedToTenants)
+            return answer with { Evaluator = "", Rules = 0, Receivers = [], Silences = [], MissingNodes = [] };
+        if (answer.Role == "host") return answer;
+        return answer with { NotesOnFindings = [.. FindingNotes.List(answer, advisesEarly: true)] };
     }
 
     private static async Task TestAsync(HttpContext context, AlertService service)

@@ -231,46 +231,8 @@ internal static class AlertsCommand
 
     private static void PrintHostNotes(AlertsAnswer answer, Screen screen)
     {
-        var hasHostFinding = answer.Alerts.Any(alert => alert.Check is not null
-            && !FindingKind.IsOfWorkload(FindingKind.Find(alert.Check, isCritical: false)?.Check));
-        if (!answer.SendsHostFindings && hasHostFinding)
-        {
-            screen.WriteWrapped(
-                "The findings of host checks are not sent. To be notified, configure a receiver, and add "
-                + $"host to {NotifyOn.Variable} or host_checks {{ }} to the alerting block.");
-        }
-
-        var hasUnitFinding = answer.Alerts.Any(alert =>
-            alert.Check == FindingKind.UnitFailed.Id || alert.Check == FindingKind.UnitCrashing.Id);
-        if (answer.WithholdsUnitFindings && (answer.SendsHostFindings || hasUnitFinding))
-        {
-            screen.WriteWrapped(
-                "After an upgrade, the findings about systemd units are sent only on request. To be notified, add "
-                + $"units to {NotifyOn.Variable} and restart Weir, or add units = true to the host_checks block.");
-        }
-
-        if (answer.WithholdsWorkloadFindings)
-        {
-            screen.WriteWrapped(
-                "The findings about Kubernetes workloads are not sent. To be notified, configure a receiver, and add "
-                + $"workloads to {NotifyOn.Variable} (Helm: {(answer.Role == "writer" ? "writers" : "events")}"
-                + ".alerting.notifyOn).");
-        }
-
-        if (answer.LacksWorkloadWatcher)
-        {
-            screen.WriteWrapped(
-                "Notifications about workloads are requested, but no node watches Kubernetes workloads. Add a "
-                + "workloads block to loki.source.kubernetes_events (Helm: events.workloads.enabled=true).");
-        }
-
-        var checksNothing = answer is { ChecksContainers: false, ChecksUnits: false, ChecksWorkloads: false };
-        if (checksNothing && answer is { SendsHostFindings: true, Evaluator.Length: > 0 })
-        {
-            screen.WriteWrapped(
-                "No containers or systemd units are being checked. A node checks units only if it reads its host's "
-                + "journal: add a journal source, which can be limited with matches, such as _PID=1.");
-        }
+        foreach (var note in FindingNotes.List(answer, advisesEarly: false))
+            screen.WriteWrapped(note.Replace("`", "", StringComparison.Ordinal));
 
         if (answer.IsLimitedToTenants)
         {

@@ -62,6 +62,21 @@ function completeServices(list) {
   }
 }
 
+/** @param {Answer} answer a writer of 0.11.0 says only which kinds of findings it sends */
+function completeAlerts(answer) {
+  const workloadChecks = ['workload_crashes', 'workload_stuck', 'workload_down', 'job_failed'];
+  for (const alert of [...answer.alerts, ...answer.history])
+    alert.is_of_workload ??= workloadChecks.includes(alert.check);
+  const hasHostFinding = answer.alerts.some(alert => alert.check && !alert.is_of_workload);
+  const withheld = answer.role === 'host' ? [] : [
+    !answer.sends_host_findings && hasHostFinding && ['hosts and containers', 'host'],
+    answer.withholds_unit_findings && ['systemd units', 'units'],
+    answer.withholds_workload_findings && ['Kubernetes workloads', 'workloads'],
+  ].filter(Boolean);
+  answer.notes_on_findings ??= withheld.map(([subject, topic]) =>
+    `The findings about ${subject} are not sent. To be notified, add \`${topic}\` to \`WEIR_NOTIFY_ON\`.`);
+}
+
 /** @param {Answer} counts */
 function completeCounts(counts) {
   counts.services ??= counts.labels.filter(label => label.name === 'service_name')
@@ -80,6 +95,7 @@ const completions = [
   [/^\/api\/v1\/nodes\/[^/]+$/, completeNode],
   [/^\/api\/v1\/cluster$/, cutPage],
   [/^\/api\/v1\/services\/status$/, completeServices],
+  [/^\/api\/v1\/alerts$/, completeAlerts],
   [/^\/api\/v1\/logs\/counts$/, completeCounts],
   [/^\/api\/v1\/deadletters\/\d+$/, completeLetter],
 ];

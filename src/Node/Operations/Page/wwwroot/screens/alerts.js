@@ -3,13 +3,14 @@ import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
 import { ago, count, duration, many, moment } from '../format.js';
 import { marked } from '../message.js';
-import { Act, Empty, Failure, Labels, Remedy, Search, State, Table, Title, Waiting, href } from '../parts.js';
+import { Act, Empty, Failure, Labels, Prose, Remedy, Search, State, Table, Title, Waiting, href } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 
 /**
  * @typedef {{ id: string, name: string, state: string, labels: Record<string, string>,
  *   annotations: Record<string, string>, example: string, search: string, since: string, resolved_at: string,
- *   remedy_steps?: string[], check?: string }} Alert `check` is set on a host finding
+ *   remedy_steps?: string[], check?: string, is_of_workload: boolean,
+ *   has_receiver?: boolean | null }} Alert `check` is set on a host finding
  * @typedef {{ id: string, matchers: Record<string, string>, ends_at: string, author: string, comment: string }} Silence
  * @typedef {{ tenant: string, value: number | null, series: number }} RuleValue
  * @typedef {{ id: string, name: string, state: string, condition: string, for_seconds: number, tenants: string[],
@@ -55,8 +56,7 @@ export function linkToLines(alert) {
 }
 
 /** @param {Alert} alert */
-export const isOfWorkload = ({ check }) =>
-  ['workload_crashes', 'workload_stuck', 'workload_down', 'job_failed'].includes(check);
+export const isOfWorkload = alert => alert.is_of_workload;
 
 /** @param {Alert} alert */
 const showDetails = alert => html`
@@ -79,7 +79,8 @@ const AlertTable = ({ label, alerts, columns }) => html`
   <${Table} label=${label} rows=${alerts.slice(0, rowsMax)} keyOf=${(/** @type {Alert} */ alert) => alert.id}
     below=${showDetails} columns=${[
     ['Alert', alert => html`<a href=${linkToLines(alert)}>${alert.name}</a>`],
-    ['State', showState],
+    ['State', alert => html`${showState(alert)}
+      ${alert.has_receiver === false && html`${' '}<small class="soft">not sent</small>`}`],
     ['Labels', ({ labels }) => html`<${Labels} labels=${withoutNoTenant(labels, 'alertname')} />`],
     ['Since', alert => html`<span title=${moment(alert.since)}>${ago(alert.since)}</span>`],
     ...columns,
@@ -158,18 +159,10 @@ function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer },
   return html`
     <section class="hosts" ref=${section}><h2>Hosts${answer.checks_workloads && ' and workloads'}</h2>
       ${findings.length > 0 && html`<${AlertTable} label="Host findings" alerts=${findings} columns=${columns} />`}
-      ${role !== 'host' && html`
-        <p class="why">${findings.length === 0
-          && `No findings about disks, memory, ${answer.checks_workloads ? 'workloads' : 'containers'} or probes. `}
-          ${!answer.sends_host_findings && html`Findings are only shown here. To be notified, add <code>host</code> to
-            ${' '}<code>WEIR_NOTIFY_ON</code>, or <code>host_checks { }</code> to the <code>alerting</code> block.`}
-          ${answer.sends_host_findings && answer.withholds_unit_findings && html`Findings about systemd units are only
-            ${' '}shown here. To be notified, add <code>units</code> to <code>WEIR_NOTIFY_ON</code>, or
-            ${' '}<code>units = true</code> to the <code>host_checks</code> block.`}
-          ${answer.withholds_workload_findings && html`${' '}To be notified about Kubernetes workloads, add
-            ${' '}<code>workloads</code> to the chart's <code>notifyOn</code> or to <code>WEIR_NOTIFY_ON</code>, or
-            ${' '}<code>workloads = true</code> to the <code>host_checks</code> block.`}
-        </p>`}
+      ${role !== 'host' && findings.length === 0 && html`<p class="why">
+        No findings about disks, memory, ${answer.checks_workloads ? 'workloads' : 'containers'} or probes.</p>`}
+      ${answer.notes_on_findings.map((/** @type {string} */ note) => html`
+        <p class="why" key=${note}><${Prose} text=${note} /></p>`)}
       ${unchecked.length > 0 && html`
         <details class="why"><summary>Not checked: ${count(total)}</summary>
           <ul>${unchecked.map(({ node, subject, reason }) => html`
