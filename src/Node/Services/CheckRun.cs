@@ -41,6 +41,11 @@ internal static class CheckRun
     {
         foreach (var failure in check.Failures) screen.WriteWrapped(Describe(failure), Tone.Bad);
         foreach (var doubt in check.Doubts) screen.WriteWrapped(Describe(doubt), Tone.Warning);
+        if (check.ExitCode == ExitCodes.Done && check.Running == 0)
+        {
+            foreach (var ended in check.Finished.Take(ServiceLimits.NamesMax)) screen.WriteWrapped(Describe(ended));
+        }
+
         screen.WriteWrapped(Conclude(check, screen));
         if (check.ExitCode != ExitCodes.Done || check.Stopped.Count == 0) return;
         var stopped = check.Stopped.Select(known => known.Container.Name).Distinct().Take(ServiceLimits.NamesMax);
@@ -55,8 +60,12 @@ internal static class CheckRun
             PlatformKind.Kubernetes => "workload",
             _ => "container",
         };
-        if (check is { ExitCode: ExitCodes.Done, Running: 0, Platform: not PlatformKind.Containers })
-            return "OK: finished.";
+        if (check.ExitCode == ExitCodes.Done && check.Running == 0)
+        {
+            var ended = Amount.Of(check.Finished.Count, $"{noun} has", $"{noun}s have");
+            return $"Nothing is running: {ended} finished, which passes the check.";
+        }
+
         if (check.ExitCode == ExitCodes.Done)
             return $"OK: {Amount.Of(check.Running, $"{noun} is", $"{noun}s are")} up.";
         if (check.Failures.Count > 0)
@@ -84,6 +93,8 @@ internal static class CheckRun
             ServiceCondition.Crashed => "has crashed",
             ServiceCondition.OldPodsCrashing => "still has crashing pods of an earlier version",
             ServiceCondition.Failed => "has failed",
+            ServiceCondition.Finished when workload.WorkloadKind == "CronJob" => "has finished its last run",
+            ServiceCondition.Finished => "has finished",
             ServiceCondition.Starting or ServiceCondition.Created => "is not ready yet",
             ServiceCondition.Stopped => "is scaled to zero or suspended",
             ServiceCondition.Unknown => "cannot be checked",
@@ -108,6 +119,8 @@ internal static class CheckRun
             ServiceCondition.NotBack => "has not come back after a restart of the host or the engine",
             ServiceCondition.Ended when objection.IsUnit => "has ended by itself, and systemd does not restart it",
             ServiceCondition.Ended => $"ended by itself{age} with exit code 0, although it is a server",
+            ServiceCondition.Finished when container.ExitCode.Length == 0 => $"finished{age}",
+            ServiceCondition.Finished => $"finished{age} with exit code {container.ExitCode}",
             ServiceCondition.Removed => $"was removed without a planned stop or a success. {container.Remedy}",
             ServiceCondition.Created => "is created, and has not started",
             ServiceCondition.Starting => $"is still starting{cause}",

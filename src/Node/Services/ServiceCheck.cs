@@ -20,6 +20,9 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
     /// <summary>On purpose, while others run.</summary>
     public List<Objection> Stopped { get; init; } = [];
 
+    /// <summary>They have ended with success, which passes the check.</summary>
+    public List<Objection> Finished { get; init; } = [];
+
     /// <summary>A node watches systemd, whose units count only if they are named.</summary>
     public bool HasUnits { get; init; }
 
@@ -53,7 +56,7 @@ internal sealed record ServiceCheck(List<Objection> Failures, List<Objection> Do
         var isAllStopped = running.Count + doubts.Count + failures.Count == 0 && !isPartial;
         return new ServiceCheck(isAllStopped ? stopped : failures, doubts, judged.Count, isPartial)
         {
-            Stopped = isAllStopped ? [] : stopped, Running = running.Count,
+            Stopped = isAllStopped ? [] : stopped, Running = running.Count, Finished = Select(CheckResult.Finished),
             HasUnits = !isNamed && (list.Platforms ?? []).Any(platform =>
                 platform.CheckedCount > 0 && platform.Name == PlatformRow.GetName(PlatformKind.Systemd)),
             Platform = Array.Find(Enum.GetValues<PlatformKind>(), kind => judged.TrueForAll(known => known.IsOn(kind))),

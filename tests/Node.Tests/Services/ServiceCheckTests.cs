@@ -1,6 +1,7 @@
 using Weir.Node.Docker;
 using Weir.Node.HostChecks.Containers;
 using Weir.Node.Services;
+using Weir.Node.Terminal;
 using Weir.Node.Tests.HostChecks;
 using Weir.Protocol.Cluster;
 using Weir.Support;
@@ -76,6 +77,21 @@ public sealed class ServiceCheckTests
     [Fact]
     public void A_server_with_a_restart_policy_does_not_become_a_job() =>
         Assert.Equal(1, ServiceCheck.Decide(Play("start stop start die=0", "on-failure"), isNamed: true).ExitCode);
+
+    [Theory]
+    [InlineData("start die=0", false)]
+    [InlineData("start", true)]
+    public void A_service_that_has_finished_passes_and_is_named_without_an_all_clear(string steps, bool isUp)
+    {
+        var check = ServiceCheck.Decide(Play(steps), isNamed: true);
+        using var output = new StringWriter();
+
+        CheckRun.Print(check, new Screen(output, Width: null, HasColour: false));
+
+        Assert.Equal((0, isUp ? 0 : 1), (check.ExitCode, check.Finished.Count));
+        Assert.StartsWith(isUp ? "OK: 1 " : "db: ", $"{output}", StringComparison.Ordinal);
+        Assert.Equal(isUp, $"{output}".Contains("OK", StringComparison.Ordinal));
+    }
 
     [Fact]
     public void A_long_start_error_keeps_its_cause()
