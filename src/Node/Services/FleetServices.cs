@@ -28,6 +28,8 @@ internal sealed class FleetServices(
     /// <summary>All rows get their containers, and a node that cannot list them is missing.</summary>
     public bool IsCheck { get; init; }
 
+    public TroubleSilences? Silences { get; init; }
+
     public async Task<ServiceList> ListAsync(IReadOnlyList<ServiceFinding> findings, CancellationToken cancel)
     {
         var live = _roster.Running.Where(node => wanted.Tenants.Count == 0
@@ -39,7 +41,7 @@ internal sealed class FleetServices(
             (node, _) => AskAsync(node, node.Id == cluster.Self.Id ? cancel : late.Token));
 
         var showsDetails = IsCheck || wanted.Name.Length > 0;
-        var rows = ServiceRows.Merge(_answers, findings, showsDetails, wanted.Name, IsCheck);
+        var rows = ServiceRows.Merge(_answers, findings, showsDetails, wanted.Name, IsCheck, Silences);
         var absent = IsCheck && wanted.Tenants.Count == 0 ? ListGapsOfCheck(rows)
             : _roster.Absences.Where(absence => absence.IsUnexpected).Select(absence => absence.Describe());
         var missing = _missing.Union(absent).Concat(_roster.Gaps).Order(StringComparer.Ordinal).ToList();
@@ -90,7 +92,8 @@ internal sealed class FleetServices(
 
         // A store does not list a service whose lines are all older, so the remedy would not help there.
         var recent = rows.Where(row => (row.LastLineAgeSeconds ?? 0) < ServiceLimits.ListedFor.TotalSeconds);
-        if (!wanted.OnlyNames && recent.Any(row => row.Errors is null && row.BytesPerDay is not null))
+        var metered = recent.Where(row => _countingNodes > 0 ? row.BytesPerDay is not null : row.LinesPerMinute >= 0);
+        if (!wanted.OnlyNames && metered.Any(row => row.Errors is null))
         {
             yield return "Counting errors needs a level label or stored lines: start Weir with "
                 + $"{OwnPod.StoreCopySetting}.";

@@ -47,6 +47,9 @@ internal sealed record ServiceRow(string Name)
     /// <summary>A container with a generated name that has ended.</summary>
     public bool IsFinishedRun { get; init; }
 
+    /// <summary>It is quiet, and its pods or containers no longer exist.</summary>
+    public bool IsGone { get; init; }
+
     /// <summary>The newest first. Only those of the last hour, unless the service was requested.</summary>
     public IReadOnlyList<DeployRow>? Deploys { get; init; }
 
@@ -64,6 +67,9 @@ internal sealed record ServiceRow(string Name)
 
     /// <summary>All its trouble began before Weir watched the platform, and raises no alert.</summary>
     public bool IsTroubleInherited { get; init; }
+
+    /// <summary>Silences cover all its instances in trouble. Null if it has none.</summary>
+    public bool? IsTroubleSilenced { get; init; }
 
     public int HostCount { get; init; }
 
@@ -95,6 +101,9 @@ internal sealed record ServiceRow(string Name)
 
     /// <summary>In equal parts of the last hour, as is <see cref="ErrorTrend"/>.</summary>
     public long[] LineTrend { get; init; } = [];
+
+    /// <summary>The first parts of <see cref="LineTrend"/> that are only lower bounds, as after a restart.</summary>
+    public int UnknownTrendParts { get; init; }
 
     public long[] ErrorTrend { get; init; } = [];
 

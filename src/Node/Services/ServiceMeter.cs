@@ -34,6 +34,7 @@ internal sealed class ServiceMeter(TimeProvider time)
     private readonly long _startedAt = time.GetTimestamp();
     private readonly long _startClock = UnixNanoseconds.Of(time.GetUtcNow());
     private TimeSpan? _evictedAt;
+    private bool _hasEarlierStreams;
     private int _containers;
     private int _countedContainers;
 
@@ -71,6 +72,7 @@ internal sealed class ServiceMeter(TimeProvider time)
                 var newest = Math.Min(facts.TimestampMax, (count.Hour + 1L) * StreamCount.HourNanoseconds);
                 volume.Newest = Math.Max(volume.Newest, newest);
                 volume.SeenAt = now;
+                if (!_hasEarlierStreams) volume.EarlierEntries -= count.Entries;
                 if (isHistory) continue;
                 volume.Lines.Add(now, count.Entries);
                 volume.Bytes.Add(now, (long)Math.Round(count.EncodedBytes - framingBytes * count.Entries));
@@ -80,10 +82,14 @@ internal sealed class ServiceMeter(TimeProvider time)
     }
 
     /// <summary>Lists the service of a stream from before the start, so that a restart hides no silent one.</summary>
-    public void AddEarlier(string destination, string tenant, LabelSet labels)
+    /// <param name="entries">All that the spool has counted of the stream, also since the start.</param>
+    public void AddEarlier(string destination, string tenant, LabelSet labels, long entries)
     {
         lock (_gate)
-            if (!IsFull) GetOrAdd(destination, tenant, labels);
+        {
+            _hasEarlierStreams = true;
+            if (!IsFull) GetOrAdd(destination, tenant, labels).Volume.EarlierEntries += entries;
+        }
     }
 
     /// <param name="isWanted">Gets a destination and a tenant.</param>
@@ -133,6 +139,7 @@ internal sealed class ServiceMeter(TimeProvider time)
         var part = new ServicePart(key.CreatePart())
         {
             IsRead = true,
+            MeteredMs = (long)now.TotalMilliseconds,
             LinesPerMinute = volumes.Sum(volume => volume.Lines.ReadRate(now, RateBuckets)) * TimeSpan.SecondsPerMinute,
             BytesPerDay = volumes.Sum(volume => volume.Bytes.ReadRate(now)) * TimeSpan.SecondsPerDay,
             Lines = { ServiceRows.AddUp(volumes.Select(volume => volume.Lines.Read(now))) },
@@ -141,6 +148,9 @@ internal sealed class ServiceMeter(TimeProvider time)
         if (volumes.Exists(volume => volume.HasLevels))
             part.Errors.Add(ServiceRows.AddUp(volumes.Select(volume => volume.Errors.Read(now))));
         var newest = volumes.Max(volume => volume.Newest);
+        // Its errors from before the start were not counted.
+        part.HasMoreErrors = part.Errors.Count > 0 && now < ServiceLimits.TrendPeriod
+            && volumes.Exists(volume => volume.EarlierEntries > 0);
         if (newest == 0) return part;
         // A timestamp in the future must not hide a silence.
         var silence = now - volumes.Max(volume => volume.SeenAt);
@@ -220,6 +230,9 @@ internal sealed class ServiceMeter(TimeProvider time)
 
         /// <summary>The latest timestamp, in Unix nanoseconds; 0 if no line was read since the start.</summary>
         public long Newest { get; set; }
+
+        /// <summary>Positive if the spool has counted lines of it before the start.</summary>
+        public long EarlierEntries { get; set; }
 
         public TimeSpan SeenAt { get; set; }
     }

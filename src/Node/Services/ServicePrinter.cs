@@ -77,11 +77,12 @@ internal sealed class ServicePrinter(Screen screen)
 
         // The projects keep the order of their first rows, so those in trouble come first.
         var rows = list.Services.GroupBy(service => service.Project).SelectMany(project => project).ToList();
-        var isFolded = screen.Width is not null && rows.Count(row => row.IsFinishedRun) > 1;
-        var runs = isFolded ? rows.RemoveAll(row => row.IsFinishedRun) : 0;
+        var ended = rows.FindAll(HasEnded);
+        var isFolded = screen.Width is not null && ended.Count > 1;
+        if (isFolded) rows.RemoveAll(HasEnded);
         if (rows.Count > 0) PrintTable("service", rows);
-        if (runs > 0)
-            screen.WriteWrapped($"{runs} finished unnamed runs: {screen.Suggest("weir services -q")} lists all names.");
+        if (isFolded)
+            screen.WriteWrapped($"{DescribeEnded(ended)}: {screen.Suggest("weir services -q")} lists all names.");
         if (list.More > 0) screen.WriteLine($"and {list.More} more");
         var troubled = list.Services.Where(service => service.Trouble.Length > 0).ToList();
         if (screen.Width is null || troubled.Count == 0) return;
@@ -91,6 +92,19 @@ internal sealed class ServicePrinter(Screen screen)
             var command = screen.Suggest("weir services", service.GetTitle());
             screen.WriteWrapped($"{DescribeState(service)} See {command}.", Tone.Bad);
         }
+    }
+
+    private static bool HasEnded(ServiceRow row) => row.IsFinishedRun || row.IsGone;
+
+    private static string DescribeEnded(List<ServiceRow> ended)
+    {
+        var runs = ended.Count(row => row.IsFinishedRun);
+        var gone = ended.Count - runs;
+        List<string> parts = [];
+        if (gone > 0)
+            parts.Add(Amount.Of(gone, "quiet service that no longer exists", "quiet services that no longer exist"));
+        if (runs > 0) parts.Add(Amount.Of(runs, "finished unnamed run"));
+        return string.Join(" and ", parts);
     }
 
     private void PrintDetails(ServiceRow service)

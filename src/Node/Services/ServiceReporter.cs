@@ -20,6 +20,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 {
     private readonly ServiceMeter _meter = new(time);
     private readonly ServiceScans _scans = new(spool, delivery, store, time);
+    private readonly StoredVolumes? _volumes = store is null ? null : new(store, time);
     private bool _hasEarlierStreams;
 
     public Func<IReadOnlyList<IServicePlatform>> ListPlatforms { get; init; } = () => [];
@@ -50,7 +51,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         List<ServiceOrigin> origins = [.. stored.Select(service => service.Origin), .. _meter.ListOrigins(IsOfTenant)];
         var index = new ServiceIndex(origins.FindAll(origin => !origin.IsOfKubernetes));
         var listing = ListInstancesAsync(index, wanted, report);
-        await Task.WhenAll(listing, wanted.OnlyNames ? Task.CompletedTask : _scans.RefreshAsync());
+        await Task.WhenAll(listing, wanted.OnlyNames ? Task.CompletedTask : ScanAsync());
         var instances = await listing;
         var containers = SelectContainers(instances, index, wanted);
         index.AddContainers(containers);
@@ -68,7 +69,9 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
         if (!wanted.OnlyNames)
         {
-            AddErrors(parts, stored, wanted);
+            var feed = Coverage?.Read();
+            AddErrors(parts, stored, wanted, feed);
+            AddVolumes(parts, stored, feed);
             AddBacklogs(parts, wanted);
             report.HasMoreErrors = !_scans.Errors.IsComplete;
             report.HasMoreBacklog = !_scans.Backlog.IsComplete;
@@ -90,6 +93,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
 
     public static bool IsWanted(ListServices wanted, string tenant) =>
         wanted.Tenants.Count == 0 || wanted.Tenants.Contains(tenant);
+
+    private Task ScanAsync() => Task.WhenAll(_volumes?.RefreshAsync() ?? Task.CompletedTask, _scans.RefreshAsync());
 
     private IEnumerable<Deploy> ListDeploys(long from) => ListPlatforms().SelectMany(source => source.ListDeploys())
         .Where(deploy => deploy.At > from).OrderByDescending(deploy => deploy.At)
@@ -120,7 +125,7 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         foreach (var stream in (await spool.CountStreamsAsync(since, cancel)).Streams)
         {
             if (PushDecoder.ParseLabels(stream.Labels, labelSets) is { } labels)
-                _meter.AddEarlier(stream.Destination, stream.Tenant, labels);
+                _meter.AddEarlier(stream.Destination, stream.Tenant, labels, stream.Hours.Sum(hour => hour.Entries));
         }
 
         _hasEarlierStreams = true;
@@ -137,6 +142,8 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         var kinds = platforms.ConvertAll(platform => platform.Kind);
         report.UncheckedPlatforms.Add(kinds.Where((_, i) => lists[i] is null).Distinct());
         report.CheckedPlatforms.Add(kinds.Except(report.UncheckedPlatforms));
+        var watchers = platforms.Where(platform => platform.Kind == PlatformKind.Kubernetes);
+        report.WatchedNamespaces.Add(watchers.SelectMany(watcher => watcher.Namespaces.DefaultIfEmpty("")));
         if (report.UncheckedPlatforms.Contains(PlatformKind.Containers))
             report.Gaps.Add("cannot list its containers: the engine does not respond");
         return [.. lists.SelectMany(list => list ?? [])];
@@ -197,10 +204,9 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         EventRows.AddTo(parts.All, wanted.Name.Length > 0 && !wanted.OnlyNames ? events : lastRuns);
     }
 
-    private void AddErrors(Parts parts, List<TenantService> stored, ListServices wanted)
+    private void AddErrors(Parts parts, List<TenantService> stored, ListServices wanted, StoreFeed? feed)
     {
         // A store that no longer gets all lines must give no all-clear.
-        var feed = Coverage?.Read();
         if (feed is { IsIdle: true } or { IsBypassed: true }) return;
         // Where the pod is metadata, only the scan has seen it.
         var ofPods = _scans.Errors.Counts.Keys.Where(key => key.Origin.IsOfKubernetes && IsWanted(wanted, key.Tenant));
@@ -208,8 +214,20 @@ internal sealed class ServiceReporter(ISpool spool, NodeDelivery delivery, LogSt
         {
             var part = parts.GetOrAdd(sources.First().Origin);
             part.IsCentral = feed?.IsEndpoint == true;
+            part.HasMoreErrors = false;
             part.Errors.Clear();
             part.Errors.Add(ServiceRows.AddUp(sources.Select(key => _scans.Errors.Counts.GetValueOrDefault(key, []))));
+        }
+    }
+
+    private void AddVolumes(Parts parts, List<TenantService> stored, StoreFeed? feed)
+    {
+        if (_volumes is null || feed?.IsIdle == true) return;
+        foreach (var sources in stored.GroupBy(service => parts.GetKey(service.Origin)))
+        {
+            var volume = _volumes.Read(sources);
+            volume?.IsCentral = feed?.IsEndpoint == true;
+            parts.GetOrAdd(sources.Key).Stored = volume;
         }
     }
 

@@ -26,9 +26,11 @@ internal static class ServiceRows
     /// <returns>Those in trouble first, then those with errors, then those with a backlog.</returns>
     public static List<ServiceRow> Merge(
         IEnumerable<NodeServices> nodes, IReadOnlyList<ServiceFinding> findings, bool showsDetails, string wanted = "",
-        bool isCheck = false)
+        bool isCheck = false, TroubleSilences? silences = null)
     {
-        var shares = ListShares(nodes, findings);
+        List<NodeServices> answers = [.. nodes];
+        var shares = ListShares(answers, findings);
+        var absence = new GoneServices(answers);
         // After a change of labels, the old lines of a service must not hide its containers from a check.
         var withContainers = shares.FindAll(share =>
             isCheck && share.Part.Containers.Count > 0 && ServiceSelection.Match(wanted, share.Part) != NameMatch.None);
@@ -50,7 +52,11 @@ internal static class ServiceRows
                     ServiceSelection.Match(wanted, share.Part) is not (NameMatch.Project or NameMatch.None));
                 if (!isNamed && own.TrueForAll(IsQuietJob)) continue;
                 var row = showsDetails ? CreateDetailed(namesakes.Key, own, isNamed) : Create(namesakes.Key, own);
-                rows.Add(Identify(row with { Project = project.Key }, own, hasNamesake: projects.Count > 1));
+                row = row with
+                {
+                    Project = project.Key, IsGone = absence.IsGone(row, own), IsTroubleSilenced = silences?.Covers(own),
+                };
+                rows.Add(Identify(row, own, hasNamesake: projects.Count > 1));
             }
         }
 
@@ -187,7 +193,7 @@ internal static class ServiceRows
         var troubled = containers.FindAll(known => ServiceJudge.GetTrouble(known) != ServiceTrouble.None);
         var rate = Sum(parts.Where(part => part.HasLinesPerMinute).Select(part => part.LinesPerMinute));
         var labels = parts.SelectMany(part => part.ContainerLabels);
-        return AddErrors(shares, new ServiceRow(name)
+        var row = new ServiceRow(name)
         {
             State = containers.Select(container => container.State).MinBy(state => Rank(States, state))
                 ?? rate switch { null => "unknown", > 0 => "logging", _ => "quiet" },
@@ -216,7 +222,8 @@ internal static class ServiceRows
             Deploys = Rollouts.Merge(shares.SelectMany(share => share.Part.Deploys, (share, own) => (share.Host, own))),
             FailedRun = EventRows.Merge(ListEvents(shares).Where(known => known.Event.IsLastRun)).FirstOrDefault(),
             Findings = [.. findings.Take(ServiceLimits.NamesMax)],
-        });
+        };
+        return AddErrors(shares, LineFigures.Complete(row, parts));
     }
 
     /// <summary>A writer's store can have the same lines as the copies on the hosts, so the larger count is used.
@@ -229,10 +236,12 @@ internal static class ServiceRows
             .Select(trends => AddUp(trends)).MaxBy(sum => sum.Sum())!;
         var lacksHosts = !counted.Exists(share => share.Part.IsCentral)
             && shares.Exists(share => share.Part.IsRead && share.Part.Errors.Count == 0);
+        var lacksTime = !counted.Exists(share => share.Part.IsCentral)
+            && counted.Exists(share => share.Part.HasMoreErrors);
         return row with
         {
             Errors = trend.Sum(), ErrorTrend = trend,
-            HasMoreErrors = lacksHosts || counted.Exists(share => share.Node.Report.HasMoreErrors),
+            HasMoreErrors = lacksHosts || lacksTime || counted.Exists(share => share.Node.Report.HasMoreErrors),
         };
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;
+using Weir.Node.Store.Parts;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
@@ -13,7 +14,12 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Services;
 
-internal sealed record TenantService(string Tenant, ServiceOrigin Origin);
+internal sealed record TenantService(string Tenant, ServiceOrigin Origin)
+{
+    public static TenantService Read(StreamRow stream) => new(
+        stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant,
+        ServiceOrigin.Read(stream.Service, stream.Labels));
+}
 
 /// <summary>The counts of one scan. They are lower bounds unless it is complete.</summary>
 internal sealed record ScanResult<T>(Dictionary<TenantService, T> Counts, bool IsComplete);
@@ -43,9 +49,7 @@ internal sealed class ServiceScans(ISpool spool, NodeDelivery delivery, LogStore
         var from = UnixNanoseconds.Of(time.GetUtcNow() - ServiceLimits.ListedFor);
         var (streams, isComplete) = new StoredStreams(store).SampleServices(from);
         HasMoreStored = !isComplete;
-        return [.. streams.Select(stream => new TenantService(
-            stream.Tenant == StoreRoutes.DefaultTenant ? "" : stream.Tenant,
-            ServiceOrigin.Read(stream.Service, stream.Labels))).Distinct()];
+        return [.. streams.Select(TenantService.Read).Distinct()];
     }
 
     public async Task RefreshAsync()

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Weir.Node.Alerting;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
 using Weir.Node.Features;
 using Weir.Node.HostChecks.Model;
 using Weir.Node.Operations.Requests;
@@ -37,18 +38,25 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
             else if (tenant.Length > 0) wanted.Tenants.Add(tenant);
             var isLimited = context.Features.Get<TenantScope>() is not null;
             var isCheck = query["check"] == "true";
-            var list = await new FleetServices(fleet.Cluster, wanted, fleet.Time, isLimited) { IsCheck = isCheck }
-                .ListAsync(wanted.Tenants.Count == 0 ? ListFindings() : [], context.RequestAborted);
+            var alerts = wanted.Tenants.Count == 0 ? ListAlerts() : AlertListing.Empty;
+            var now = fleet.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            var services = new FleetServices(fleet.Cluster, wanted, fleet.Time, isLimited)
+            {
+                IsCheck = isCheck, Silences = new TroubleSilences([.. alerts.Silences.Values], now),
+            };
+            var list = await services.ListAsync(ListFindings(alerts), context.RequestAborted);
             await AdminServer.JsonAsync(context, list);
         }
 
-        private List<ServiceFinding> ListFindings()
+        private AlertListing ListAlerts() =>
+            getAlerts() is { Context.IsHost: false } alerts ? alerts.State.List() : AlertListing.Empty;
+
+        private List<ServiceFinding> ListFindings(AlertListing alerts)
         {
-            if (getAlerts() is not { Context.IsHost: false } alerts) return [];
             var names = fleet.Cluster.Members.Names;
             return
             [
-                .. from alert in alerts.State.List().Active
+                .. from alert in alerts.Active
                    let kind = HostCheckKind.Find(alert)
                    where kind is not null && alert.Labels.ContainsKey("service")
                    let space = FindingKind.IsOfWorkload(kind.Check) ? alert.Labels.GetValueOrDefault("namespace") : null

@@ -80,7 +80,28 @@ public sealed class OverviewTests : SinkTrial
         await ShowProjectsAsync();
         await ShowTroubleWithoutAlertAsync(alerts);
         await ShowDoubtAsync("**/api/v1/logs/errors?*");
+        await ShowSentFindingAsync(alerts);
         await _page.UnrouteAsync("**/api/v1/alerts");
+    }
+
+    /// <param name="alerts">The answer that the browser gets. It becomes that of a 0.11.0 writer.</param>
+    private async Task ShowSentFindingAsync(JsonNode alerts)
+    {
+        Assert.True(alerts.AsObject().Remove("notes_on_findings"));
+        alerts["silences"] = new JsonArray();
+        alerts["alerts"] = JsonNode.Parse("""
+            [{"id": "a", "name": "WorkloadCrashing", "state": "firing", "check": "workload_crashes", "labels": {},
+              "annotations": {}, "since": "2026-01-01T00:00:00Z"}]
+            """);
+        await _page.GotoAsync($"{_address}#/alerts");
+        await _page.ReloadAsync();
+        await Expect(_page.Locator(".hosts")).ToContainTextAsync("WorkloadCrashing");
+        await Expect(_page.Locator(".hosts")).Not.ToContainTextAsync("WEIR_NOTIFY_ON");
+
+        alerts["withholds_workload_findings"] = true;
+        await _page.ReloadAsync();
+        await Expect(_page.Locator(".hosts code")).ToHaveTextAsync(["workloads", "WEIR_NOTIFY_ON"]);
+        await _page.GotoAsync($"{_address}#/flow");
     }
 
     private async Task ShowProjectsAsync()
@@ -89,7 +110,7 @@ public sealed class OverviewTests : SinkTrial
         var list = await GetAsync("services/status");
         var row = list["services"]![0]!;
         list["services"] = new JsonArray(
-            Copy("shop", "db", "has_not_come_back"), Copy("blog", "db"), Copy("", "zen_wu"), Copy("", "sad_wu"));
+            Copy("shop", "db", "has_not_come_back"), Copy("blog", "db"), Copy("", "zen_wu"), Copy("", "probe"));
         await _page.RouteAsync(Route, asked => asked.FulfillAsync(new() { Body = list.ToJsonString() }));
         await _page.GotoAsync($"{_address}#/flow");
 
@@ -108,7 +129,8 @@ public sealed class OverviewTests : SinkTrial
             copy["name"] = name;
             copy["id"] = $"{project}/{name}";
             copy["trouble"] = trouble;
-            copy["is_finished_run"] = project.Length == 0;
+            copy["is_finished_run"] = name == "zen_wu";
+            copy["is_gone"] = name == "probe";
             return copy;
         }
     }

@@ -13,6 +13,9 @@ internal interface IServicePlatform
     /// <summary>Whether the platform has answered since this watch began.</summary>
     bool HasConnected { get; }
 
+    /// <summary>The Kubernetes namespaces to which it is limited; empty for all.</summary>
+    IReadOnlyList<string> Namespaces => [];
+
     Task RunAsync(CancellationToken cancel);
 
     /// <summary>Returns its part of the host's report, without I/O.</summary>

@@ -31,6 +31,8 @@ internal sealed class WorkloadWatch(EventSourceOptions options, PlatformContext 
 
     public PlatformKind Kind => PlatformKind.Kubernetes;
 
+    public IReadOnlyList<string> Namespaces => options.Namespaces;
+
     /// <summary>The configuration asks for it, so it is never an unused default.</summary>
     public bool HasConnected => true;
 

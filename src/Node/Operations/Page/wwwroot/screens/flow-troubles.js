@@ -15,7 +15,10 @@ const hasAlert = (service, { check, labels }) => Boolean(check) && [
   ...service.findings, { service: service.name, project: service.project ?? '' },
 ].some(own => own.service === labels.service && own.project === (labels.namespace ?? labels.project ?? ''));
 
-/** @type {(service: Service, silence: Silence) => boolean} */
+/**
+ * For a writer of 0.11.0, which does not say whether a trouble is silenced.
+ * @type {(service: Service, silence: Silence) => boolean}
+ */
 function isSilenced(service, { matchers }) {
   return Object.entries(matchers).every(([label, value]) => {
     if (label === 'service') return value === service.name;
@@ -34,7 +37,8 @@ function isSilenced(service, { matchers }) {
 export const listTroubled = (services, answer) => services
   .filter(service => service.trouble && !service.is_trouble_inherited)
   .filter(service => !answer?.alerts?.some(alert => hasAlert(service, alert)))
-  .filter(service => !answer?.silences?.some(silence => isSilenced(service, silence)));
+  .filter(service =>
+    !(service.is_trouble_silenced ?? answer?.silences?.some(silence => isSilenced(service, silence))));
 
 /** @type {(title: string, services: Service[]) => string} */
 function nameServices(title, services) {

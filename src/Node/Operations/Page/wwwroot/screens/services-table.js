@@ -25,7 +25,8 @@ import { html, useState } from '../preact.js';
  *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id: string, project?: string,
  *   filter: string[], deploys?: Deploy[], is_finished_run?: boolean, events?: ServiceEvent[],
  *   failed_run?: ServiceEvent, platform?: string, ready_replicas?: number, wanted_replicas?: number,
- *   is_trouble_inherited?: boolean }} Service
+ *   is_trouble_inherited?: boolean, is_trouble_silenced?: boolean | null, is_gone?: boolean,
+ *   unknown_trend_parts?: number }} Service
  * @typedef {{ services: Service[], more: number, missing: string[], notes: string[], platforms?: Platform[] }}
  *   ServiceList
  */
@@ -105,10 +106,12 @@ export function ServiceState({
 
 /**
  * Lines in the last hour, with the errors in front and a mark for each deploy.
- * A single error stays visible among many lines.
+ * A single error stays visible among many lines. The time in which Weir has not counted is shaded.
  * @param {{ service: Service }} props
  */
-function Chart({ service: { line_trend: lines, error_trend: errors, deploys } }) {
+function Chart({ service: { line_trend: lines, error_trend: errors, deploys, unknown_trend_parts: unseen } }) {
+  const isEmpty = ![...lines, ...errors].some(Boolean) && !deploys?.length;
+  if (isEmpty && unseen > 0) return unknown();
   const most = Math.max(1, ...lines, ...errors);
   const draw = (/** @type {number[]} */ trend) => trend.map((value, x) =>
     (value > 0 ? `M${x} 1h.8v-${Math.max(0.15, value / most).toFixed(2)}h-.8z` : '')).join('');
@@ -120,7 +123,9 @@ function Chart({ service: { line_trend: lines, error_trend: errors, deploys } })
   return html`
     <svg class="volume" viewBox=${`0 0 ${lines.length} 1`} preserveAspectRatio="none" role="img"
       aria-label=${`Lines, errors and ${many(marks.length, 'deploy')} in the last hour`}>
-      <path d=${draw(lines)} /><path d=${draw(errors)} />${marks}</svg>`;
+      <path d=${draw(lines)} /><path d=${draw(errors)} />${marks}
+      ${unseen > 0 && html`<rect width=${unseen} height="1"><title>Unknown: before Weir started</title></rect>`}
+    </svg>`;
 }
 
 /** @type {(row: Service, search: Record<string, string>) => unknown} */
@@ -168,17 +173,30 @@ export function ServiceTable({ rows, service, above }) {
     rows=${rows} keyOf=${idOfService} above=${above} below=${below} isShort /></div>`;
 }
 
+/** @param {Service} service */
+export const hasEnded = service => Boolean(service.is_finished_run || service.is_gone);
+
+/** @param {Service[]} ended */
+function describeEnded(ended) {
+  const runs = ended.filter(service => service.is_finished_run).length;
+  const gone = ended.length - runs;
+  return [
+    gone > 0 && many(gone, 'quiet service that no longer exists', 'quiet services that no longer exist'),
+    runs > 0 && many(runs, 'finished unnamed run'),
+  ].filter(Boolean).join(' and ');
+}
+
 /**
  * The projects keep the order of their first rows, so those in trouble come first.
  * @param {{ services: Service[], limit: number }} props
  */
 export function ProjectTable({ services, limit }) {
-  const [showsRuns, setShowsRuns] = useState(false);
-  const runs = services.filter(service => service.is_finished_run);
-  const canFold = runs.length > 1 && runs.length < services.length;
-  const shown = services.filter(service => !canFold || !service.is_finished_run)
+  const [showsEnded, setShowsEnded] = useState(false);
+  const ended = services.filter(hasEnded);
+  const canFold = ended.length > 1 && ended.length < services.length;
+  const shown = services.filter(service => !canFold || !hasEnded(service))
     .filter((service, index) => index < limit || service.failed_run);
-  if (canFold && showsRuns) shown.push(...runs.slice(0, limit));
+  if (canFold && showsEnded) shown.push(...ended.slice(0, limit));
   const projects = [...new Set(shown.map(service => service.project))];
   const groups = projects.map(project => shown.filter(service => service.project === project));
   const rows = groups.flat();
@@ -188,8 +206,8 @@ export function ProjectTable({ services, limit }) {
   return html`
     <${ServiceTable} rows=${rows} above=${above} />
     ${canFold && html`
-      <p class="runs"><button type="button" class="link" aria-expanded=${showsRuns}
-        onClick=${() => setShowsRuns(!showsRuns)}>${many(runs.length, 'finished unnamed run')}</button></p>`}`;
+      <p class="runs"><button type="button" class="link" aria-expanded=${showsEnded}
+        onClick=${() => setShowsEnded(!showsEnded)}>${describeEnded(ended)}</button></p>`}`;
 }
 
 /** @param {{ list: ServiceList }} props */

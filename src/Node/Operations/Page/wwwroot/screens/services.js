@@ -12,8 +12,8 @@ import { ServiceDetails } from './service-details.js';
 import { LastError, showsLastError } from './service-error.js';
 import { ServiceLog } from './service-log.js';
 import {
-  Coverage, ProjectTable, ServiceState, describeFailedRun, filterOf, findName, idOfService, isOfKubernetes,
-  listEvery, servicesPath,
+  Coverage, ProjectTable, ServiceState, describeFailedRun, filterOf, findName, hasEnded, idOfService,
+  isOfKubernetes, listEvery, servicesPath,
 } from './services-table.js';
 
 /**
@@ -118,7 +118,7 @@ function AllServices() {
   const { data, failure } = useAnswer(servicesPath, listEvery);
   const [text, setText] = useState('');
   const rows = data?.services.filter(service => findName(service, text)) ?? [];
-  const hidden = Math.max(0, rows.filter(row => !row.is_finished_run).length - rowsShown) + (data?.more ?? 0);
+  const hidden = Math.max(0, rows.filter(row => !hasEnded(row)).length - rowsShown) + (data?.more ?? 0);
   const scope = data?.services.some(isOfKubernetes) ? 'namespace' : 'project';
   return html`
     <div class="services">

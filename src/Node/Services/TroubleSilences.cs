@@ -1,0 +1,39 @@
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Services;
+
+/// <summary>Decides whether silences cover a trouble that has no finding yet, by the labels that its finding would
+/// have. It is pure.</summary>
+/// <param name="now">Milliseconds since the epoch.</param>
+internal sealed class TroubleSilences(IReadOnlyList<SilenceRecord> silences, long now)
+{
+    /// <returns>Null for a service without an instance in trouble.</returns>
+    public bool? Covers(List<Share> shares)
+    {
+        var troubled = shares.SelectMany(share => share.Part.Containers, (share, instance) => (share.Host, instance))
+            .Where(own => !WorkloadParts.IsPod(own.instance) && !own.instance.IsOneOff)
+            .Where(own => ServiceJudge.GetTrouble(own.instance) != ServiceTrouble.None).ToList();
+        if (troubled.Count == 0) return null;
+        return troubled.TrueForAll(own => silences.Any(silence => Mutes(silence, own.Host, own.instance)));
+    }
+
+    private bool Mutes(SilenceRecord silence, string host, InstancePart instance)
+    {
+        var finding = new AlertRecord { Labels = { ["service"] = instance.Owner } };
+        var isWorkload = instance.Platform == PlatformKind.Kubernetes;
+        finding.Labels[isWorkload ? "namespace" : "project"] = instance.Project;
+        if (!isWorkload) finding.Labels["node"] = host;
+        // Which finding it becomes is still open, so a silence of any finding about this service counts.
+        var name = silence.Matchers.GetValueOrDefault("alertname");
+        if (silence.Matchers.ContainsKey("service") && HostCheckKind.All.Any(kind => kind.Name == name))
+        {
+            finding.Labels["alertname"] = name!;
+            finding.Labels["severity"] = silence.Matchers.GetValueOrDefault("severity", "");
+        }
+
+        return AlertMemory.Mutes(silence, finding, now);
+    }
+}
