@@ -34,7 +34,7 @@ internal static class ConfigurationFaults
         Meaning = "With `--skip-unsupported`, sources are disabled because Weir does not implement them, or a "
             + "component that they depend on.",
         Cause = "these sources collect nothing, because of a skipped component: {subject}",
-        Remedy = "`weir validate` names the unsupported components; replace them, or remove the sources",
+        Remedy = "`weir validate CONFIG` names the unsupported components; replace them, or remove the sources",
         Runbook = "WeirConfigurationRefused",
     };
 
