@@ -8,7 +8,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>Stands for a <c>loki.write</c> or <c>loki.echo</c>: keeps what would be pushed.</summary>
+/// <summary>Replaces a <c>loki.write</c> or <c>loki.echo</c> in a pipeline test, and records the entries that would be
+/// pushed.</summary>
 internal sealed class CapturingDestination(IComponentHost host) : IComponent, ILogsReceiver, ILogsInlet
 {
     private readonly List<ObservedEntry> _entries = [];

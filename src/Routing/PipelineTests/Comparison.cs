@@ -6,11 +6,11 @@ using Weir.Routing.Pipeline.Bridges;
 
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>Compares what came out of a test with what was to come out.</summary>
+/// <summary>Compares the actual output of a pipeline test with the expected output.</summary>
 public static class Comparison
 {
-    /// <returns>A line for each difference, what was expected with a <c>-</c>, what came with a <c>+</c>; empty when
-    /// there is none.</returns>
+    /// <returns>The lines of a diff, with <c>-</c> for expected and <c>+</c> for actual values; empty if there is no
+    /// difference.</returns>
     public static IReadOnlyList<string> Differences(PipelineTest test, TestOutcome outcome)
     {
         if (outcome.Problem.Length > 0) return [outcome.Problem];
@@ -78,7 +78,7 @@ public static class Comparison
     private static IEnumerable<(string Name, string Text)> Fields(ObservedEntry entry) => Fields(new ExpectedEntry(
         entry.Destination, entry.Tenant, entry.Line, entry.Labels, entry.Metadata, entry.Time));
 
-    // Order is no part of what labels and metadata are.
+    // Sorted, because the order of labels and metadata is not significant.
     private static string LabelsText(IReadOnlyList<Label> labels)
     {
         var text = new ArrayBufferWriter<byte>();

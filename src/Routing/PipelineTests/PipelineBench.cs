@@ -12,19 +12,17 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>
-/// Runs tests: makes the component that a test names and those that it needs, each anew, and puts lines in. None of
-/// them runs, so nothing is read, asked or sent.
-/// </summary>
+/// <summary>Runs pipeline tests. For each test, creates the component that it names and those that this one refers to,
+/// and sends the test's lines into it. No component is started, so nothing is read, queried or pushed.</summary>
 /// <param name="plans">The configuration, in evaluation order.</param>
-/// <param name="make">Makes a component; destinations are replaced.</param>
-/// <param name="log">Gets what components say.</param>
+/// <param name="make">Creates a component. Destinations are replaced by a <see cref="CapturingDestination"/>
+/// instead.</param>
+/// <param name="log">Receives the log output of the components.</param>
 public sealed class PipelineBench(IReadOnlyList<ComponentPlan> plans, MakeComponent make, IProcessLog log)
 {
     private const string Receiver = "receiver";
     private const string DropCounter = "loki_process_dropped_lines_total";
 
-    /// <summary>Runs one test.</summary>
     public async Task<TestOutcome> RunAsync(PipelineTest test, CancellationToken cancel)
     {
         if (plans.All(plan => plan.Id != test.Component))
@@ -57,13 +55,13 @@ public sealed class PipelineBench(IReadOnlyList<ComponentPlan> plans, MakeCompon
     private List<ComponentPlan> Needed(string component)
     {
         var needed = new HashSet<string>(StringComparer.Ordinal) { component };
-        // Backwards: what is referred to comes first.
+        // Iterate backwards, because a component's dependencies come before it in the plans.
         for (var i = plans.Count - 1; i >= 0; i--)
             if (needed.Contains(plans[i].Id)) needed.UnionWith(plans[i].References);
         return [.. plans.Where(plan => needed.Contains(plan.Id))];
     }
 
-    /// <returns>What keeps a component from being made; null when all are.</returns>
+    /// <returns>The error that prevents a component from being created; null if all were created.</returns>
     private async Task<string?> MakeAsync(List<ComponentPlan> needed, Parts parts, CancellationToken cancel)
     {
         foreach (var plan in needed)
@@ -117,7 +115,7 @@ public sealed class PipelineBench(IReadOnlyList<ComponentPlan> plans, MakeCompon
         return drops;
     }
 
-    /// <summary>What one test runs on.</summary>
+    /// <summary>The components and shared services of one test run.</summary>
     private sealed record Parts(MetricRegistry Metrics, LabelSets Labels, TestClock Clock)
     {
         public Dictionary<string, BenchHost> Hosts { get; } = new(StringComparer.Ordinal);
@@ -143,7 +141,7 @@ public sealed class PipelineBench(IReadOnlyList<ComponentPlan> plans, MakeCompon
 
         public void Report(HealthState state, string message)
         {
-            // Nobody asks how a component is that does not run.
+            // Health is ignored, because components do not run in a test.
         }
     }
 }

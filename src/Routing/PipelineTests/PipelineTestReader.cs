@@ -9,7 +9,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>Reads files of pipeline tests: YAML, strictly, every mistake with its place.</summary>
+/// <summary>Parses the YAML files of pipeline tests strictly, and reports every error with its position.</summary>
 public sealed class PipelineTestReader
 {
     private const string ExampleTime = "write it as 2026-01-01T00:00:00Z";
@@ -22,7 +22,7 @@ public sealed class PipelineTestReader
 
     private PipelineTestReader(DiagnosticBag diagnostics) => _diagnostics = diagnostics;
 
-    /// <returns>Null when there is a mistake; it has been reported.</returns>
+    /// <returns>Null if the file has errors, which are added to the diagnostics.</returns>
     public static PipelineTestFile? Read(SourceFile file, DiagnosticBag diagnostics)
     {
         var root = PromtailYaml.Read(ExpandedText.Unchanged(file), diagnostics);
@@ -134,7 +134,7 @@ public sealed class PipelineTestReader
     private static IReadOnlyList<Label> Merge(IReadOnlyList<Label> outer, IReadOnlyList<Label>? inner) =>
         inner is null ? outer : [.. outer.Where(label => inner.All(own => own.Name != label.Name)), .. inner];
 
-    /// <summary>RFC 3339, or nanoseconds since the Unix epoch.</summary>
+    /// <summary>Reads a time in RFC 3339, or in nanoseconds since the Unix epoch.</summary>
     private long? TimeOf(Section section, string field)
     {
         if (section.Text(field) is not { } text) return null;
@@ -144,6 +144,6 @@ public sealed class PipelineTestReader
         return null;
     }
 
-    /// <summary>What the file says for all of its tests.</summary>
+    /// <summary>The defaults that the file sets for all its tests.</summary>
     private sealed record Shared(string Component, IReadOnlyList<Label> Labels, long Now);
 }

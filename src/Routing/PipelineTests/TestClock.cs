@@ -1,6 +1,6 @@
 namespace Weir.Routing.PipelineTests;
 
-/// <summary>A clock that only moves when somebody waits for it, and then at once.</summary>
+/// <summary>A clock that moves only when a timer is created, and then jumps to the timer's due time at once.</summary>
 internal sealed class TestClock(long nanoseconds) : TimeProvider
 {
     private long _ticks = nanoseconds / TimeSpan.NanosecondsPerTick;

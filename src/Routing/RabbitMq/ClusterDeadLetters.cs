@@ -8,28 +8,29 @@ using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Cluster.Sharding;
 
-/// <summary>The dead letters in the queues of a cluster. Operators list them here, send them again or remove them. Any
-/// thread can use it.</summary>
+/// <summary>Lists, resends and discards the dead letters in the queues of a RabbitMQ cluster, for operators.
+/// Thread-safe.</summary>
 /// <param name="destinations">Ids of the destinations that may have dead letters.</param>
 /// <param name="shards">Number of shards of each destination; the same on all nodes.</param>
-/// <param name="ledger">Learns what becomes of letters; null: no ledger is kept.</param>
+/// <param name="ledger">Records the outcomes of letters; null if no ledger is kept.</param>
 public sealed class ClusterDeadLetters(
     IBroker broker, ShardNames names, int shards, Func<IEnumerable<string>> destinations, TimeProvider time,
     IHandoverLedger? ledger = null) : IBrokerDeadLetters
 {
-    /// <summary>Longest wait for the next letter. Only one caller at a time can read a queue, and the broker may be
-    /// away. A list then has the letters that came until then.</summary>
+    /// <summary>The longest wait for the next letter. A wait is possible because only one caller at a time can read a
+    /// queue, and the broker may be unreachable. A list also ends after this time, with the letters that were read so
+    /// far.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(8);
 
     /// <summary>Most letters in one list. Without their bodies they take about 10 MB.</summary>
     private const int ListedMax = 10_000;
 
-    // The next pages of a list come from the same read.
+    // How long later pages of a list are served from the result of the same read.
     private static readonly TimeSpan PagesMax = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    // A page asks every few seconds, and the broker logs each question for a queue that does not exist.
+    // The web UI polls every few seconds, and the broker logs each request for a queue that does not exist.
     private static readonly TimeSpan FindFormerEvery = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, long> _withoutFormer = new(StringComparer.Ordinal);
@@ -38,12 +39,12 @@ public sealed class ClusterDeadLetters(
     private const int AttemptsMax = 3;
     private const int IdBits = 53;
 
-    private Listed? _listed; // has more pages
+    private Listed? _listed; // the cached list, while it has more pages
 
     /// <summary>Letters ordered by id, without their bodies.</summary>
-    /// <param name="afterId">Letters with a higher id; 0: from the first.</param>
-    /// <exception cref="IOException">The broker did not answer in time, or somebody else is
-    /// reading the queue.</exception>
+    /// <param name="afterId">Only letters with a higher id are returned. Pass 0 to start at the first.</param>
+    /// <exception cref="IOException">The broker did not answer in time, or another caller is reading the
+    /// queue.</exception>
     public async ValueTask<DeadLetterPage> ListAsync(long afterId, int countMax, CancellationToken cancel)
     {
         var listed = Volatile.Read(ref _listed);
@@ -64,8 +65,8 @@ public sealed class ClusterDeadLetters(
 
     /// <summary>One letter, with its body.</summary>
     /// <returns>Null when no letter has this id.</returns>
-    /// <exception cref="IOException">The broker did not answer in time, or somebody else is
-    /// reading the queue.</exception>
+    /// <exception cref="IOException">The broker did not answer in time, or another caller is reading the
+    /// queue.</exception>
     public async ValueTask<StoredDeadLetter?> FindAsync(long id, CancellationToken cancel)
     {
         StoredDeadLetter? found = null;
@@ -78,17 +79,18 @@ public sealed class ClusterDeadLetters(
         return found;
     }
 
-    /// <summary>Puts letters back into the queues of their shards. They go to the endpoint that refused them.</summary>
-    /// <returns>Number of letters.</returns>
-    /// <exception cref="IOException">The broker did not answer in time or refused a message, or somebody else is
-    /// reading the queue. Letters that were not sent again stay where they are.</exception>
+    /// <summary>Puts letters back into the queues of their shards, addressed to the endpoint that rejected
+    /// them.</summary>
+    /// <returns>The number of letters that were resent.</returns>
+    /// <exception cref="IOException">The broker did not answer in time or rejected a message, or another caller is
+    /// reading the queue. Letters that were not resent stay in the dead-letter queue.</exception>
     public ValueTask<int> ResendAsync(IReadOnlyCollection<long> ids, CancellationToken cancel) =>
         RemoveAsync(ids, isResent: true, cancel);
 
-    /// <summary>Removes letters for good.</summary>
-    /// <returns>Number of letters.</returns>
-    /// <exception cref="IOException">The broker did not answer in time, or somebody else is reading the queue. Letters
-    /// that were not removed stay where they are.</exception>
+    /// <summary>Deletes letters permanently.</summary>
+    /// <returns>The number of letters that were deleted.</returns>
+    /// <exception cref="IOException">The broker did not answer in time, or another caller is reading the queue. Letters
+    /// that were not deleted stay in the dead-letter queue.</exception>
     public ValueTask<int> DiscardAsync(IReadOnlyCollection<long> ids, CancellationToken cancel) =>
         RemoveAsync(ids, isResent: false, cancel);
 
@@ -195,13 +197,13 @@ public sealed class ClusterDeadLetters(
                 {
                     if (await session.TryReadAsync(time, cancel) is not { } message)
                     {
-                        if (hasSeen) return Extent.Part; // the broker delivers no more ahead
+                        if (hasSeen) return Extent.Part; // the prefetch limit is reached
                         break;
                     }
 
                     hasSeen = true;
                     if (!look.TryTake(message, out var letter)) continue;
-                    if (letter is null) return Extent.All; // it has seen every letter
+                    if (letter is null) return Extent.All; // every letter has been read
                     var fate = await see(letter, cancel);
                     if (fate is Fate.Removed or Fate.RemovedAsTheLast) session.Acknowledge(message);
                     else look.PutBack(message, letter, cancel);
@@ -248,12 +250,12 @@ public sealed class ClusterDeadLetters(
     {
         Kept,
 
-        /// <summary>As above, and the search ends.</summary>
+        /// <summary>The letter is kept, and reading stops.</summary>
         KeptAsTheLast,
 
         Removed,
 
-        /// <summary>As above, and the search ends.</summary>
+        /// <summary>The letter is removed, and reading stops.</summary>
         RemovedAsTheLast,
     }
 
@@ -262,18 +264,19 @@ public sealed class ClusterDeadLetters(
     {
         All,
 
-        /// <summary>The broker delivered no more: a full queue accepts no copies, so reading cannot go on.</summary>
+        /// <summary>The broker stopped delivering. A full queue accepts no copies, so the letters that were read cannot
+        /// be acknowledged, and reading cannot continue.</summary>
         Part,
 
-        /// <summary>As much as the caller wanted.</summary>
+        /// <summary>The caller stopped reading, because it had found what it needed.</summary>
         Enough,
     }
 
     /// <param name="Letters">Ordered by id.</param>
-    /// <param name="At"><see cref="TimeProvider.GetTimestamp"/>.</param>
+    /// <param name="At">When the list was read, as a <see cref="TimeProvider.GetTimestamp"/>.</param>
     private sealed record Listed(IReadOnlyList<StoredDeadLetter> Letters, bool IsWhole, long At);
 }
 
-/// <param name="HasUnread">The list is complete, but some letters could not be read in time. The next
-/// read starts with them.</param>
+/// <param name="HasUnread">True on the last page if some letters could not be read in time. The next read starts with
+/// them.</param>
 public sealed record DeadLetterPage(IReadOnlyList<StoredDeadLetter> Letters, bool HasUnread);

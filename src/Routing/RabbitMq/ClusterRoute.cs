@@ -11,8 +11,8 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <param name="Shards">Number of shards of each destination; the same on all nodes.</param>
 public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node, int Shards) : FragmentRoute
 {
-    /// <summary>By destination, tenant and shard: the endpoint for which a writer has parked so much that agents should
-    /// send no more; "" when there is none.</summary>
+    /// <summary>Given a destination, tenant and shard, returns the endpoint for which a writer has parked so much that
+    /// agents must stop sending; "" if there is none.</summary>
     public Func<string, string, int, string> HeldBackBy { get; init; } = (_, _, _) => "";
 
     /// <summary>The starts of this node, for the epochs of its fragments.</summary>

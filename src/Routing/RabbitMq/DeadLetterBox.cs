@@ -7,10 +7,10 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Puts entries that an endpoint refused for good into the destination's dead-letter queue.</summary>
+/// <summary>Puts entries that an endpoint has permanently rejected into the destination's dead-letter queue.</summary>
 internal sealed class DeadLetterBox(ShardContext context, string destination)
 {
-    // Leaves room for the names in the header: a long answer must not push them out.
+    // The endpoint's response is truncated to this length, so that the message's header keeps room for the names.
     private const int DetailMax = 300;
 
     private static readonly TimeSpan LimitAskAgainAfter = TimeSpan.FromMinutes(1);
@@ -18,8 +18,8 @@ internal sealed class DeadLetterBox(ShardContext context, string destination)
     private readonly string _queue = context.Names.DeadLetters(destination);
     private readonly DeadLetterRoom _room = new(context, destination);
 
-    /// <summary>Returns when the broker has confirmed the letter, however long that takes. A letter may join many
-    /// fragments: one that is too large for the broker is kept in halves.</summary>
+    /// <summary>Stores a dead letter, and returns when the broker has confirmed it, however long that takes. A letter
+    /// can combine many fragments, so one that is too large for the broker is split in halves.</summary>
     public async ValueTask KeepAsync(DeadLetter letter, CancellationToken cancel)
     {
         while (!await TryKeepAsync(letter, cancel))
@@ -45,7 +45,8 @@ internal sealed class DeadLetterBox(ShardContext context, string destination)
             await WaitForLimitAsync(cancel);
     }
 
-    /// <summary>Only an operator can make room for what cannot be cut.</summary>
+    /// <summary>Waits before the next attempt. If a message cannot be split, only an operator can help, by raising the
+    /// broker's size limit.</summary>
     private Task WaitForLimitAsync(CancellationToken cancel)
     {
         context.ShardEvents.DeadLetterWaits(destination, PublishOutcome.TooLarge);
@@ -65,7 +66,7 @@ internal sealed class DeadLetterBox(ShardContext context, string destination)
         },
         letter.Body, cancel);
 
-    /// <returns>False when it is too large for the broker.</returns>
+    /// <returns>False if the message is too large for the broker.</returns>
     private async ValueTask<bool> TryKeepAsync(
         FragmentHeader header, FragmentFields fields, ReadOnlyMemory<byte> body, CancellationToken cancel)
     {
@@ -81,8 +82,8 @@ internal sealed class DeadLetterBox(ShardContext context, string destination)
         }
     }
 
-    /// <summary>The sequence is the letter's number. No other letter of the node has it, but every
-    /// copy of this one does.</summary>
+    /// <summary>Creates the fields of a new letter. The sequence is a number that is unique among this node's letters,
+    /// and that every copy of the letter keeps.</summary>
     private FragmentFields Fields(string reason, string detail) => new()
     {
         Node = context.Node,

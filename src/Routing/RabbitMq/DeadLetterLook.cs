@@ -12,9 +12,10 @@ internal sealed class DeadLetterLook(IBroker broker, IBrokerSession session, str
     private readonly HashSet<(string Node, long Sequence, uint Checksum)> _seen = [];
     private readonly List<Task> _underWay = [];
 
-    /// <param name="letter">Null: this read put the message there itself, so it has seen all letters.</param>
-    /// <returns>False when the caller should skip it: the message cannot be read, or is a copy from a read that was
-    /// interrupted. The copy is removed.</returns>
+    /// <param name="letter">The letter. Null if this read put the message into the queue itself, which means that it
+    /// has seen all letters.</param>
+    /// <returns>False if the caller should skip the message, because it is unreadable or is a duplicate from an
+    /// interrupted read. A duplicate is removed.</returns>
     public bool TryTake(BrokerMessage message, out FragmentMessage? letter)
     {
         if (!FragmentMessage.TryRead(message.Body, out letter, out _)) return false;
@@ -30,7 +31,8 @@ internal sealed class DeadLetterLook(IBroker broker, IBrokerSession session, str
         return false;
     }
 
-    /// <summary>Never waits. When the broker refuses the copy, the letter stays where it is.</summary>
+    /// <summary>Starts copying a letter to the end of the queue, without waiting. If the broker rejects the copy, the
+    /// original stays in the queue.</summary>
     public void PutBack(BrokerMessage message, FragmentMessage letter, CancellationToken cancel)
     {
         _underWay.RemoveAll(one => one.IsCompletedSuccessfully);

@@ -3,22 +3,22 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Makes room in a full queue of dead letters. So no lane has to wait for an operator, and a tenant with many
+/// <summary>Makes room in a full dead-letter queue, so that no lane has to wait for an operator, and a tenant with many
 /// letters takes no room from others.</summary>
 /// <remarks>The letters that stay return to the queue when the session ends. That counts as a delivery, but a full
 /// queue accepts no copies (<see cref="DeadLetterLook"/>), and this way the letters keep their order.</remarks>
 internal sealed class DeadLetterRoom(ShardContext context, string destination)
 {
-    // It removes half of the letters that one read sees of the tenant that has the most. A few reads are then enough
-    // even when letters come fast.
+    // Drops half, by size, of the letters that one read sees of the largest tenant. A few reads are then enough even
+    // when letters arrive quickly.
     private const int DroppedPart = 2;
 
     private readonly string _queue = context.Names.DeadLetters(destination);
     private int _isMaking;
 
-    /// <summary>Puts a letter into the queue that had refused it. When that needs room, it removes the oldest letters
-    /// of the tenant that has the most.</summary>
-    /// <returns>False when the broker still refuses it.</returns>
+    /// <summary>Puts a letter into the queue that has just rejected it. If the queue is full, first removes the oldest
+    /// letters of the tenant that has the most.</summary>
+    /// <returns>False if the letter could not be stored.</returns>
     public async ValueTask<bool> TryPutAsync(ReadOnlyMemory<byte> letter, CancellationToken cancel)
     {
         if (Interlocked.Exchange(ref _isMaking, 1) != 0) return false;
@@ -32,8 +32,8 @@ internal sealed class DeadLetterRoom(ShardContext context, string destination)
                 if (FragmentMessage.TryRead(message.Body, out var read, out _)) seen.Add(new Seen(message, read));
             if (seen.Count == 0) return false;
 
-            // A queue that is electing a leader also refuses messages. But this queue could be read, so it has a
-            // leader, and what it still refuses does not fit.
+            // A queue that is electing a leader also rejects messages. But this queue could be read, so it has a
+            // leader, and another rejection means that it is full.
             var outcome = await context.Broker.PublishAsync(_queue, letter, cancel);
             if (outcome != PublishOutcome.Refused) return outcome == PublishOutcome.Confirmed;
             Drop(session, seen);

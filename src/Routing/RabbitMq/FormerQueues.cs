@@ -2,7 +2,8 @@ using Weir.Routing.Cluster.Sharding;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The queues of a shard that nodes of version 0.1 use. What those nodes still put there is moved.</summary>
+/// <summary>Moves the messages that nodes of Weir 0.1 still put into a shard's old queues to the current
+/// queues.</summary>
 internal sealed class FormerQueues(ShardId shard, ShardContext context)
 {
     /// <summary>Runs until it is cancelled.</summary>
@@ -11,17 +12,19 @@ internal sealed class FormerQueues(ShardId shard, ShardContext context)
         var (names, nodes) = (context.Names, context.FormerNodes);
         var own = names.Shard(shard.Destination, shard.Shard);
         List<string> queues = [names.ParkedIndex(shard.Destination, shard.Shard), own];
-        // This one belongs to the destination: one of its owners moves it.
+        // The dead-letter queue belongs to the whole destination, so only the owner of shard 0 moves it.
         if (shard.Shard == 0) queues.Add(names.DeadLetters(shard.Destination));
         while (true)
         {
-            // Asking for a queue that does not exist costs a channel: it is rare, and shards do not ask at one time.
+            // A request for a queue that does not exist closes the channel. So these checks are rare, and are spread
+            // randomly so that the shards do not all check at once.
             var (seen, began) = (nodes.Changed.Version, context.Time.GetTimestamp());
             var round = ShardLimits.FindFormerWithin * (1 + context.Random.NextDouble()) / 2;
             List<string> watched = [];
             foreach (var queue in queues)
             {
-                // An agent makes its queue with its first fragment.
+                // An old agent creates its queue only with its first fragment, so keep watching while such agents
+                // exist.
                 if (await context.InheritAsync(queue, cancel) || (queue == own && nodes.AreThere)) watched.Add(queue);
             }
 
@@ -34,8 +37,8 @@ internal sealed class FormerQueues(ShardId shard, ShardContext context)
         }
     }
 
-    /// <summary>It ends when such a node comes or goes: one that goes is upgraded, and its new lines must not overtake
-    /// the former ones.</summary>
+    /// <summary>Waits for the pause, or until a Weir 0.1 node joins or leaves. A node that leaves is being upgraded,
+    /// and its new lines must not overtake its old ones.</summary>
     private async Task PauseAsync(TimeSpan pause, long seen, CancellationToken cancel)
     {
         using var over = new CancellationTokenSource(pause, context.Time);

@@ -2,19 +2,21 @@ using Weir.Protocol.Fragments;
 
 namespace Weir.Routing.Cluster.Sharding;
 
-/// <summary>Decides what to do with messages that the broker gave up because they were delivered too often.</summary>
+/// <summary>Decides what to do with messages that the broker removed from their queue because they reached its delivery
+/// limit.</summary>
 /// <param name="shards">Number of shards of each destination; the same on all nodes.</param>
 public sealed class GivenUpFragments(ShardNames names, int shards)
 {
-    /// <summary>The queue for a message, and the message to put there. A fragment is marked as possibly sent.</summary>
-    /// <returns>Null when nobody needs the message any more.</returns>
+    /// <summary>Returns the queue to which a message goes back, and the message to publish there. A fragment is marked
+    /// as possibly sent.</summary>
+    /// <returns>Null if the message is no longer needed.</returns>
     public (string Queue, ReadOnlyMemory<byte> Message)? ReturnOf(string queue, ReadOnlyMemory<byte> message)
     {
         if (!FragmentMessage.TryRead(message, out var fragment, out _)) return (queue, message);
         var (fields, isNote) = (fragment.Fields, fragment.Payload.Length == 0);
         var isParked = names.IsParked(queue);
         if (isNote) return isParked ? null : (queue, message); // an end mark of a parked queue, or a note in the index
-        // The lane may be direct again. Then nobody would read the parked queue.
+        // Use the shard's queue, because the lane may no longer be parked, and then nothing reads the parked queue.
         if (isParked)
         {
             var shard = ShardHash.ShardOf(fields.Node, fields.Tenant, fields.Partition, shards);

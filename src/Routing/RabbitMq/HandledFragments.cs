@@ -4,12 +4,12 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The finished fragments of a lane. They are remembered longer than a session, so that a replay is not sent
-/// again. Any thread can use it.</summary>
-/// <remarks>It remembers single fragments, not the last one: the second of two can finish first, for example when
-/// the first becomes a dead letter. When a fragment was forgotten and is replayed, it is in doubt, and the
-/// endpoint is asked first.</remarks>
-/// <param name="endpoint">The lane's.</param>
+/// <summary>Remembers the finished fragments of a lane across sessions, so that a redelivered fragment is not sent
+/// again. Thread-safe.</summary>
+/// <remarks>Remembers each fragment and not just the highest sequence, because a later fragment can finish first, for
+/// example when the earlier one becomes a dead letter. A redelivered fragment that is no longer remembered is in doubt,
+/// so the endpoint is queried before it is sent.</remarks>
+/// <param name="endpoint">The name of the lane's endpoint.</param>
 /// <param name="repeated">Counts entries that are not sent again.</param>
 internal sealed class HandledFragments(string endpoint, HandoverNotes ledger, Metric repeated)
 {
@@ -26,7 +26,8 @@ internal sealed class HandledFragments(string endpoint, HandoverNotes ledger, Me
         return true;
     }
 
-    /// <summary>Before their messages are acknowledged.</summary>
+    /// <summary>Records finished fragments, here and in the ledger. Call it before their messages are
+    /// acknowledged.</summary>
     public void Add(IReadOnlyList<LaneEntry> done)
     {
         ledger.Settled(endpoint, done);

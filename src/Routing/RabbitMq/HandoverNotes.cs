@@ -4,15 +4,16 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Tells the ledger what became of fragments that came over the broker, before their messages are
+/// <summary>Records in the ledger the outcomes of fragments that came through the broker, before their messages are
 /// acknowledged.</summary>
-/// <param name="ledger">Null: nobody keeps one.</param>
+/// <param name="ledger">Null if no ledger is kept.</param>
 internal sealed class HandoverNotes(IHandoverLedger? ledger)
 {
-    /// <summary>The end of the way of a dead letter, in place of an endpoint.</summary>
+    /// <summary>Takes the place of the endpoint in the ledger key for the removal of a dead letter.</summary>
     private const string LettersEnd = "@dead-letters";
 
-    /// <summary>An endpoint is done with them: it has their entries, or they became dead letters.</summary>
+    /// <summary>Records that fragments are finished for an endpoint: it has their entries, or they became dead
+    /// letters.</summary>
     public void Settled(string endpoint, IReadOnlyList<LaneEntry> entries)
     {
         var notes = new List<HandoverNote>(entries.Count);
@@ -29,8 +30,8 @@ internal sealed class HandoverNotes(IHandoverLedger? ledger)
         Write(notes);
     }
 
-    /// <summary>Nothing holds the message any more: what it owes to more than one endpoint is theirs, or
-    /// parked.</summary>
+    /// <summary>Called when the last holder releases a message. If the message was for several endpoints, records the
+    /// extra copies, unless that was already done.</summary>
     public void Released(ShardMessage message)
     {
         var notes = new List<HandoverNote>(1);
@@ -38,16 +39,16 @@ internal sealed class HandoverNotes(IHandoverLedger? ledger)
         Write(notes);
     }
 
-    /// <summary>All entries became a dead letter that no endpoint saw.</summary>
+    /// <summary>Records that all entries of a message became a dead letter without being sent to an endpoint.</summary>
     public void Refused(ShardMessage message) => Write(
         message.Content, message.Content.Fields.Endpoint, message.IsInDoubt, LedgerOutcome.DeadLetter);
 
-    /// <summary>An operator removed what was parked.</summary>
+    /// <summary>Records that an operator has discarded a parked fragment.</summary>
     public void Discarded(string endpoint, FragmentMessage parked) =>
         Write(parked, endpoint, isInDoubt: true, LedgerOutcome.Discarded);
 
-    /// <summary>A dead letter is none any more.</summary>
-    /// <param name="isResent">Its entries are on their way again; else they were discarded.</param>
+    /// <summary>Records that a dead letter was removed from its queue.</summary>
+    /// <param name="isResent">True if its entries were resent, false if they were discarded.</param>
     public void LetterRemoved(FragmentMessage letter, bool isResent)
     {
         var (entries, bytes) = (letter.Header.EntryCount, letter.Header.LineBytes);
@@ -82,7 +83,7 @@ internal sealed class HandoverNotes(IHandoverLedger? ledger)
         List<HandoverNote> notes, FragmentFields fields, string endpoint, bool isInDoubt,
         params ReadOnlySpan<(string Outcome, int Lines, int Bytes)> fates)
     {
-        if (fields.Hour == 0) return; // of a version without a ledger
+        if (fields.Hour == 0) return; // from a version of Weir without a ledger
         var rows = new List<LedgerNote>(fates.Length);
         foreach (var (outcome, lines, bytes) in fates)
         {

@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.RabbitMq;
 
 /// <summary>A message in one lane.</summary>
-/// <param name="isDrained">It comes from the lane's parked queue, not from the shard's queue.</param>
+/// <param name="isDrained">Whether the message comes from the lane's parked queue, and not from the shard's
+/// queue.</param>
 internal sealed class LaneEntry(ShardMessage message, bool isDrained)
 {
     public ShardMessage Message => message;
@@ -12,22 +13,23 @@ internal sealed class LaneEntry(ShardMessage message, bool isDrained)
 
     public long Id => message.Id;
 
-    /// <summary>It may have been sent before, and the outcome is unknown.</summary>
+    /// <summary>Whether the fragment may have been sent before, with an unknown outcome.</summary>
     public bool IsInDoubt { get; set; } = message.IsInDoubt;
 
     public bool IsDone { get; set; }
 
-    /// <summary>What became of it when it was not sent, in the words of the ledger; null when it was sent, or is a dead
+    /// <summary>The ledger's outcome if the fragment was not sent; null if it was sent or became a dead
     /// letter.</summary>
     public string? Outcome { get; private set; }
 
     /// <summary>Entries that became dead letters.</summary>
     public int Refused { get; private set; }
 
-    /// <summary>Bytes of their lines.</summary>
+    /// <summary>The bytes of the lines counted in <see cref="Refused"/>.</summary>
     public int RefusedBytes { get; private set; }
 
-    /// <summary>The parked queue also has it, so it does not have to be sent from here.</summary>
+    /// <summary>Whether the parked queue has a copy of the fragment, so that it need not be sent from this
+    /// entry.</summary>
     public bool HasCopy { get; set; }
 
     /// <returns>This entry.</returns>
@@ -37,8 +39,9 @@ internal sealed class LaneEntry(ShardMessage message, bool isDrained)
         return this;
     }
 
-    /// <summary>What became a letter was not delivered with the other entries of its account.</summary>
-    /// <returns>The letters, which know whose lines they have.</returns>
+    /// <summary>Counts each dead letter as rejected entries of the pushed fragment with the same ledger
+    /// account.</summary>
+    /// <returns>The letters, each with the fields of the fragment that its lines came from.</returns>
     public static IReadOnlyList<DeadLetter> Refuse(IReadOnlyList<DeadLetter> letters, List<LaneEntry> pushed) =>
     [
         .. letters.Select(letter =>

@@ -15,8 +15,8 @@ namespace Weir.Routing.RabbitMq;
 
 /// <summary>Hands the fragments of a lane to the broker, in order. The spool keeps each one until the
 /// broker has confirmed it.</summary>
-/// <remarks>It sends one at a time: a full queue can refuse one message and accept the next, which would
-/// change their order.</remarks>
+/// <remarks>Publishes one fragment at a time, because a full queue can reject one message and accept the next, which
+/// would change their order.</remarks>
 internal sealed class LaneForwarder : LaneRunner
 {
     private static readonly TimeSpan HeldBackPoll = TimeSpan.FromSeconds(1);
@@ -64,8 +64,8 @@ internal sealed class LaneForwarder : LaneRunner
         }
     }
 
-    /// <summary>Returns when the broker has confirmed it.</summary>
-    /// <returns>False when it is too large for the broker.</returns>
+    /// <summary>Publishes a fragment, and retries until the broker has confirmed it.</summary>
+    /// <returns>False if the fragment is too large for the broker.</returns>
     private async ValueTask<bool> TryHandOverAsync(Fragment fragment, CancellationToken cancel)
     {
         var isResent = IsInDoubt;
@@ -93,7 +93,7 @@ internal sealed class LaneForwarder : LaneRunner
         return true;
     }
 
-    /// <summary>Returns at once, unless a writer has parked too much for the tenant.</summary>
+    /// <summary>Waits while a writer has parked too much for the tenant.</summary>
     private async ValueTask AdmittedAsync(CancellationToken cancel)
     {
         while (_route.HeldBackBy(_lane.Key.Destination, _lane.Key.Tenant, _shard) is { Length: > 0 } endpoint)
@@ -105,7 +105,7 @@ internal sealed class LaneForwarder : LaneRunner
         }
     }
 
-    /// <summary>Never waits for a connection. A lane without one is in trouble: it shows that, and
+    /// <summary>Publishes a message without waiting for a connection, so that a disconnected lane shows its fault and
     /// does not delay a stop.</summary>
     private async ValueTask<PublishOutcome> PublishAsync(byte[] message, CancellationToken cancel)
     {
@@ -137,7 +137,7 @@ internal sealed class LaneForwarder : LaneRunner
         return FragmentMessage.Write(fragment.Facts.ToHeader(fragment.Key.Destination), fields, fragment.Body.Span);
     }
 
-    /// <returns>A dead letter when no writer could accept the fragment; usually none.</returns>
+    /// <returns>One dead letter if no writer could accept the fragment; otherwise an empty list.</returns>
     private List<DeadLetter> Refuse(Fragment fragment)
     {
         if (!PushBody.IsWhole(fragment))

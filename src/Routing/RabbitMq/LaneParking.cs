@@ -6,16 +6,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Parks a lane, from the note in the index until its queues are empty. It puts new fragments into the lane's
-/// parked queues, and reads them from there as fast as the writer delivers.</summary>
-/// <remarks>
-/// So the lane keeps its order and does not hold up other lanes. The fragments that the writer has when parking
-/// starts are copied to the parked queue too, marked as possibly sent. If this node dies, the next owner finds
+/// <summary>Parks a lane whose endpoint is failing or slow: puts its new fragments into the lane's parked queues, and
+/// reads them from there as fast as the writer delivers. Runs from the note in the index until those queues are
+/// empty.</summary>
+/// <remarks>The lane thus keeps its order and does not block other lanes. The fragments that the writer holds when
+/// parking starts are copied to the parked queue too, marked as possibly sent. If this node dies, the next owner finds
 /// everything in the parked queues, in order. When a queue is full, another one follows, and agents stop sending for
-/// the lane until it is drained.
-/// </remarks>
-/// <param name="id">Id of this parking. Messages with another id belong to
-/// others, except those of <paramref name="found"/>.</param>
+/// the lane until it is drained.</remarks>
+/// <param name="id">The id of this parking. Messages with another id are ignored, unless it is the id of a queue in
+/// <paramref name="found"/>.</param>
 /// <param name="found">Queues that an earlier owner filled, in order.</param>
 internal sealed class LaneParking(
     ShardId shard, LaneName name, string id, IReadOnlyList<ParkedQueue> found, LaneWork work, ParkedQueues queues,
@@ -33,19 +32,19 @@ internal sealed class LaneParking(
     private readonly HashSet<string> _ids = [id, .. found.Select(queue => queue.Note.Parking)];
     private readonly Holdings _holdings = new();
     private ParkedQueue? _last = found.Count > 0 ? found[^1] : null;
-    private bool _mayBeFull = found.Count > 0; // the last queue; true once it got a message
+    private bool _mayBeFull = found.Count > 0; // whether the last queue may be full; true once it has a message
     private long _ends; // end marks sent to the parked queue
     private long _read; // messages read in this session
 
     /// <summary>What parking needs from the shard's owner.</summary>
-    /// <param name="NextId">Numbers messages in the order in which they came.</param>
+    /// <param name="NextId">Numbers messages in the order of their arrival.</param>
     /// <param name="AddDamagedLetter">Keeps a message that cannot be read, and then acknowledges it.</param>
-    /// <param name="GuardAsync">Runs a loop. When it loses the broker, the owner has lost it too.</param>
+    /// <param name="GuardAsync">Runs a loop. If the loop loses its broker session, the ownership ends too.</param>
     internal sealed record Owner(
         Func<long> NextId, Action<IBrokerSession, BrokerMessage, string> AddDamagedLetter,
         Func<Func<CancellationToken, Task>, Task> GuardAsync);
 
-    /// <summary>Returns when the lane is direct again, or when its owner ends.</summary>
+    /// <summary>Runs until the lane is no longer parked, or its ownership ends.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         foreach (var queue in found) await queues.TakeOverAsync(queue, name, cancel);
@@ -65,8 +64,8 @@ internal sealed class LaneParking(
         context.ShardEvents.LaneUnparked(_lane.Key);
     }
 
-    /// <summary>Stops the writer if it does not finish soon, and frees what it had. It gets that again from the parked
-    /// queue. The shard's window is for other lanes.</summary>
+    /// <summary>Stops the writer if it does not finish soon, and releases its fragments to make room for the shard's
+    /// other lanes. The writer gets them again from the parked queue.</summary>
     private async ValueTask ReleaseCopiedAsync(CancellationToken cancel)
     {
         var began = context.Time.GetTimestamp();
@@ -118,7 +117,7 @@ internal sealed class LaneParking(
                 return true;
             }
 
-            // An empty queue refuses because its broker has a problem. Another queue would refuse too.
+            // An empty queue rejects a message only if the broker has a problem, so another queue would not help.
             if (!_mayBeFull) await Task.Delay(ShardLimits.RetryAfter, context.Time, cancel);
             else if (Count() == ShardLimits.ParkedQueuesMax) return false;
             else
@@ -240,7 +239,7 @@ internal sealed class LaneParking(
         if (!FragmentMessage.TryRead(message.Body, out var fragment, out var fault))
             owner.AddDamagedLetter(session, message, fault.ToString());
         else if (!_ids.Contains(fragment.Fields.Parking))
-            session.Acknowledge(message); // an earlier owner did not know yet that it had lost the shard
+            session.Acknowledge(message); // parked by an earlier owner that did not yet know that it had lost the shard
         else if (fragment.Header.PayloadLength > 0)
         {
             _backlog.Read(message.Body.Length);
@@ -296,7 +295,8 @@ internal sealed class LaneParking(
         _backlog.Count(unread);
     }
 
-    /// <summary>The end mark: whoever reads it has read everything that was parked before.</summary>
+    /// <summary>Creates the end mark, a message that shows its reader that all earlier parked fragments have been read.
+    /// Null unless the lane is returning.</summary>
     private byte[]? EndOf() => _lane.Route != LaneRoute.Returning ? null : FragmentMessage.Write(
         FragmentHeader.WithoutEntries(0),
         new FragmentFields

@@ -13,7 +13,7 @@ internal enum LaneRoute : byte
     Returning,
 }
 
-/// <param name="Stuck">Time without progress although there was work.</param>
+/// <param name="Stuck">How long the lane has had work without making progress.</param>
 /// <param name="Oldest">How long the lane has had its oldest fragment from the shard's queue.</param>
 /// <param name="Held">How long the lane has had the oldest fragment that is with the writer or ready for it.</param>
 internal readonly record struct LanePressure(TimeSpan Stuck, TimeSpan Oldest, TimeSpan Held, bool IsIdle);

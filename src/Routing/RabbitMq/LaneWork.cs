@@ -32,7 +32,7 @@ internal sealed class LaneWork(
         }
     }
 
-    /// <summary>The writer makes progress, so a stop may wait for it.</summary>
+    /// <summary>Whether the writer has work and is making progress, so that a stop may wait for it.</summary>
     public bool IsFinishing => lane.IsBusy && Status.State is not (
         LaneState.Throttled or LaneState.Retrying or LaneState.Misconfigured or LaneState.Paused);
 
@@ -42,7 +42,7 @@ internal sealed class LaneWork(
     /// <summary>Time since the lane last had work.</summary>
     public TimeSpan IdleFor => Parking.IsCompleted ? lane.IdleFor : TimeSpan.Zero;
 
-    /// <summary>Starts the writer if it is stopped. Does nothing after the end.</summary>
+    /// <summary>Starts the writer if it is stopped. Does nothing after disposal.</summary>
     public void Start()
     {
         lock (_starting)
@@ -54,7 +54,8 @@ internal sealed class LaneWork(
         }
     }
 
-    /// <summary>Returns when the writer has stopped. The lane gets back what the writer had taken.</summary>
+    /// <summary>Stops the writer and waits for it. The fragments that the writer had taken return to the
+    /// lane.</summary>
     public async ValueTask StopAsync()
     {
         Task run;
@@ -69,7 +70,7 @@ internal sealed class LaneWork(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    /// <summary>The endpoint may have asked the earlier writer to wait. The new writer has to respect that.</summary>
+    /// <summary>Runs a new writer, after any delay that the endpoint asked the previous writer for.</summary>
     private async Task RunAsync(CancellationToken cancel)
     {
         await Task.Yield(); // the caller holds a lock

@@ -6,8 +6,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Parked lanes of a shard whose endpoint is not configured. Their fragments wait until it is, or until
-/// somebody discards them.</summary>
+/// <summary>The parked lanes of a shard whose endpoint is not configured. Their fragments wait until it is configured,
+/// or until an operator discards them.</summary>
 internal sealed class OrphanedLanes(
     ShardId shard, DestinationSettings settings, ParkedQueues parked, ShardContext context)
 {
@@ -42,10 +42,10 @@ internal sealed class OrphanedLanes(
         Volatile.Write(ref _statuses, statuses);
     }
 
-    /// <summary>Discards the fragments of a lane and counts them as dropped. When it is
-    /// cancelled, the rest stays.</summary>
+    /// <summary>Discards the fragments of a lane and counts them as dropped. After a cancellation, the remaining
+    /// fragments stay.</summary>
     /// <param name="id">As in <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
-    /// <returns>Number of entries.</returns>
+    /// <returns>The number of entries that were discarded.</returns>
     public async ValueTask<long> DiscardAsync(string id, CancellationToken cancel)
     {
         var entries = 0L;
@@ -69,8 +69,8 @@ internal sealed class OrphanedLanes(
 
     private LaneKey KeyOf(LaneName lane) => new(shard.Destination, lane.Endpoint, lane.Tenant, shard.Shard);
 
-    /// <summary>The average size of a queue's messages. A broker only tells their number, so the first
-    /// ones are read once.</summary>
+    /// <summary>Estimates the average size of a queue's messages. The broker reports only their number, so the first
+    /// few are read once.</summary>
     /// <returns>0 when it is not known yet.</returns>
     private async ValueTask<long> MeasureAsync(ParkedQueue queue, CancellationToken cancel)
     {
@@ -90,7 +90,7 @@ internal sealed class OrphanedLanes(
         }
         catch (BrokerSessionLostException)
         {
-            return 0; // logged already, and tried again
+            return 0; // already logged; the next count tries again
         }
     }
 

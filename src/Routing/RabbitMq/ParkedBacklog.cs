@@ -1,7 +1,7 @@
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>How much a lane has parked, in messages and bytes. A broker only tells the number of messages, so the size
-/// comes from those that were written and read. Any thread can use it.</summary>
+/// <summary>Estimates how much a lane has parked, in messages and bytes. The broker reports only the number of
+/// messages, so their size is the average of those that were written and read. Thread-safe.</summary>
 internal sealed class ParkedBacklog(ShardLane lane)
 {
     private readonly Lock _gate = new();
@@ -15,7 +15,7 @@ internal sealed class ParkedBacklog(ShardLane lane)
     /// <summary>A message was read from a queue. The lane counts it from now on.</summary>
     public void Read(int bytes) => See(bytes, unread: -1);
 
-    /// <summary>Takes over the number from the broker.</summary>
+    /// <summary>Replaces the number of unread messages with the broker's count.</summary>
     public void Count(long unread)
     {
         lock (_gate)

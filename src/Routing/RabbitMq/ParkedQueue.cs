@@ -8,27 +8,28 @@ internal sealed class ParkedQueue(string name, ParkingNote note)
 {
     public string Name => name;
 
-    /// <summary>The note that says who uses it, as this owner writes it.</summary>
+    /// <summary>The index note that says which lane uses the queue, as this owner writes it.</summary>
     public ParkingNote Note { get; set; } = note;
 
     public bool IsFree => Note.Parking.Length == 0 && !IsTaken;
 
-    /// <summary>This owner fills or reads it now.</summary>
+    /// <summary>Whether this owner is filling or reading the queue.</summary>
     public bool IsTaken { get; set; }
 
     /// <summary>The newest note from the index. It stays unacknowledged as long as the queue exists.</summary>
     public (ParkingNote Note, BrokerMessage Message)? Held { get; set; }
 
-    /// <summary>When that note came or was sent again (<see cref="TimeProvider.GetTimestamp"/>).</summary>
+    /// <summary>When the held note arrived or was last published again
+    /// (<see cref="TimeProvider.GetTimestamp"/>).</summary>
     public long HeldSince { get; set; }
 
-    /// <summary>Since when nobody has used it (<see cref="TimeProvider.GetTimestamp"/>).</summary>
+    /// <summary>When the queue became free (<see cref="TimeProvider.GetTimestamp"/>).</summary>
     public long FreeSince { get; set; }
 
-    /// <summary>Completes when the broker has the queue; false: it has no leader, and another queue is needed. Null:
-    /// nobody has asked yet.</summary>
+    /// <summary>Completes when the queue has been declared, with false if it has no leader and must be replaced. Null
+    /// until the queue is first declared.</summary>
     public Task<bool>? Made { get; set; }
 
-    /// <summary>It will be deleted soon.</summary>
+    /// <summary>Whether the queue is about to be deleted.</summary>
     public bool IsEnding { get; set; }
 }

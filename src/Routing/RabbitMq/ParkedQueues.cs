@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The queues in which the lanes of a shard park fragments. Any thread can use it.</summary>
+/// <summary>Manages the queues in which the lanes of a shard park their fragments. Thread-safe.</summary>
 /// <remarks>
 /// A lane in trouble takes a free queue, and another one when that is full. Some free queues are kept ready, because a
 /// new one cannot be used at once. A queue that nobody has used for a long time is deleted. The owner's own session
@@ -20,7 +20,7 @@ internal sealed class ParkedQueues(
     ShardId shard, IBrokerSession session, ShardPublisher publisher, Action<Func<CancellationToken, Task>> track,
     ShardContext context)
 {
-    // Versions for one owner: more than it can write.
+    // Each owner gets a range of 2^32 note versions, which is more than it can write.
     private const int VersionBits = 32;
 
     private readonly Lock _gate = new();
@@ -30,7 +30,8 @@ internal sealed class ParkedQueues(
     private long _lastOrder;
     private bool _isOwned;
 
-    /// <summary>Takes over a note from the index.</summary>
+    /// <summary>Keeps a note from the index unacknowledged. A note that is invalid or outdated is acknowledged
+    /// instead.</summary>
     public void Hold(BrokerMessage message)
     {
         lock (_gate)
@@ -40,7 +41,8 @@ internal sealed class ParkedQueues(
         }
     }
 
-    /// <summary>All notes have been read, and it is certain that nobody else owns the shard.</summary>
+    /// <summary>Starts managing the queues. Call it once all notes have been read and no other node can own the
+    /// shard.</summary>
     public void Own()
     {
         lock (_gate)
@@ -60,8 +62,8 @@ internal sealed class ParkedQueues(
         }
     }
 
-    /// <summary>Queues that earlier owners filled and nobody reads yet, in order for each lane. Empty until all
-    /// notes have been read.</summary>
+    /// <summary>Returns the queues that earlier owners filled and that are not being read yet, in order for each lane.
+    /// Empty until all notes have been read.</summary>
     public IReadOnlyList<ParkedQueue> Found()
     {
         lock (_gate)
@@ -75,7 +77,7 @@ internal sealed class ParkedQueues(
         }
     }
 
-    /// <summary>Marks them as being read.</summary>
+    /// <summary>Marks queues as being read.</summary>
     public void Take(IEnumerable<ParkedQueue> found)
     {
         lock (_gate)
@@ -84,7 +86,7 @@ internal sealed class ParkedQueues(
         }
     }
 
-    /// <summary>Nobody reads the queue any more, and something may be left in it.</summary>
+    /// <summary>Marks a queue as no longer being read. It may still have messages.</summary>
     public void Leave(ParkedQueue queue)
     {
         lock (_gate) queue.IsTaken = false;
@@ -128,7 +130,7 @@ internal sealed class ParkedQueues(
         if (found.Note.Queue == 0) await context.InheritAsync(found.Name, cancel);
     }
 
-    /// <summary>Messages in the queue that are not delivered to anybody.</summary>
+    /// <summary>Counts the messages in the queue that have not been delivered to any consumer.</summary>
     public async ValueTask<long> CountAsync(ParkedQueue queue, CancellationToken cancel)
     {
         await FindAsync(queue, cancel); // asking for a queue that does not exist ends the session
@@ -144,7 +146,7 @@ internal sealed class ParkedQueues(
             queue.IsTaken = false;
             if (queue.Note.Queue == 0)
             {
-                End(queue); // this kind is not created any more
+                End(queue); // queues in the style of Weir 0.1 are not reused
                 return;
             }
 
@@ -192,8 +194,8 @@ internal sealed class ParkedQueues(
         var known = _all.Find(queue => queue.Name == name);
         if (known is null)
         {
-            // From an earlier owner that did not know that it had lost the shard. One of version 0.1 may have had its
-            // own number of shards.
+            // An unknown queue's note comes from an earlier owner that did not know that it had lost the shard. Keep it
+            // only if it is from Weir 0.1, which may have had another number of shards.
             if (_isOwned && note.Queue > 0) return false;
             _all.Add(known = new ParkedQueue(name, note));
         }
@@ -211,7 +213,7 @@ internal sealed class ParkedQueues(
         return true;
     }
 
-    /// <summary>Call it under the lock. Keeps some free queues ready.</summary>
+    /// <summary>Keeps some free queues ready. Call it under the lock.</summary>
     private void Reserve()
     {
         for (var free = _all.Count(queue => queue.IsFree && !queue.IsEnding); free < ShardLimits.SpareQueues; free++)
@@ -247,7 +249,7 @@ internal sealed class ParkedQueues(
     }
 
     /// <summary>Prepares an empty queue.</summary>
-    /// <returns>False when it has no leader. It is then given up.</returns>
+    /// <returns>False if the queue has no leader. It is then deleted.</returns>
     private Task<bool> TryMakeAsync(ParkedQueue queue, CancellationToken cancel)
     {
         lock (_gate) return queue.Made ??= MakeAsync();
@@ -267,7 +269,8 @@ internal sealed class ParkedQueues(
         }
     }
 
-    /// <summary>Prepares a queue that an earlier owner filled: it had a leader.</summary>
+    /// <summary>Declares a queue that an earlier owner filled. It is known to have had a leader, so that is not
+    /// tested.</summary>
     private Task FindAsync(ParkedQueue queue, CancellationToken cancel)
     {
         lock (_gate) return queue.Made ??= DeclareAsync();
@@ -279,7 +282,7 @@ internal sealed class ParkedQueues(
         }
     }
 
-    /// <summary>Call it under the lock.</summary>
+    /// <summary>Starts deleting a queue and its note. Call it under the lock.</summary>
     private void End(ParkedQueue queue)
     {
         queue.IsEnding = true;
@@ -299,9 +302,9 @@ internal sealed class ParkedQueues(
         });
     }
 
-    /// <summary>Uses a session of its own. The broker first searches for a leader for some seconds, and the owner's
-    /// session could not prove that it is alive meanwhile. The next owner of the shard does not use such a queue
-    /// before that is over.</summary>
+    /// <summary>Deletes a queue without a leader, in a separate session. The broker first searches for a leader for
+    /// some seconds, during which the owner's session could not prove that it is alive. The next owner of the shard
+    /// does not use such a queue before that is over.</summary>
     private async ValueTask DeleteLostAsync(ParkedQueue queue, CancellationToken cancel)
     {
         await using var own = await context.Broker.OpenSessionAsync(cancel);

@@ -7,15 +7,17 @@ namespace Weir.Routing.RabbitMq;
 /// <summary>A lane of a shard, by the names of its endpoint and tenant.</summary>
 internal readonly record struct LaneName(string Endpoint, string Tenant);
 
-/// <summary>A note in a shard's index that says who uses a parked queue. It exists as long as the queue.</summary>
-/// <param name="Parking">Id of the lane's parking; "" when the queue is free.</param>
-/// <param name="Queue">Number of the queue; 0: a queue with the lane's own name, as version 0.1 made it.</param>
+/// <summary>A note in a shard's index that says which lane uses a parked queue. It exists as long as the
+/// queue.</summary>
+/// <param name="Parking">The id of the lane's parking; "" if the queue is free.</param>
+/// <param name="Queue">The number of the queue, or 0 for a queue named after its lane, as Weir 0.1 created
+/// them.</param>
 /// <param name="Order">A queue with a lower number was filled earlier.</param>
 /// <param name="Version">The note with the highest version is valid.</param>
 internal sealed record ParkingNote(LaneName Lane, string Parking, int Queue, long Order, long Version)
 {
-    // For version 0.1 such an endpoint is not configured: it keeps the note and the parked fragments unchanged until a
-    // newer version owns the shard.
+    // A prefix for the endpoint's name. Weir 0.1 sees an endpoint that is not configured, and so leaves the note and
+    // the parked fragments unchanged until a newer version owns the shard.
     private const char Mark = '\u001e';
 
     public byte[] Write(string node, ShardId shard) => FragmentMessage.Write(

@@ -2,14 +2,15 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>Reads a queue when nobody knows whether more messages will come: the broker limits how many it delivers
-/// ahead, and serves one session at a time.</summary>
+/// <summary>Reads with a timeout, for when it is unknown whether more messages will arrive: the broker limits the
+/// prefetch, and delivers a queue to only one session at a time.</summary>
 internal static class PatientReads
 {
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(1);
 
     /// <returns>Null when no message came in time.</returns>
-    /// <exception cref="BrokerSessionLostException">All messages that were not acknowledged went back.</exception>
+    /// <exception cref="BrokerSessionLostException">The session was lost, and all unacknowledged messages returned to
+    /// their queues.</exception>
     public static async ValueTask<BrokerMessage?> TryReadAsync(
         this IBrokerSession session, TimeProvider time, CancellationToken cancel)
     {

@@ -10,13 +10,15 @@ internal sealed class ShardBacklog(ShardId shard, IBrokerSession session, ShardC
     private long _unread;
     private long _deadLetters = -1; // not counted yet
 
-    /// <summary>Messages that are not delivered to anybody.</summary>
+    /// <summary>The messages that have not been delivered to any consumer.</summary>
     public long Unread => Volatile.Read(ref _unread);
 
-    /// <summary>Null: not known yet, or another owner reports them.</summary>
+    /// <summary>The number of the destination's dead letters; null if it is not known yet, or another owner reports
+    /// it.</summary>
     public long? DeadLetters => Volatile.Read(ref _deadLetters) is >= 0 and var letters ? letters : null;
 
-    /// <summary>Dead letters belong to the destination: one of its owners reports them.</summary>
+    /// <summary>Whether this shard counts the dead letters. They belong to the whole destination, so only shard 0
+    /// does.</summary>
     public bool HasLetters => shard.Shard == 0;
 
     public async ValueTask CountAsync(CancellationToken cancel) =>

@@ -18,7 +18,7 @@ internal sealed record ShardContext(
 
     private long _lastLetter;
 
-    /// <summary>Learns what becomes of what came over the broker.</summary>
+    /// <summary>Records the outcomes of fragments that came through the broker.</summary>
     public HandoverNotes Ledger { get; init; } = new(null);
 
     public ShardEvents ShardEvents { get; } = new(Events);
@@ -28,8 +28,8 @@ internal sealed record ShardContext(
     /// <summary>Limits how many parked lanes are read at the same time.</summary>
     public ByteGate Drains { get; } = new(long.MaxValue, ShardLimits.DrainsMax);
 
-    /// <summary>Moves messages from a queue of version 0.1 to the queue with this name.</summary>
-    /// <returns>Whether there is such a queue.</returns>
+    /// <summary>Moves the messages from the corresponding queue of Weir 0.1 to the given queue.</summary>
+    /// <returns>Whether the old queue exists.</returns>
     public ValueTask<bool> InheritAsync(string queue, CancellationToken cancel) =>
         Broker.MoveAsync(Names.FormerOf(queue), queue, cancel);
 

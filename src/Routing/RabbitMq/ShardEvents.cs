@@ -70,7 +70,7 @@ internal sealed class ShardEvents(NodeEvents node)
         node.Log.Write(LogSeverity.Info, shard.Destination, "acquired a shard", new LogField("shard", shard.Shard));
     }
 
-    /// <param name="lost">Why the shard was lost; null when it was given back as asked.</param>
+    /// <param name="lost">The reason why the shard was lost; null if it was released on request.</param>
     internal void ShardLeft(ShardId shard, string? lost)
     {
         if (lost is null)

@@ -7,13 +7,13 @@ namespace Weir.Routing.RabbitMq;
 /// may own the shard and push the same fragments.</summary>
 internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
 {
-    /// <summary>How often a push that may not start asks again.</summary>
+    /// <summary>How often a blocked push checks the gate again.</summary>
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(100);
 
     private int _pushes;
     private volatile bool _isClosed;
 
-    /// <summary>Time since the last proof.</summary>
+    /// <summary>The time since the broker last confirmed that the session is alive.</summary>
     public TimeSpan Unproved => time.GetElapsedTime(session.ProvedAliveAt);
 
     public bool IsHeld => !_isClosed && !session.HasEnded && Unproved < BrokerLimits.LeaseMax;
@@ -24,7 +24,7 @@ internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
     /// <summary>Allows no new pushes.</summary>
     public void Close() => _isClosed = true;
 
-    /// <summary>Creates the gate of one lane. It also asks the lane's own gate.</summary>
+    /// <summary>Creates the gate of one lane, which checks this gate and then <paramref name="next"/>.</summary>
     public LaneGate Before(IPushGate next) => new(this, next, time);
 
     public void Begin() => Interlocked.Increment(ref _pushes);
@@ -46,8 +46,8 @@ internal sealed class LaneGate(ShardGate shard, IPushGate next, TimeProvider tim
     public bool IsOpen => !_isShut && shard.IsHeld && next.IsOpen && (Volatile.Read(ref _drain) is not { } drain
         || (!drain.HasEnded && time.GetElapsedTime(drain.ProvedAliveAt) < BrokerLimits.LeaseMax));
 
-    /// <param name="drain">The session that reads the parked queue. It has to be alive too.
-    /// Null: there is none.</param>
+    /// <param name="drain">The session that reads the parked queue, which must be alive too; null if there is
+    /// none.</param>
     public void Open(IBrokerSession? drain)
     {
         Volatile.Write(ref _drain, drain);

@@ -49,7 +49,7 @@ internal sealed class ShardGauges(MetricRegistry metrics, Func<IReadOnlyList<Sha
             if (shard.DeadLetters is { } letters) _deadLetters.With(shard.Destination).Set(letters);
         }
 
-        // Another node owns them now and reports them.
+        // Remove the series of shards that another node now owns and reports.
         foreach (var gone in _shown.Except(shown))
         {
             foreach (var family in _families) family.Remove(Values(gone));

@@ -28,7 +28,7 @@ public static class ShardHash
     private static uint TextHash(string first, string second) => Crc32C.Append(
         Crc32C.Append(Crc32C.Of(Encoding.UTF8.GetBytes(first)), [Separator]), Encoding.UTF8.GetBytes(second));
 
-    /// <summary>Spreads a checksum over all bits: the low bits of similar texts are similar.</summary>
+    /// <summary>Mixes the bits of a checksum, because similar texts have similar low bits.</summary>
     private static uint Mix(uint hash)
     {
         hash = (hash ^ (hash >> 16)) * 0x85ebca6b;

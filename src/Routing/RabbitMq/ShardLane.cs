@@ -32,10 +32,10 @@ internal sealed class ShardLane(
 
     public LaneRoute Route { get; private set; }
 
-    /// <summary>Set when fragments were finished, and when the lane is parked.</summary>
+    /// <summary>Set when fragments are finished, and when the lane is parked.</summary>
     public Signal Progressed { get; } = new();
 
-    /// <summary>So much is parked that agents should send no more for this lane.</summary>
+    /// <summary>Whether so much is parked that agents must stop sending for this lane.</summary>
     public bool HoldsBack
     {
         get => _holdsBack;
@@ -50,7 +50,7 @@ internal sealed class ShardLane(
         }
     }
 
-    /// <summary>The writer has something, or a dead letter is being stored.</summary>
+    /// <summary>Whether the writer holds fragments, or a dead letter is being stored.</summary>
     public bool IsBusy
     {
         get
@@ -180,7 +180,7 @@ internal sealed class ShardLane(
         }
     }
 
-    /// <summary>The owner ends: the writer gets nothing more.</summary>
+    /// <summary>Stops giving fragments to the writer, because the ownership is ending.</summary>
     public void Close()
     {
         lock (_gate) _isClosed = true;
@@ -204,7 +204,7 @@ internal sealed class ShardLane(
         }
     }
 
-    /// <summary>From now on, new and waiting fragments go to the parked queue.</summary>
+    /// <summary>Parks the lane: new and waiting fragments now go to the parked queue.</summary>
     /// <param name="age">How long the lane has been parked already, by an earlier owner.</param>
     /// <returns>Whether the lane was direct until now.</returns>
     public bool Park(TimeSpan age)
@@ -227,14 +227,14 @@ internal sealed class ShardLane(
         return wasDirect;
     }
 
-    /// <summary>What the writer has, except what came from the parked queue. It has to be parked
-    /// before all that waits.</summary>
+    /// <summary>Returns the writer's entries that did not come from the parked queue. They must be parked before the
+    /// waiting entries.</summary>
     public IReadOnlyList<LaneEntry> GetTaken()
     {
         lock (_gate) return [.. _taken.Values.Concat(_ready).Where(entry => !entry.IsDrained)];
     }
 
-    /// <summary>Copies the entry's bytes; null when it is finished.</summary>
+    /// <summary>Serializes an entry under the lock; null if it is finished.</summary>
     public byte[]? CopyOf(LaneEntry entry, Func<LaneEntry, byte[]> write)
     {
         lock (_gate) return entry.IsDone ? null : write(entry);
@@ -264,8 +264,8 @@ internal sealed class ShardLane(
         entry.Message.Release();
     }
 
-    /// <summary>Notes how much the parked queue has, as far as that is known. What the lane has in
-    /// memory is not included.</summary>
+    /// <summary>Records the estimated size of the parked queue, without the fragments that the lane has in
+    /// memory.</summary>
     public void NoteParked(long unread, long bytes)
     {
         lock (_gate) (_parkedUnread, _parkedBytes) = (unread, bytes);
@@ -288,8 +288,8 @@ internal sealed class ShardLane(
         return letter;
     }
 
-    /// <returns>True when the lane has nothing, in memory or to park. New fragments then wait until it is certain that
-    /// the parked queue is empty.</returns>
+    /// <returns>True if the lane has no fragments in memory or waiting to be parked. New fragments then wait until the
+    /// parked queue is known to be empty.</returns>
     public bool TryBeginReturning()
     {
         lock (_gate)
@@ -300,7 +300,7 @@ internal sealed class ShardLane(
         }
     }
 
-    /// <summary>Makes the lane direct again. The parked queue is certainly empty.</summary>
+    /// <summary>Makes the lane direct again, once the parked queue is known to be empty.</summary>
     /// <returns>False when something from the parked queue is not finished yet, or the lane was parked again.</returns>
     public bool TryReturn()
     {
@@ -319,7 +319,7 @@ internal sealed class ShardLane(
         return true;
     }
 
-    /// <summary>Drops what is also in the parked queue. The writer is stopped.</summary>
+    /// <summary>Drops the entries that the parked queue also has. Stop the writer first.</summary>
     public void ForgetDrained()
     {
         List<LaneEntry> copied = [];
@@ -351,7 +351,7 @@ internal sealed class ShardLane(
         _more.Set();
     }
 
-    /// <summary>A copy waits until its original is sent, and its dead letters are stored.</summary>
+    /// <summary>Whether the entry duplicates a fragment that is still being finished.</summary>
     private bool AwaitsOriginal(LaneEntry entry) =>
         entry.IsInDoubt && _taken.Values.Concat(_finishing).Any(entry.IsCopyOf);
 

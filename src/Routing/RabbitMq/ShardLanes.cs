@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The lanes of a shard while one session owns it. Any thread can use it.</summary>
+/// <summary>The lanes of a shard while one session owns it. Thread-safe.</summary>
 /// <param name="memory">Finished fragments from all sessions of the shard's owner.</param>
 /// <param name="addDeadLetter">Stores dead letters and then calls back. It never waits.</param>
 internal sealed class ShardLanes(
@@ -24,7 +24,7 @@ internal sealed class ShardLanes(
         }
     }
 
-    /// <summary>The lane, with its writer running.</summary>
+    /// <summary>Returns the lane of an endpoint and tenant. Creates it and starts its writer if necessary.</summary>
     public LaneWork Of(EndpointSettings endpoint, string tenant)
     {
         var name = new LaneName(endpoint.Name, tenant);

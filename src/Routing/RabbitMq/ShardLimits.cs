@@ -5,28 +5,31 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <summary>Limits of the writer nodes of a cluster.</summary>
 public static class ShardLimits
 {
-    /// <summary>A shard with this many unfinished fragments counts as full: half of what the
-    /// broker delivers ahead.</summary>
+    /// <summary>A shard with this many unfinished fragments counts as full. It is half of the broker's prefetch
+    /// count.</summary>
     public static readonly int FullAt = BrokerLimits.InHandMax(QueueUse.Shard) / 2;
 
-    /// <summary>Parked lanes of a node that are read at the same time.</summary>
+    /// <summary>The most parked lanes of a node that are read at the same time.</summary>
     public const int DrainsMax = 64;
 
-    /// <summary>Parked queues of a lane. When it has more than one, agents stop sending for it. The others only take
-    /// what is already on its way: at most what the shard's own queue holds.</summary>
+    /// <summary>The most parked queues of one lane. Once it has more than one, agents stop sending for it, so the
+    /// further queues take only fragments that are already on their way: at most the content of the shard's own
+    /// queue.</summary>
     public const int ParkedQueuesMax = 8;
 
     /// <summary>Free parked queues that are kept ready. A new one cannot be used at once, and until then the lane's
     /// fragments would take room from other lanes. Two are enough for a tenant with two endpoints in trouble.</summary>
     public const int SpareQueues = 2;
 
-    /// <summary>Finished fragments that a lane remembers, so that a replay is not sent again.</summary>
+    /// <summary>The most finished fragments that a lane remembers, so that a redelivered one is not sent
+    /// again.</summary>
     public const int HandledMax = 4096;
 
-    /// <summary>Fragments in one push. Many hosts may send small ones.</summary>
+    /// <summary>The most fragments in one push. Many hosts may each send small ones.</summary>
     public const int PushFragmentsMax = 1024;
 
-    /// <summary>Largest header of a fragment from an agent. The rest is for what other nodes add to it.</summary>
+    /// <summary>The largest header of a fragment from an agent. The rest of the header's space is for fields that other
+    /// nodes add.</summary>
     public const int HeaderBytesMax = 2048;
 
     /// <summary>Longest tenant name, in bytes, so that the header has room for other names. Loki allows 150.</summary>
@@ -38,7 +41,7 @@ public static class ShardLimits
     /// <summary>How long running pushes may take when a shard is handed over.</summary>
     public static readonly TimeSpan HandoverMax = TimeSpan.FromSeconds(12);
 
-    /// <summary>Wait before a message that the broker refused is sent to it again.</summary>
+    /// <summary>The delay before a message that the broker rejected is published again.</summary>
     public static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>A lane without progress for this long is parked when other lanes need the room.</summary>
@@ -51,36 +54,36 @@ public static class ShardLimits
     /// fragments is unknown.</summary>
     public static readonly TimeSpan TroubleMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Fragments that are unfinished for this long are parked, or read from their queue again. Brokers
-    /// consider such a consumer dead (<see cref="BrokerLimits.HoldMax"/>).</summary>
+    /// <summary>Fragments that are unfinished for this long are parked, or read from their queue again. This keeps them
+    /// below <see cref="BrokerLimits.HoldMax"/>, so that the broker does not consider the consumer dead.</summary>
     public static readonly TimeSpan HeldMax = TimeSpan.FromMinutes(8);
 
-    /// <summary>A session without a sign of life for this long is given up, with its running pushes. The broker does so
-    /// after twice the lease at the earliest.</summary>
+    /// <summary>A session that the broker has not confirmed for this long is abandoned, with its running pushes. The
+    /// broker itself closes it after twice <see cref="BrokerLimits.LeaseMax"/> at the earliest.</summary>
     public static readonly TimeSpan LeaseEnd = BrokerLimits.LeaseMax * 2 - TimeSpan.FromSeconds(2);
 
     /// <summary>How often an owner moves messages from queues of version 0.1.</summary>
     public static readonly TimeSpan InheritEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>When there are none, a node of version 0.1 that is not heard may still create one. It is found
-    /// within this time.</summary>
+    /// <summary>The longest interval between checks for queues of Weir 0.1 while none exists. An undetected node of
+    /// that version may still create one.</summary>
     public static readonly TimeSpan FindFormerWithin = TimeSpan.FromMinutes(10);
 
-    /// <summary>A parked queue that nobody has used for this long is deleted.</summary>
+    /// <summary>A parked queue that has been unused for this long is deleted.</summary>
     public static readonly TimeSpan FreeMax = TimeSpan.FromMinutes(10);
 
     /// <summary>How often an owner checks its lanes and its lease.</summary>
     public static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>The same for a shard that holds nothing. A new fragment ends this wait.</summary>
+    /// <summary>How often an owner checks a shard that holds no fragments. A new fragment ends this wait.</summary>
     public static readonly TimeSpan LookAtIdleEvery = TimeSpan.FromMinutes(1);
 
-    /// <summary>How often it looks for idle lanes.</summary>
+    /// <summary>How often an owner looks for idle lanes to end.</summary>
     public static readonly TimeSpan ExpireEvery = TimeSpan.FromMinutes(1);
 
-    /// <summary>How often it asks for the length of its queues, for the status.</summary>
+    /// <summary>How often an owner asks for the length of its queues, for the status.</summary>
     public static readonly TimeSpan CountEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often it asks for the number of dead letters while its shard holds nothing.</summary>
+    /// <summary>How often an owner asks for the number of dead letters while its shard holds no fragments.</summary>
     public static readonly TimeSpan CountLettersEvery = TimeSpan.FromSeconds(20);
 }

@@ -2,8 +2,7 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The finished fragments of a shard's lanes, kept over the sessions of its owner. Any
-/// thread can use it.</summary>
+/// <summary>The finished fragments of a shard's lanes, kept across the sessions of its owner. Thread-safe.</summary>
 /// <param name="gates">The rate limits of the lanes.</param>
 internal sealed class ShardMemory(string destination, TenantGates gates, ShardContext context)
 {

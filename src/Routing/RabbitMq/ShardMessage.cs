@@ -12,8 +12,8 @@ internal sealed class ShardMessage : Fragment
     private readonly HandoverNotes _ledger;
     private int _further;
 
-    /// <param name="id">Grows in the order in which messages came to this owner.</param>
-    /// <param name="since">When it came (<see cref="TimeProvider.GetTimestamp"/>).</param>
+    /// <param name="id">Increases in the order in which messages arrive at this owner.</param>
+    /// <param name="since">When the message arrived (<see cref="TimeProvider.GetTimestamp"/>).</param>
     public ShardMessage(
         long id, BrokerMessage message, FragmentMessage content, IBrokerSession session, Holdings holdings,
         HandoverNotes ledger, long since)
@@ -36,18 +36,18 @@ internal sealed class ShardMessage : Fragment
 
     public long Since { get; }
 
-    /// <summary>It may have been sent before, and the outcome is unknown.</summary>
+    /// <summary>Whether the fragment may have been sent before, with an unknown outcome.</summary>
     public bool IsInDoubt => _message.IsRedelivered || Content.Fields.IsResent;
 
-    /// <summary>Called before any lane has it.</summary>
-    /// <param name="endpoints">How many endpoints need it.</param>
+    /// <summary>Sets how many endpoints must receive the fragment. Call it before any lane gets the fragment.</summary>
     public void OweTo(int endpoints) => _further = Math.Max(endpoints - 1, 0);
 
-    /// <returns>Endpoints that need it besides the first. Later calls return 0, so that the ledger counts them
+    /// <returns>The number of endpoints beyond the first. Later calls return 0, so that the ledger counts them
     /// once.</returns>
     public int TakeFurther() => Interlocked.Exchange(ref _further, 0);
 
-    /// <summary>Replaces the last release: the message returns to its queue when the session ends.</summary>
+    /// <summary>Use instead of the last release to leave the message unacknowledged, so that it returns to its queue
+    /// when the session ends.</summary>
     public void Forget() => _holdings.Remove(_message.Body.Length);
 
     protected override void GiveBack()
@@ -57,7 +57,8 @@ internal sealed class ShardMessage : Fragment
         _session.Acknowledge(_message);
     }
 
-    /// <summary>Tells apart, within a push, whose lines a dead letter has.</summary>
+    /// <summary>Computes an account number that identifies, within one push, the source and hour of a dead letter's
+    /// lines.</summary>
     private static long AccountOf(FragmentFields fields) => fields.Hour == 0 ? 0
         : ((long)string.GetHashCode(fields.Source, StringComparison.Ordinal) << 32)
             ^ string.GetHashCode(fields.Reader + fields.Node, StringComparison.Ordinal) ^ (fields.Hour << 40);
@@ -65,7 +66,7 @@ internal sealed class ShardMessage : Fragment
     private static FragmentKey KeyOf(FragmentFields fields) => new(fields.Destination, fields.Tenant, fields.Partition);
 }
 
-/// <summary>Counts the fragments that an owner has. Any thread can use it.</summary>
+/// <summary>Counts the fragments that a shard's owner holds, and their bytes. Thread-safe.</summary>
 internal sealed class Holdings
 {
     private long _bytes;

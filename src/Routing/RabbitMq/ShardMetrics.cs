@@ -21,6 +21,6 @@ public sealed class ShardMetrics(MetricRegistry metrics)
     internal Metric FragmentsParked { get; } = metrics.Counter(
         "weir_shard_parked_fragments_total", "Fragments put into the parked queue of their lane.").With();
 
-    /// <summary>Shows them as 0.</summary>
+    /// <summary>Registers the counters, so that they are rendered as 0.</summary>
     public static void Register(MetricRegistry metrics) => _ = new ShardMetrics(metrics);
 }

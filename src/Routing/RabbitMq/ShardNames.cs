@@ -12,8 +12,8 @@ public sealed class ShardNames(string cluster)
     /// arguments need other names.</summary>
     private const string Generation = ".v2";
 
-    /// <summary>Longest text in a name. Brokers allow 255 bytes. Longer texts are cut, and a
-    /// hash keeps them apart.</summary>
+    /// <summary>The longest part of a queue's name. Brokers allow 255 bytes in all. A longer part is truncated, and
+    /// gets a hash to keep it unique.</summary>
     private const int TextBytesMax = 60;
 
     private const char TenantSign = '#'; // removed from every text
@@ -32,20 +32,20 @@ public sealed class ShardNames(string cluster)
     public string Parked(string destination, int shard, string endpoint, string tenant) =>
         $"{ParkedIndex(destination, shard)}.{Text(endpoint)}{TenantSign}{Text(tenant)}";
 
-    /// <summary>Whether it is the parked queue of a lane.</summary>
+    /// <summary>Whether the queue holds the parked fragments of a lane.</summary>
     public bool IsParked(string queue) => queue.Contains(TenantSign);
 
     public string DeadLetters(string destination) => $"{Prefix}.{Text(destination)}.deadletters";
 
-    /// <summary>The queue for all messages that the broker gave up because they were delivered too often.</summary>
+    /// <summary>The queue for all messages that reached the broker's delivery limit.</summary>
     public string GivenUp => $"{Prefix}.givenup";
 
-    /// <summary>An empty queue. Its length limit is the number of shards.</summary>
+    /// <summary>A queue that stays empty, and whose length limit records the cluster's number of shards.</summary>
     public string ShardCount => $"{Prefix}.shards";
 
     private string Prefix => cluster + Generation;
 
-    /// <summary>The name of such a queue in version 0.1.</summary>
+    /// <summary>Returns the name that a queue had in Weir 0.1.</summary>
     public string FormerOf(string queue) => cluster + queue[Prefix.Length..];
 
     /// <summary>Keeps the readable characters. When others were removed, a hash of the whole text follows.</summary>

@@ -6,7 +6,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The actor of one shard. It owns the shard while this node should, in one session after another.</summary>
+/// <summary>The actor of one shard. While the shard is assigned to this node, it owns the shard through successive
+/// broker sessions.</summary>
 internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, TenantGates gates, ShardContext context)
 {
     private static readonly RestartPolicy Restarts = new(
@@ -25,7 +26,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
     private TaskCompletionSource _idle = Completed();
     private ShardOwnership? _ownership;
 
-    /// <summary>Null while this node does not own it.</summary>
+    /// <summary>The shard's state; null while this node does not own the shard.</summary>
     public ShardStatus? Status => Volatile.Read(ref _ownership)?.Status;
 
     /// <inheritdoc cref="OrphanedLanes.DiscardAsync"/>
@@ -45,7 +46,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
         }
     }
 
-    /// <summary>Takes the shard, or finishes running pushes and gives it back. Never waits.</summary>
+    /// <summary>Starts acquiring the shard, or releasing it once running pushes have finished. Never blocks.</summary>
     /// <returns>Whether this changed anything.</returns>
     public bool Want(bool isWanted)
     {
@@ -74,7 +75,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
         await idle;
     }
 
-    /// <summary>Gives the shard back for good. <see cref="RunAsync"/> then returns.</summary>
+    /// <summary>Releases the shard permanently. <see cref="RunAsync"/> then returns.</summary>
     public void End()
     {
         lock (_gate)
@@ -107,7 +108,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // It ended before it had started.
+                // The ownership was stopped before it had started.
             }
             catch (BrokerSessionLostException)
             {
@@ -121,7 +122,7 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
         }
     }
 
-    /// <returns>Null when this node should not own it, or the actor has ended.</returns>
+    /// <returns>Null if this node should not own the shard, or the actor has ended.</returns>
     private DestinationSettings? Begin(Action stop)
     {
         lock (_gate)
@@ -147,13 +148,13 @@ internal sealed class ShardOwner(ShardId shard, DestinationSettings settings, Te
         var (broker, names) = (context.Broker, context.Names);
         var (index, queue) = (
             names.ParkedIndex(shard.Destination, shard.Shard), names.Shard(shard.Destination, shard.Shard));
-        // At the same time, because a new queue may take some seconds.
+        // Declare the queues concurrently, because creating one may take some seconds.
         await Task.WhenAll(
             broker.DeclareAsync(names.DeadLetters(shard.Destination), QueueUse.DeadLetters, stop).AsTask(),
             broker.DeclareAsync(index, QueueUse.ParkedIndex, stop).AsTask(),
             broker.DeclareAsync(queue, QueueUse.Shard, stop).AsTask());
-        // Reading a queue without a leader would end the connection, and with it the other shards. The broker's status
-        // names the queue. Asking takes a while, so it is asked again at once.
+        // Reading a queue without a leader would close the connection, which the other shards share. The broker's
+        // status names such a queue. The check itself takes a while, so the caller retries without a delay.
         if (!await broker.HasLeaderAsync(index, stop) || !await broker.HasLeaderAsync(queue, stop)) return;
         await using var session = await broker.OpenSessionAsync(stop);
         using var ownership = new ShardOwnership(shard, settings, session, _memory, gates, _supervisor, context);

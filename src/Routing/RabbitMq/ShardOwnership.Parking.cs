@@ -6,8 +6,8 @@ namespace Weir.Routing.RabbitMq;
 
 internal sealed partial class ShardOwnership
 {
-    /// <summary>Parks lanes that an earlier owner had parked. When an endpoint is not configured, its fragments wait
-    /// until it is, or until somebody discards them.</summary>
+    /// <summary>Resumes the lanes that an earlier owner had parked. If a lane's endpoint is not configured, its
+    /// fragments wait until it is, or until an operator discards them.</summary>
     private void ResumeParked()
     {
         // Fragments under an earlier name of the endpoint go with the rest, in order.
@@ -16,7 +16,7 @@ internal sealed partial class ShardOwnership
         {
             if (found.Key.Name is not { } name) continue;
             var work = _lanes.Of(_settings.EndpointOf(name)!, found.Key.Tenant);
-            if (work.Lane.Route != LaneRoute.Direct) continue; // later, when the current parking has ended
+            if (work.Lane.Route != LaneRoute.Direct) continue; // resumed later, when the current parking has ended
             ParkedQueue[] queues = [.. found];
             _parked.Take(queues);
             Park(work, new LaneName(name, found.Key.Tenant), queues);

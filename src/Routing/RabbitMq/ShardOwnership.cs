@@ -31,8 +31,8 @@ internal sealed partial class ShardOwnership : IDisposable
     private readonly ShardBacklog _backlog;
     private readonly Holdings _holdings = new();
     private readonly ShardLanes _lanes;
-    private readonly Signal _toWatch = new(); // a fragment came
-    private readonly Signal _toCount = new(); // the same
+    private readonly Signal _toWatch = new(); // set when a message arrives
+    private readonly Signal _toCount = new(); // set when a message arrives
     private readonly List<Task> _background = [];
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _kill = new();
@@ -40,7 +40,7 @@ internal sealed partial class ShardOwnership : IDisposable
     private long _lastMessage;
     private long _readAt;
     private long _read;
-    private long _ownedSinceTicks; // 0: not yet, or no longer
+    private long _ownedSinceTicks; // 0 while the shard is not owned
 
     /// <param name="memory">Finished fragments from all sessions of this owner.</param>
     /// <param name="supervisor">The shard's place in the actor tree: the parent of its lanes.</param>
@@ -61,7 +61,7 @@ internal sealed partial class ShardOwnership : IDisposable
         _parkingOwner = new LaneParking.Owner(() => Interlocked.Increment(ref _lastMessage), AddDeadLetter, WorkAsync);
     }
 
-    /// <summary>Null until it is certain that nobody else owns the shard.</summary>
+    /// <summary>The shard's state; null until it is certain that no other node owns the shard.</summary>
     public ShardStatus? Status
     {
         get
@@ -88,14 +88,14 @@ internal sealed partial class ShardOwnership : IDisposable
     public ValueTask<long> DiscardAsync(string id, CancellationToken cancel) => _orphans.DiscardAsync(id, cancel);
 
     /// <summary>Whether this node owns the shard and the broker holds nothing for it.</summary>
-    /// <exception cref="BrokerSessionLostException">All messages that were not acknowledged went back.</exception>
+    /// <exception cref="BrokerSessionLostException">The session with the broker was lost.</exception>
     public async ValueTask<bool> IsEmptyAsync(CancellationToken cancel) =>
         IsIdle && await _session.InspectAsync(_queue, cancel) is { Unread: 0, IsOwn: true }
         && _session.MessagesRead == Volatile.Read(ref _read) && IsIdle;
 
     /// <summary>Runs until it is stopped or loses the shard.</summary>
-    /// <param name="stop">Ends it in order: running pushes finish, and no new ones start.</param>
-    /// <exception cref="BrokerSessionLostException">All messages that were not acknowledged went back.</exception>
+    /// <param name="stop">Requests a graceful stop: running pushes finish, and no new ones start.</param>
+    /// <exception cref="BrokerSessionLostException">The session with the broker was lost.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
         await using var stopping = stop.UnsafeRegister(
@@ -116,24 +116,24 @@ internal sealed partial class ShardOwnership : IDisposable
     private bool IsIdle => Volatile.Read(ref _ownedSinceTicks) != 0 && _holdings.Count == 0
         && _parked.Found().Count == 0 && _lanes.All.All(lane => lane.Lane.Route == LaneRoute.Direct);
 
-    /// <summary>There is nothing to look at until a message comes. The shard's queue is empty: the broker delivers at
-    /// once what comes.</summary>
+    /// <summary>Whether the shard needs no checks until a message arrives. Its queue is empty, so the broker delivers
+    /// any new message at once.</summary>
     private bool IsAtRest => IsIdle && _backlog.Unread == 0 && _orphans.Statuses.Count == 0;
 
-    /// <summary>No message has come for some moments.</summary>
+    /// <summary>Whether no message has arrived within <see cref="ShardLimits.LookEvery"/>.</summary>
     private bool IsQuiet => _context.Time.GetElapsedTime(Volatile.Read(ref _readAt)) > ShardLimits.LookEvery;
 
-    /// <summary>The broker delivers no more because of the unfinished fragments.</summary>
+    /// <summary>Whether unfinished fragments are keeping the broker from delivering more, or are about to.</summary>
     private bool IsFull => _holdings.Count >= ShardLimits.FullAt || (IsQuiet && _backlog.Unread > 0);
 
-    /// <summary>Call it after the end.</summary>
+    /// <summary>Call only after <see cref="RunAsync"/> has returned.</summary>
     public void Dispose()
     {
         _ending.Dispose();
         _kill.Dispose();
     }
 
-    /// <summary>When one loop ends, the others end too.</summary>
+    /// <summary>Runs one of the ownership's loops. When it ends, the other loops are cancelled.</summary>
     private async Task GuardAsync(Func<CancellationToken, Task> loop)
     {
         try
@@ -196,8 +196,8 @@ internal sealed partial class ShardOwnership : IDisposable
         taken.Release();
     }
 
-    /// <summary>Reads the shard's queue after the messages of version 0.1 have been moved to it, and
-    /// goes on moving them.</summary>
+    /// <summary>Acquires the shard, moves the messages of Weir 0.1 into its queue, and starts consuming that queue.
+    /// Then keeps moving such messages.</summary>
     private async Task TakeAsync(CancellationToken cancel)
     {
         await _context.InheritAsync(_index, cancel);
@@ -223,17 +223,17 @@ internal sealed partial class ShardOwnership : IDisposable
         }
     }
 
-    /// <summary>Waits until the next look at the shard.</summary>
-    /// <param name="fragment">Set when one comes.</param>
-    /// <param name="atRest">How long to wait for one. The shards of a node wake together.</param>
+    /// <summary>Waits until the next check of the shard.</summary>
+    /// <param name="fragment">Set when a message arrives.</param>
+    /// <param name="atRest">The wait while at rest, aligned so that all shards of a node wake together.</param>
     private async ValueTask PauseAsync(Signal fragment, TimeSpan atRest, CancellationToken cancel)
     {
         if (IsAtRest) await fragment.WaitAsync(CommonPeriod.Rest(atRest, _context.Time), _context.Time, cancel);
         else await Task.Delay(ShardLimits.LookEvery, _context.Time, cancel);
     }
 
-    /// <summary>Asks for the length of the queue: now and then for the status, and sooner when no more messages come
-    /// although some are unfinished. Those may hold up the rest. At rest it only asks for the dead letters, to which
+    /// <summary>Polls the length of the queue: periodically for the status, and more often when messages stop arriving
+    /// while some are unfinished, because those may block the rest. At rest, polls only the dead letters, to which
     /// other shards add.</summary>
     private async Task CountAsync(CancellationToken cancel)
     {
@@ -253,7 +253,7 @@ internal sealed partial class ShardOwnership : IDisposable
         }
     }
 
-    /// <summary>Waits until all notes of parked lanes have been read. Then nobody else owns the shard.</summary>
+    /// <summary>Waits until all notes of parked lanes are read, so that no other node owns the shard.</summary>
     private async ValueTask OwnAsync(CancellationToken cancel)
     {
         while (await _session.InspectAsync(_index, cancel) is not { Unread: 0, IsOwn: true }
@@ -275,7 +275,7 @@ internal sealed partial class ShardOwnership : IDisposable
             ? lanes.Any(lane => lane.IsFinishing) && _context.Time.GetElapsedTime(began) < ShardLimits.HandoverMax
             : _lease.IsPushing && _lease.Unproved < BrokerLimits.LeaseMax)
             await Task.Delay(EndPoll, _context.Time);
-        // First the writers: they use memory that belongs to the sessions.
+        // Stop the writers first, because they use memory that belongs to the sessions.
         foreach (var lane in lanes) await lane.DisposeAsync();
         _kill.Cancel();
         foreach (var lane in lanes) await lane.Parking;
@@ -291,7 +291,7 @@ internal sealed partial class ShardOwnership : IDisposable
         kept();
     }));
 
-    /// <summary>Stores a message that no lane can take.</summary>
+    /// <summary>Stores an unreadable or invalid message as a dead letter, and then acknowledges it.</summary>
     /// <param name="from">The message's session.</param>
     private void AddDeadLetter(IBrokerSession from, BrokerMessage message, string fault)
     {
@@ -303,7 +303,7 @@ internal sealed partial class ShardOwnership : IDisposable
         }));
     }
 
-    /// <summary>Stores a dead letter that was sent again and whose endpoint is not configured any more.</summary>
+    /// <summary>Makes a resent letter a dead letter again, because its endpoint is no longer configured.</summary>
     private void AddDeadLetter(ShardMessage message)
     {
         message.Retain();

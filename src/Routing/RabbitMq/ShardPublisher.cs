@@ -8,8 +8,8 @@ namespace Weir.Routing.RabbitMq;
 internal sealed class ShardPublisher(ShardId shard, ShardGate lease, ShardContext context)
 {
     /// <summary>Returns when the broker has confirmed the message, however long that takes.</summary>
-    /// <param name="write">Creates the message. Its argument is true when the message may be in the queue already.
-    /// Null: the message is not needed any more.</param>
+    /// <param name="write">Creates the message, or returns null if it is no longer needed. Its argument is true if the
+    /// message may already be in the queue.</param>
     public async ValueTask SendAsync(string queue, Func<bool, byte[]?> write, CancellationToken cancel)
     {
         for (var refusals = 1; !await TrySendAsync(queue, write, cancel); refusals++)

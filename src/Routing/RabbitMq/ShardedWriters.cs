@@ -8,9 +8,9 @@ using Weir.Routing.RabbitMq;
 
 namespace Weir.Routing.Cluster.Sharding;
 
-/// <summary>The writers of a node in a cluster. It takes the shards that are assigned to the node and delivers the
-/// fragments in their queues.</summary>
-/// <remarks>One for each process. Any thread can use it.</remarks>
+/// <summary>The writers of one node in a RabbitMQ cluster. Acquires the shards that are assigned to the node, and
+/// delivers the fragments in their queues.</summary>
+/// <remarks>There is one instance per process. Thread-safe.</remarks>
 /// <seealso href="docs/decisions/0016-sharded-writers.md"/>
 public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDisposable
 {
@@ -27,7 +27,7 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
     /// <param name="node">Id of this node.</param>
     /// <param name="shards">Number of shards of each destination; the same on all nodes.</param>
     /// <param name="pauses">The node's paused lanes.</param>
-    /// <param name="ledger">Learns what becomes of fragments; null: no ledger is kept.</param>
+    /// <param name="ledger">Records the outcomes of fragments; null if no ledger is kept.</param>
     public ShardedWriters(
         IBroker broker, ShardNames names, string node, int shards, TenantGates gates, LanePauses pauses,
         NodeEvents events, TimeProvider time, Random random, IHandoverLedger? ledger = null)
@@ -104,10 +104,10 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
         }
     }
 
-    /// <summary>Takes shards and gives shards back, as the list of live writers requires. Never waits.</summary>
+    /// <summary>Acquires and releases shards according to the list of live writers. Never blocks.</summary>
     /// <param name="writersOf">Ids of the live writers that have endpoints for a destination, including this node. It
     /// is called again for new destinations.</param>
-    /// <returns>Number of shards that it takes or gives back.</returns>
+    /// <returns>The number of shards that this node starts to acquire or release.</returns>
     public int Assign(Func<string, IReadOnlyList<string>> writersOf)
     {
         lock (_gate)
@@ -142,7 +142,7 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
         return empty.Where(one => one.IsEmpty).CountBy(one => one.Destination).ToDictionary();
     }
 
-    /// <summary>Takes shards and gives shards back whenever the live writers change, until it is cancelled.</summary>
+    /// <summary>Reassigns the shards whenever the live writers change, until it is cancelled.</summary>
     public async Task FollowAsync(ILiveWriters live, CancellationToken cancel)
     {
         for (var writers = live.Writers; ; writers = await live.ChangedAsync(writers, cancel))
@@ -152,8 +152,8 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
         }
     }
 
-    /// <summary>Takes no more shards, finishes running pushes and gives all shards back. It needs a little
-    /// more than <see cref="ShardLimits.HandoverMax"/> at most.</summary>
+    /// <summary>Stops acquiring shards, finishes running pushes and releases all shards. Takes at most a little longer
+    /// than <see cref="ShardLimits.HandoverMax"/>.</summary>
     public async Task DrainAsync()
     {
         Shards[] all;
@@ -188,7 +188,7 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
         return Task.WhenAll(ending.SelectMany(shards => shards.Runs));
     }
 
-    /// <returns>The destination if it had other endpoints until now.</returns>
+    /// <returns>The destination's shards if its endpoints have changed; otherwise null.</returns>
     private Shards? Change(string destination, DestinationSettings settings)
     {
         lock (_gate)
@@ -210,7 +210,8 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
         }
     }
 
-    /// <summary>Call it under the lock.</summary>
+    /// <summary>Tells each owner of a destination whether its shard is assigned to this node. Call it under the
+    /// lock.</summary>
     private int Assign(string destination, Shards shards)
     {
         var owners = ShardAssignment.OwnersOf(destination, shards.Owners.Length, _writersOf(destination));

@@ -3,15 +3,17 @@ using System.Threading.Channels;
 
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>State and rules. One loop calls it, so it needs no locks.</summary>
+/// <summary>The state and message handler of an <see cref="Actor{T}"/>. Only the actor's loop calls it, so it needs no
+/// locks.</summary>
 public interface IBehavior<in T> : IAsyncDisposable
 {
     ValueTask HandleAsync(T message, CancellationToken cancel);
 }
 
-/// <summary>One mailbox, one loop. A fault rebuilds the behavior; the mailbox survives.</summary>
+/// <summary>A bounded mailbox with one loop that handles its messages. After a fault, the behavior is created again,
+/// and the mailbox keeps its messages.</summary>
 /// <param name="supervisor">The actor's place in the tree.</param>
-/// <param name="capacity">Most messages that wait. When the mailbox is full, senders wait.</param>
+/// <param name="capacity">The most messages in the mailbox. When it is full, senders wait.</param>
 public sealed class Actor<T>(
     Supervisor supervisor, int capacity, Func<IBehavior<T>> create, RestartPolicy restarts)
 {
@@ -24,7 +26,7 @@ public sealed class Actor<T>(
 
     public bool TryPost(T message) => _mailbox.Writer.TryWrite(message);
 
-    /// <summary>Takes messages that were not handled, after the run has ended.</summary>
+    /// <summary>Removes a message that was never handled. Call it after <see cref="RunAsync"/> has ended.</summary>
     public bool TryTake([MaybeNullWhen(false)] out T message) => _mailbox.Reader.TryRead(out message);
 
     public void Complete() => _mailbox.Writer.TryComplete();

@@ -4,20 +4,20 @@ public enum ActorState : byte
 {
     Running,
 
-    /// <summary>It had a fault and waits for its restart.</summary>
+    /// <summary>The actor has faulted, and is waiting for its restart.</summary>
     Restarting,
 
-    /// <summary>It was told to stop and has not ended yet.</summary>
+    /// <summary>The actor was asked to stop, and has not ended yet.</summary>
     Stopping,
 }
 
 /// <param name="Cause">Type and message of the exception.</param>
 public sealed record ActorFault(DateTimeOffset At, string Cause);
 
-/// <summary>An actor at one moment, with all actors below it.</summary>
-/// <param name="Since">When it last started; after a fault, the time of the fault.</param>
+/// <summary>A snapshot of an actor's state, with all actors below it.</summary>
+/// <param name="Since">The time of the actor's last start, or of its fault while it waits for a restart.</param>
 /// <param name="Restarts">Number of faults. Each is followed by a restart.</param>
-/// <param name="LastFault">Null: it had none.</param>
+/// <param name="LastFault">Null if the actor has never faulted.</param>
 /// <param name="Children">Ordered by kind and name.</param>
 public sealed record ActorStatus(
     string Name, string Kind, ActorState State, DateTimeOffset Since, int Restarts, ActorFault? LastFault,

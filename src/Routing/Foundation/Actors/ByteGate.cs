@@ -2,7 +2,8 @@ using System.Diagnostics;
 
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>Limits how much is behind it, in bytes and in count. Callers that do not fit wait in a queue.</summary>
+/// <summary>An asynchronous semaphore that limits both the total bytes and the number of items in flight. Callers whose
+/// item does not fit wait in a queue.</summary>
 /// <remarks>An item that is larger than the limit is admitted alone, so that it does not wait for ever.</remarks>
 internal sealed class ByteGate(long bytesMax, int countMax)
 {
@@ -30,7 +31,7 @@ internal sealed class ByteGate(long bytesMax, int countMax)
         }
     }
 
-    /// <summary>Somebody waits because there is no room.</summary>
+    /// <summary>Whether any caller is waiting for room.</summary>
     public bool HasWaiting
     {
         get
@@ -39,7 +40,7 @@ internal sealed class ByteGate(long bytesMax, int countMax)
         }
     }
 
-    /// <summary>Changes the limit. What is behind the gate stays.</summary>
+    /// <summary>Changes the limit on bytes. Items that were already admitted are not affected.</summary>
     public void Resize(long bytesMax)
     {
         lock (_gate)
@@ -49,7 +50,7 @@ internal sealed class ByteGate(long bytesMax, int countMax)
         }
     }
 
-    /// <summary>Admits everybody, also beyond the limit, until it is called with false.</summary>
+    /// <summary>With true, admits all callers even beyond the limits. With false, applies the limits again.</summary>
     public void Lift(bool isLifted)
     {
         lock (_gate)
@@ -69,7 +70,7 @@ internal sealed class ByteGate(long bytesMax, int countMax)
         }
     }
 
-    /// <exception cref="OperationCanceledException">It was not admitted.</exception>
+    /// <exception cref="OperationCanceledException">The wait was cancelled, and the item was not admitted.</exception>
     public async ValueTask EnterAsync(int bytes, CancellationToken cancel)
     {
         TaskCompletionSource admitted;

@@ -1,13 +1,14 @@
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>Wakes everybody who waits for a change. Any thread can use it.</summary>
+/// <summary>Wakes all callers that are waiting for a change. Thread-safe.</summary>
 public sealed class ChangeSignal
 {
     private readonly Lock _gate = new();
     private readonly List<TaskCompletionSource> _waiters = [];
     private long _version;
 
-    /// <summary>Number of changes. Read it before you look at the state.</summary>
+    /// <summary>The number of changes so far. Read it before you read the state, and pass it to
+    /// <see cref="WaitAsync"/>.</summary>
     public long Version
     {
         get
@@ -32,7 +33,7 @@ public sealed class ChangeSignal
     /// <summary>Returns when there was a change after <paramref name="seen"/>.</summary>
     public async ValueTask WaitAsync(long seen, CancellationToken cancel)
     {
-        // The very task that is awaited is completed, so that the caller's scheduling context is never left.
+        // Cancellation completes the awaited task itself, so that the caller never leaves its scheduling context.
         var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {

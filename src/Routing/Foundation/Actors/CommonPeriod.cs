@@ -1,13 +1,14 @@
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>For loops that look at something now and then. They wake together: a quiet host pays for wakes, not for
-/// what is done in them.</summary>
+/// <summary>Aligns the timers of periodic loops so that they wake together. On an idle host, the wakeups cost more than
+/// the work that is done in them.</summary>
 public static class CommonPeriod
 {
     // A timer that fired a little early must not be followed by a short wait.
     private const int LeastPart = 4;
 
-    /// <returns>The time until the clock has counted another whole period; a quarter of one at least.</returns>
+    /// <returns>The time until the next multiple of the period on the monotonic clock. If that is less than a quarter
+    /// of the period, the time until the multiple after it.</returns>
     public static TimeSpan Rest(TimeSpan period, TimeProvider time)
     {
         if (period <= TimeSpan.Zero) return period;

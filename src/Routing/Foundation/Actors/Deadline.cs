@@ -1,10 +1,10 @@
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>A moment in the life of this process. Changes of the system's clock do not move it.</summary>
+/// <summary>A deadline on the monotonic clock, which changes of the system clock do not affect.</summary>
 public readonly struct Deadline(TimeProvider time, TimeSpan after)
 {
     private readonly long _since = time.GetTimestamp();
 
-    /// <summary>Zero or less when it has passed.</summary>
+    /// <summary>The time remaining; zero or negative once the deadline has passed.</summary>
     public TimeSpan Left => after - time.GetElapsedTime(_since);
 }

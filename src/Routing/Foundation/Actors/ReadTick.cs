@@ -13,7 +13,8 @@ internal sealed class ReadTick
     /// <summary>The shortest pause: two steps of the kernel's coarse clock, which timers use.</summary>
     public static readonly TimeSpan IntervalMin = Interval / 32;
 
-    /// <summary>Longer than the time between the reads of two ticks.</summary>
+    /// <summary>How long after a read the node counts as quiet. It is longer than the time between the reads of two
+    /// ticks.</summary>
     private static readonly TimeSpan QuietTime = Interval * 1.5;
 
     private static readonly ConditionalWeakTable<TimeProvider, ReadTick> Ticks = [];
@@ -31,7 +32,7 @@ internal sealed class ReadTick
     /// <summary>No reader has had data since before the last tick.</summary>
     public bool IsQuiet => Now.Ticks >= Volatile.Read(ref _quietAt);
 
-    /// <summary>A node has one clock, and so one tick.</summary>
+    /// <summary>Returns the shared instance for a clock. A node has one clock, and therefore one instance.</summary>
     public static ReadTick For(TimeProvider time) => Ticks.GetValue(time, static clock => new ReadTick(clock));
 
     /// <summary>The last tick at or before a time.</summary>

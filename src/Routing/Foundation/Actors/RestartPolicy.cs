@@ -7,10 +7,11 @@ namespace Weir.Routing.Foundation.Actors;
 /// <param name="HealthyAfter">After a run of this length, faults are counted from 1 again.</param>
 public sealed record RestartPolicy(int FaultsMax, TimeSpan DelayMin, TimeSpan DelayMax, TimeSpan HealthyAfter)
 {
-    /// <summary>For sources. They never give up, because a log that cannot be read now may be readable later.</summary>
+    /// <summary>The policy for sources, which never give up, because a log that cannot be read now may be readable
+    /// later.</summary>
     public static RestartPolicy Forever { get; } =
         new(int.MaxValue, TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
 
-    /// <param name="faults">Faults in a row, from 1.</param>
+    /// <param name="faults">The number of consecutive faults, starting at 1.</param>
     public TimeSpan Delay(int faults) => new Backoff(DelayMin, DelayMax).Delay(faults);
 }

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>Wakes one loop. When nobody waits, it remembers that it was set. Setting it twice wakes once.</summary>
+/// <summary>An auto-reset event that wakes one loop. If the loop is not waiting, the signal stays set. Setting it twice
+/// wakes the loop once.</summary>
 public sealed class Signal
 {
     private readonly Lock _gate = new();
@@ -20,7 +21,7 @@ public sealed class Signal
     public ValueTask WaitAsync(CancellationToken cancel) =>
         new(WaitAsync(Timeout.InfiniteTimeSpan, TimeProvider.System, cancel).AsTask());
 
-    /// <returns>False when the time ran out.</returns>
+    /// <returns>False if the timeout expired.</returns>
     public async ValueTask<bool> WaitAsync(TimeSpan longest, TimeProvider time, CancellationToken cancel)
     {
         // Timer and cancellation complete the very task that is awaited, so that the caller's scheduling context, by
@@ -42,7 +43,7 @@ public sealed class Signal
             static (state, token) => ((TaskCompletionSource<bool>)state!).TrySetCanceled(token), waiter);
         if (longest == Timeout.InfiniteTimeSpan) return await waiter.Task;
 
-        // Timers count whole milliseconds: a loop that waits for a rest of less would spin.
+        // Round up, because timers count whole milliseconds, and a loop that waits for less than one would spin.
         await using var timer = time.CreateTimer(
             static state => ((TaskCompletionSource<bool>)state!).TrySetResult(false),
             waiter, TimeSpan.FromMilliseconds(Math.Ceiling(longest.TotalMilliseconds)), Timeout.InfiniteTimeSpan);

@@ -1,11 +1,11 @@
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>Runs a loop again after a fault, by a <see cref="RestartPolicy"/>, without leaving the caller's scheduling
-/// context. Simulations and trials need that; a node has Akka.NET instead.</summary>
+/// <summary>Restarts a loop after a fault according to a <see cref="RestartPolicy"/>, without leaving the caller's
+/// scheduling context. Simulations and trials need that; a running node uses Akka.NET instead.</summary>
 public static class Supervision
 {
-    /// <summary>Returns when <paramref name="run"/> returns; a stop
-    /// through <paramref name="cancel"/> is no fault.</summary>
+    /// <summary>Returns when <paramref name="run"/> returns. A stop through <paramref name="cancel"/> does not count as
+    /// a fault.</summary>
     /// <param name="faulted">Called for each fault, with the number of faults in a row.</param>
     /// <exception cref="Exception">The last fault, when no restart is left. The parent decides what to do.</exception>
     internal static async Task RunAsync(

@@ -3,11 +3,11 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>An actor in the tree of a node. It runs its own loop, if it has one, and is the
-/// parent of other actors.</summary>
-/// <remarks>Any thread can use it. It only costs something when a loop starts, faults or ends.</remarks>
+/// <summary>A node in the supervision tree. It runs an actor's loop, if the actor has one, and is the parent of other
+/// actors.</summary>
+/// <remarks>Thread-safe. It does work only when a loop starts, faults or ends.</remarks>
 /// <param name="name">Unique among its siblings.</param>
-/// <param name="kind">What it is, in one word: <c>component</c>, <c>file</c>, <c>lane</c>.</param>
+/// <param name="kind">The type of the actor, in one word: <c>component</c>, <c>file</c>, <c>lane</c>.</param>
 /// <seealso href="docs/decisions/0033-actor-tree.md"/>
 public sealed class Supervisor(string name, string kind, NodeEvents events, TimeProvider time)
 {
@@ -25,7 +25,7 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
     private int _restarts;
     private ActorFault? _lastFault;
 
-    /// <summary>Its state now, with all actors below it.</summary>
+    /// <summary>The actor's current state, with all actors below it.</summary>
     public ActorStatus Status
     {
         get
@@ -46,11 +46,13 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
     }
 
     /// <summary>Creates an actor below this one. It is in the tree while it runs.</summary>
-    /// <param name="faultName">Name for its faults in metrics and log; null: its own name.</param>
+    /// <param name="faultName">The name under which its faults appear in metrics and the log; null to use its own
+    /// name.</param>
     public Supervisor CreateChild(string name, string kind, string? faultName = null) =>
         new(name, kind, events, time) { _parent = this, _faultName = faultName };
 
-    /// <summary>Adds a part of the node, with everything that it runs. It stays in the tree.</summary>
+    /// <summary>Adds an existing supervisor as a child, with everything that it runs. The child stays in the
+    /// tree.</summary>
     public void Adopt(Supervisor part)
     {
         part._adopter = this;
@@ -91,8 +93,8 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
     }
 
     /// <summary>Waits for the end of the actor's run, which was cancelled.</summary>
-    /// <returns>False when it has not ended in time. That is logged, and the actor may still
-    /// use its resources.</returns>
+    /// <returns>False if the run has not ended by the deadline. That is logged, and the actor may still be using its
+    /// resources.</returns>
     public async ValueTask<bool> EndedAsync(Task run, TimeSpan deadline)
     {
         await run.WaitAsync(deadline, time).ConfigureAwait(

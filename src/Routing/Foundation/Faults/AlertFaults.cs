@@ -3,7 +3,8 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults of alert rules and receivers. Data flows in spite of them, so none is an error.</summary>
 internal static class AlertFaults
 {
-    /// <summary>The fact which says that Weir runs in a container, and a receiver's URL leads back into it.</summary>
+    /// <summary>The name of the fact that is set when Weir runs in a container and a receiver's URL points to that
+    /// container's loopback address.</summary>
     public const string ContainerLoopback = "container_loopback";
 
     public static readonly FaultKind RuleInvalid = new("alert.rule_invalid", FaultLevel.Warning)

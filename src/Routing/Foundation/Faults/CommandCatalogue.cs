@@ -2,8 +2,8 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>The commands that ask a node. A message inserts one as a value, and the same value tells
-/// <see cref="CallerOptions"/> what to complete.</summary>
+/// <summary>The <c>weir</c> commands that query a node. A message inserts one as a value, and the same value tells
+/// <see cref="CallerOptions"/> where to add options.</summary>
 internal static class CommandCatalogue
 {
     public static readonly SuggestedCommand Reload = new("weir reload", CommandScope.Node);
@@ -25,7 +25,7 @@ internal static class CommandCatalogue
     public static readonly SuggestedCommand ConfigRollback = Config.With("rollback");
     public static readonly SuggestedCommand ConfigStatus = Config.With("status");
 
-    // The first that fits applies, so a subcommand precedes its parent.
+    // The first match wins, so a subcommand must precede its parent.
     private static readonly SuggestedCommand[] All =
     [
         Reload, .. Create(CommandScope.Node, "doctor", "support", "health", "status --tree"),
@@ -35,7 +35,7 @@ internal static class CommandCatalogue
         .. Create(CommandScope.Cluster, "cluster check", "cluster history", "cluster revoke", "cluster limit"),
     ];
 
-    /// <summary>Looks up a command line, as in a template or in the list that a node has sent.</summary>
+    /// <summary>Returns the scope of a command line that comes from a template or from another node.</summary>
     public static CommandScope FindScope(string line)
     {
         var words = ShellWord.Split(line).ToArray();

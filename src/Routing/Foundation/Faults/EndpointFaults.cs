@@ -8,7 +8,8 @@ internal static class EndpointFaults
     private const string RefusesNode = "WeirEndpointRefusesNode";
     private const string Returns = "the endpoint returns {answer}";
 
-    /// <summary>In a fleet, the lane is a host's, but the failing path is its writer's.</summary>
+    /// <summary>Names the writer, because in a fleet the lane belongs to a host, but the failing connection is its
+    /// writer's.</summary>
     private const string OnPath = "{answer}[[ (on the writer {writer})]]";
 
     public static readonly FaultKind Unresolved = new("endpoint.unresolved", FaultLevel.Error)

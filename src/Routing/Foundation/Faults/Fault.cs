@@ -9,21 +9,24 @@ internal sealed record Fact(string Name, string Value);
 /// and the facts, never the text.</summary>
 internal sealed record Fault(FaultKind Kind, string Subject)
 {
-    /// <summary>Longer facts are cut. They are usually error texts of other systems.</summary>
+    /// <summary>The most characters in a fact. Longer facts, usually error texts of other systems, are
+    /// truncated.</summary>
     public const int FactLengthMax = 600;
 
-    /// <summary>The fact which says that the configuration to change is a Promtail file.</summary>
+    /// <summary>The name of the fact that is set when the configuration to change is a Promtail file.</summary>
     public const string Promtail = "is_promtail";
 
-    /// <summary>The fact which says that the affected node runs in a Kubernetes pod.</summary>
+    /// <summary>The name of the fact that is set when the affected node runs in a Kubernetes pod.</summary>
     public const string InPod = "in_pod";
 
-    /// <summary>The fact with the component whose <see cref="SettingNames"/> the remedy uses.</summary>
+    /// <summary>The name of the fact that holds the component whose <see cref="SettingNames"/> the remedy
+    /// uses.</summary>
     public const string Owner = "owner_id";
 
     public string Code => Kind.Code;
 
-    /// <summary>Differs from the kind's only where the effect varies, as with an outage that has just begun.</summary>
+    /// <summary>The severity. It is the kind's level, except where the effect varies, as with an outage that has just
+    /// begun.</summary>
     public FaultLevel Level { get; init; } = Kind.Level;
 
     public IReadOnlyList<Fact> Facts { get; init; } = [];
@@ -31,7 +34,8 @@ internal sealed record Fault(FaultKind Kind, string Subject)
     /// <summary>The number of further subjects with the same code.</summary>
     public int More { get; init; }
 
-    /// <summary>Null if unknown. The graph sets it for the faults of components. Equality ignores it.</summary>
+    /// <summary>When the fault began; null if unknown. The component graph sets it for the faults of components.
+    /// Equality ignores it.</summary>
     public DateTimeOffset? Since { get; init; }
 
     public HealthEffect Effect => Kind.Effect ?? Level switch
@@ -56,7 +60,8 @@ internal sealed record Fault(FaultKind Kind, string Subject)
         }
     }
 
-    /// <summary>For logs and health messages. The semicolon is part of the protocol between nodes.</summary>
+    /// <summary>The cause and the remedy in one text, for logs and health messages. The semicolon between them is part
+    /// of the protocol between nodes.</summary>
     public string Message => Remedy is { Length: > 0 } remedy ? $"{Cause}; {remedy}" : Cause;
 
     /// <returns>"" if the fault has no such fact.</returns>
@@ -68,7 +73,7 @@ internal sealed record Fault(FaultKind Kind, string Subject)
 
     public Fault With(string name, long value) => With(name, value.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Adds nothing for zero or less.</summary>
+    /// <summary>Adds a numeric fact, unless the value is zero or negative.</summary>
     public Fault WithPositive(string name, long value) => value > 0 ? With(name, value) : this;
 
     /// <summary>Stores the duration in whole seconds.</summary>
@@ -78,13 +83,13 @@ internal sealed record Fault(FaultKind Kind, string Subject)
     public Fault With(string name, bool isSet) => With(name, isSet ? "true" : null);
 
     /// <summary>Makes the remedy name the settings of a component, in the syntax of its configuration.</summary>
-    /// <param name="component">Its id, or that of one of its destinations.</param>
+    /// <param name="component">The id of the component, or of one of its destinations.</param>
     public Fault FitTo(string component, bool isPromtail) =>
         With(Owner, component[(component.LastIndexOf('/') + 1)..]).With(Promtail, isPromtail);
 
     /// <summary>Keeps the first fault of each code and counts the others, so that a report has a bounded size.
     /// </summary>
-    /// <returns>The worst first.</returns>
+    /// <returns>The merged faults, most severe first.</returns>
     public static IReadOnlyList<Fault> Merge(IEnumerable<Fault> faults) =>
     [
         .. faults.OrderByDescending(fault => ((int)fault.Effect << 8) + (int)fault.Level).GroupBy(fault => fault.Code)

@@ -38,7 +38,7 @@ internal static class FaultCatalogue
 
     private static readonly Dictionary<string, FaultKind> ByCode = All.ToDictionary(kind => kind.Code);
 
-    /// <returns>Null for a code of a later release.</returns>
+    /// <returns>Null for an unknown code, such as one from a later release.</returns>
     public static FaultKind? Find(string code) => ByCode.GetValueOrDefault(code);
 
     private static IEnumerable<FaultKind> ReadKinds(

@@ -1,10 +1,10 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>The level follows the effect on the data. The numbers are sent between nodes.</summary>
+/// <summary>The severity of a fault, by its effect on the data. The numbers are sent between nodes.</summary>
 internal enum FaultLevel : byte
 {
-    /// <summary>Concerns something that a wildcard or a default found. It does not affect
-    /// <c>weir status --check</c>.</summary>
+    /// <summary>A fault in something that was only found by a wildcard or a default. It does not affect <c>weir status
+    /// --check</c>.</summary>
     Note = 0,
 
     /// <summary>Data flows, but the fault needs attention.</summary>
@@ -25,7 +25,7 @@ internal enum HealthEffect : byte
 
 /// <summary>An entry of the <see cref="FaultCatalogue"/>. Its cause, remedy and summary are templates of
 /// <see cref="FaultText"/>.</summary>
-/// <param name="code">Never changes after a release, and neither do the names of its facts.</param>
+/// <param name="code">The stable code. It never changes after a release, and neither do the names of its facts.</param>
 internal sealed class FaultKind(string code, FaultLevel level)
 {
     public string Code => code;
@@ -55,17 +55,19 @@ internal sealed class FaultKind(string code, FaultLevel level)
     public bool DependsOnInstallation =>
         PodRemedy is not null || Remedy.Contains("{" + InstallationSteps.Prefix, StringComparison.Ordinal);
 
-    /// <summary>A heading of <c>docs/runbook.md</c>.</summary>
+    /// <summary>The heading of this fault's section in <c>docs/runbook.md</c>.</summary>
     public string Runbook { get; init; } = "WeirComponentUnhealthy";
 
     /// <summary>The headline of <c>weir status</c> for <c>{count}</c> faults of this kind on components. If null, the
     /// headline counts the unhealthy components.</summary>
     public string? Summary { get; init; }
 
-    /// <summary>If null, errors make the component unhealthy and warnings make it degraded.</summary>
+    /// <summary>The effect on the component's health. If null, errors make it unhealthy and warnings make it
+    /// degraded.</summary>
     public HealthEffect? Effect { get; init; }
 
-    /// <summary>Another problem is the cause, and <c>weir status</c> lists only that one.</summary>
+    /// <summary>Whether the fault is a consequence of another problem. <c>weir status</c> then lists only that
+    /// problem.</summary>
     public bool IsConsequence { get; init; }
 
     /// <param name="subject">The path, container, address or target; "" for the component as a whole.</param>

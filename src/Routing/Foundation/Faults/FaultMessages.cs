@@ -24,7 +24,8 @@ internal static class FaultMessages
         return state;
     }
 
-    /// <summary>A code that this release does not know keeps the sender's text.</summary>
+    /// <summary>Converts a fault from another node. If this release does not know its code, the sender's text is
+    /// kept.</summary>
     public static Fault Read(FaultState state)
     {
         var level = (FaultLevel)Math.Clamp(state.Level, (int)FaultLevel.Note, (int)FaultLevel.Error);

@@ -15,14 +15,15 @@ namespace Weir.Routing.Foundation.Faults;
 /// </remarks>
 internal static partial class FaultText
 {
-    /// <summary>Follows a step that grants access, because a process gets its groups when it starts.</summary>
+    /// <summary>A remedy step that follows one that grants access, because a process gets its groups only when it
+    /// starts.</summary>
     public const string RestartForGroup = "if you add the user to a group, {step_restart}";
 
-    /// <summary>The way to join a group in a Kubernetes pod.</summary>
+    /// <summary>The end of a remedy that adds a group to a Kubernetes pod.</summary>
     public const string AddPodGroup =
         "to supplementalGroups in the pod's securityContext (in the Helm chart, agents.podSecurityContext)";
 
-    /// <summary>Precedes a setting that a Promtail file cannot have.</summary>
+    /// <summary>The start of a remedy step that needs a setting which a Promtail file cannot have.</summary>
     public const string Convert = "switch to Alloy syntax with `weir convert FILE`, and ";
 
     public static string Render(string template, Fault fault) => Render(template, name => Find(fault, name));
@@ -30,12 +31,12 @@ internal static partial class FaultText
     /// <returns>The template with only those optional parts whose facts the fault has.</returns>
     public static string SelectParts(string template, Fault fault) => SelectParts(template, name => Find(fault, name));
 
-    /// <summary>Never splits a surrogate pair.</summary>
+    /// <summary>Truncates a text, without splitting a surrogate pair.</summary>
     public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
         ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
 
-    /// <summary>Kubernetes gives added capabilities only to root. The chart replaces the whole field, so the remedy
-    /// repeats its default.</summary>
+    /// <summary>Returns the remedy that gives a pod capabilities. Kubernetes gives added capabilities only to root. The
+    /// Helm chart replaces the whole field, so the remedy repeats its default.</summary>
     public static string AddPodCapabilities(string names) =>
         $"set `runAsUser: 0` and `capabilities: {{drop: [ALL], add: [{names}]}}` in the container's securityContext "
         + "(in the Helm chart, agents.securityContext)";

@@ -2,16 +2,16 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>What starts a node's process. The names are sent between nodes.</summary>
+/// <summary>The ways in which a node's process can be started. The names are sent between nodes.</summary>
 internal enum InstallationKind
 {
-    /// <summary>The fault does not say, as with those of 0.11.0 and earlier.</summary>
+    /// <summary>The fault does not name its installation, as with faults from Weir 0.11.0 and earlier.</summary>
     Unknown,
 
     /// <summary>A terminal, a script, or a supervisor that Weir does not recognize.</summary>
     Manual,
 
-    /// <summary><c>weir.service</c>.</summary>
+    /// <summary>The packaged systemd unit, <c>weir.service</c>.</summary>
     Package,
 
     /// <summary>The unit of Promtail or Alloy, after <c>weir takeover</c>.</summary>
@@ -37,7 +37,8 @@ internal sealed record Installation(InstallationKind Kind)
     /// <summary>The drop-in that marks a unit as taken over.</summary>
     public const string TakeoverDropIn = "weir.conf";
 
-    /// <summary>The file beside it with the variables that the takeover has copied from the packaged file.</summary>
+    /// <summary>The file beside <see cref="TakeoverDropIn"/> that holds the variables which the takeover copied from
+    /// the packaged environment file.</summary>
     public const string TakeoverVariables = "weir.env";
 
     public const string ReloadCommand = "sudo systemctl daemon-reload";
@@ -45,7 +46,8 @@ internal sealed record Installation(InstallationKind Kind)
     private const string KindFact = "runs_as", UnitFact = "service_unit", UserFact = "service_user";
     private const string FileFact = "environment_file", DropInsFact = "drop_ins", PodmanFact = "in_podman";
 
-    /// <summary>Like <see cref="Fault.InPod"/>, this is all that 0.11.0 sends and reads.</summary>
+    /// <summary>This fact and <see cref="Fault.InPod"/> are the only facts about the installation that Weir 0.11.0
+    /// sends and reads.</summary>
     private const string InContainer = "in_container";
 
     public static Installation Unknown { get; } = new(InstallationKind.Unknown);
@@ -64,10 +66,10 @@ internal sealed record Installation(InstallationKind Kind)
     /// <summary>The file that has the node's variables; "" if Weir does not know of one.</summary>
     public string EnvironmentFile { get; init; } = "";
 
-    /// <summary>The folder with the drop-ins that grant privileges. That of a tarball can be anywhere.</summary>
+    /// <summary>The folder with the drop-ins that grant privileges. With a tarball, it can be anywhere.</summary>
     public string DropIns { get; init; } = PackagedDropIns;
 
-    /// <summary>The command of a container's engine.</summary>
+    /// <summary>The command of the container engine.</summary>
     public string Engine => IsPodman ? "podman" : "docker";
 
     public bool IsPodman { get; init; }
@@ -80,10 +82,10 @@ internal sealed record Installation(InstallationKind Kind)
 
     public string RestartCommand => $"sudo systemctl restart {ShellWord.Quote(Unit)}";
 
-    /// <summary>Also applies an edit of the unit or of its drop-ins.</summary>
+    /// <summary>The command that restarts the unit and also applies edits of the unit or its drop-ins.</summary>
     public string ReloadAndRestartCommand => $"{ReloadCommand} && {RestartCommand}";
 
-    /// <summary>Where the flags of <c>weir run</c> are; "" if Weir does not know.</summary>
+    /// <summary>Describes where the flags of <c>weir run</c> are set; "" if Weir does not know.</summary>
     public string FlagsPlace => Kind switch
     {
         InstallationKind.Package => $"WEIR_OPTIONS in {PackagedEnvironmentFile}",
@@ -111,7 +113,8 @@ internal sealed record Installation(InstallationKind Kind)
         };
     }
 
-    /// <summary>Makes the remedy of one of this node's faults fit. A fault that already fits is not changed.</summary>
+    /// <summary>Adds the facts of this installation to one of this node's faults, so that its remedy fits. A fault that
+    /// already has them is unchanged.</summary>
     public Fault Fit(Fault fault)
     {
         if (!fault.Kind.DependsOnInstallation || fault[KindFact].Length > 0) return fault;

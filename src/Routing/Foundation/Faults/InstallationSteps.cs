@@ -48,27 +48,28 @@ internal static class InstallationSteps
     private static string Edit(Installation node) =>
         $"`sudo systemctl edit {ShellWord.Quote(node.Unit)}`, and {Restart(node)}";
 
-    /// <summary>Follows a step that changes a variable.</summary>
+    /// <summary>Returns the remedy step that applies a changed environment variable.</summary>
     private static string ApplyVariables(Installation node)
     {
-        // After a takeover too, it is the start of weir.service that hands this file to the unit.
+        // Even after a takeover, starting weir.service is what passes this file to the unit.
         if (node.EnvironmentFile.Length > 0)
             return $"run `{Installation.Package.RestartCommand}` to apply {node.EnvironmentFile}";
         return Redefine(node);
     }
 
-    /// <summary>Follows a step that changes a flag.</summary>
+    /// <summary>Returns the remedy step that applies a changed flag.</summary>
     private static string ApplyFlags(Installation node) =>
         node.HasUnit ? $"{Redefine(node)} (the flags are in {node.FlagsPlace})" : Redefine(node);
 
-    /// <summary>A plain restart would keep the former definition of the unit or the container.</summary>
+    /// <summary>Returns the remedy step that restarts Weir with its new definition. A plain restart would keep the old
+    /// definition of the unit or the container.</summary>
     private static string Redefine(Installation node)
     {
         if (node.HasUnit) return $"run `{node.ReloadAndRestartCommand}`";
         return node.Kind == InstallationKind.Container ? "recreate Weir's container" : "restart Weir";
     }
 
-    /// <param name="usual">The group, if the fault does not have the facts <c>group</c> and <c>gid</c>.</param>
+    /// <param name="usual">The group to name if the fault has no <c>group</c> fact.</param>
     private static string JoinGroup(Installation node, Fault fault, string usual)
     {
         var group = fault["group"].Length > 0 ? fault["group"] : usual;
@@ -106,7 +107,7 @@ internal static class InstallationSteps
             : "raise the limit of open files (ulimit -n)";
     }
 
-    /// <returns>"" if there is no folder to move it to.</returns>
+    /// <returns>"" if there is no folder to move the storage to.</returns>
     private static string MoveStorage(Installation node, string from, string to)
     {
         if (to.Length == 0) return "";

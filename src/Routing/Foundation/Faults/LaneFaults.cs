@@ -3,12 +3,12 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Reasons for which a lane does not send its backlog. The subject is the lane's id.</summary>
 internal static class LaneFaults
 {
-    /// <summary>Follows the cause of any problem of a lane.</summary>
+    /// <summary>A template that is appended to the cause of every problem of a lane.</summary>
     public const string Consequences = "[[; its backlog is full and blocks {blocked}]][[{blocks_more:if} and other "
         + "sources]][[; drop_oldest has dropped {dropped} from its backlog]][[; at this rate the spool is full in "
         + "about {full_in:time}]]";
 
-    /// <summary>Follows the remedy of any problem of a lane.</summary>
+    /// <summary>A template that is appended to the remedy of every problem of a lane.</summary>
     public const string Alternatives = "[[{can_drop:if}; to keep other endpoints current, give this one "
         + "{own_backlog} { when_full = \"drop_oldest\" }]]"
         + "[[{can_discard:if}; to discard the backlog instead: `weir lanes discard {subject} --force`]]"

@@ -1,6 +1,6 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Alerting settings with which nobody would be told of an incident.</summary>
+/// <summary>Faults in the alerting settings that would keep anyone from being notified of an incident.</summary>
 internal static class NotificationFaults
 {
     public static readonly FaultKind Unrouted = new("alert.no_receiver", FaultLevel.Note)

@@ -2,7 +2,7 @@ namespace Weir.Routing.Foundation.Faults;
 
 /// <summary>Something that the packaged service may not do until a drop-in allows it.</summary>
 /// <param name="DropIn">A file of <c>deploy/systemd/opt-in</c>.</param>
-/// <param name="Capabilities">Those that a process without the drop-in needs.</param>
+/// <param name="Capabilities">The Linux capabilities that a process needs if it runs without the drop-in.</param>
 /// <param name="Compose">The settings of a Compose service. Docker gives capabilities only to root.</param>
 internal sealed record Privilege(string DropIn, string Capabilities = "", string Compose = "")
 {

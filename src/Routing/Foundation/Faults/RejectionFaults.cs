@@ -6,8 +6,8 @@ internal static class RejectionFaults
     private const string Section = "WeirEntriesRefused";
     private const string Resend = "then `weir deadletters resend --all`";
 
-    /// <summary>By the time of a resend, a stream has newer lines, and Loki rejects those an hour behind them.
-    /// </summary>
+    /// <summary>The remedy enables time sharding first, because by the time of a resend a stream has newer lines, and
+    /// Loki rejects lines that are an hour older than those.</summary>
     private const string ShardAndResend = "[[{own_time_sharding}, run `weir reload`, ]]" + Resend;
 
     private const string ShardIfOld =
@@ -15,7 +15,8 @@ internal static class RejectionFaults
 
     private const string LokiSharding = "set time_sharding_enabled: true under shard_streams in Loki's limits_config, ";
 
-    /// <summary>For rejections that only Loki makes. Over OTLP, it has to shard by itself.</summary>
+    /// <summary>The remedy for rejections that only Loki makes. Over OTLP, Loki has to do the time sharding
+    /// itself.</summary>
     private const string ResendToLoki = "[[{own_time_sharding:unless}" + LokiSharding + "]]" + ShardAndResend;
 
     private const string RaiseStreams =

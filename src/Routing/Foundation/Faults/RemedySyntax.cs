@@ -2,12 +2,14 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>The steps of a remedy are separated by semicolons, except in commands, quotes and parentheses.</summary>
+/// <summary>Splits a remedy into its steps, which are separated by semicolons outside commands, quotes and
+/// parentheses.</summary>
 internal static partial class RemedySyntax
 {
     public const string Separator = "; ";
 
-    /// <summary>For a remedy that exists only as text: one from another release, or an alert's annotation.</summary>
+    /// <summary>Lists the steps of a remedy that exists only as text, such as one from another release or from an
+    /// alert's annotation.</summary>
     public static IReadOnlyList<string> ListSteps(string? remedy) =>
         [.. Split(remedy ?? "").Where(step => step.Length > 0)];
 

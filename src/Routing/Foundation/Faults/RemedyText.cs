@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>A remedy as a row of texts and commands. How a command is printed depends on the affected node and on the
-/// node that answers, which are known only when a problem is presented. Immutable.</summary>
+/// <summary>A remedy as a sequence of texts and commands. How a command is printed depends on the affected node and on
+/// the node that answers, which are known only when a problem is presented. Immutable.</summary>
 /// <remarks>Commands come from the catalogue's template. A fact is never read as one, except for <c>{remedy}</c>, which
 /// is the remedy of another fault or of a node of another release.</remarks>
 internal sealed partial record RemedyText
@@ -27,7 +27,7 @@ internal sealed partial record RemedyText
     /// <summary>Where commands that act on one node have to run; "" for the node that answers.</summary>
     public string Place { get; init; } = "";
 
-    /// <summary>The lines of the commands that ask the node that answers.</summary>
+    /// <summary>The command lines in the remedy that query the node that answers.</summary>
     public IReadOnlyList<string> Commands =>
     [
         .. _parts.Select(GetCommand).OfType<SuggestedCommand>()
@@ -35,7 +35,7 @@ internal sealed partial record RemedyText
             .Select(command => command.Line).Distinct(),
     ];
 
-    /// <param name="template">Of <see cref="FaultText"/>.</param>
+    /// <param name="template">A template in the syntax of <see cref="FaultText"/>.</param>
     public static RemedyText Create(string template, Fault fault) =>
         new([.. Parse(FaultText.SelectParts(template, fault), piece => Fill(piece, fault))]);
 
@@ -45,7 +45,8 @@ internal sealed partial record RemedyText
 
     public string Render() => string.Concat(_parts.Select(RenderPart));
 
-    /// <summary>The template defines the steps, so a semicolon or a quote in a fact does not change them.</summary>
+    /// <summary>Renders each step. The template defines the steps, so a semicolon or a quote in a fact does not change
+    /// them.</summary>
     public IReadOnlyList<string> RenderSteps()
     {
         List<string> steps = [""];

@@ -11,7 +11,8 @@ internal static class SettingNames
     private const string OtlpHttp = "otelcol.exporter.otlphttp", Balancer = "otelcol.exporter.loadbalancing";
     private const string Scrape = "prometheus.scrape", Operator = "prometheus.operator.";
 
-    // The first row whose beginning fits the component applies. Without a component, the first row of the name does.
+    // The first row with a prefix of the component's id applies. Without a component, the first row with that name
+    // does.
     private static readonly Row[] Rows =
     [
         new("own_url", [Loki, RemoteWrite], "the endpoint's url", Promtail: "the client's url"),
@@ -64,11 +65,11 @@ internal static class SettingNames
         new("own_scrape_time", [Operator], "honorTimestamps: false in the resource"),
     ];
 
-    /// <summary>Whether the component with an id has an argument. The program sets it, because it has the components.
-    /// </summary>
+    /// <summary>Whether the component with a given id has a given argument. The Node project sets this, because it
+    /// defines the components.</summary>
     public static Func<string, string, bool> HasArgument { get; set; } = (_, _) => false;
 
-    /// <param name="component">Its id without a module; "" if it is unknown.</param>
+    /// <param name="component">The component's id without its module; "" if it is unknown.</param>
     /// <returns>"" if the component has no such setting.</returns>
     public static string Find(string name, string component = "", bool isPromtail = false)
     {
@@ -76,7 +77,8 @@ internal static class SettingNames
         return (isPromtail ? row?.Promtail : null) ?? row?.Alloy ?? "";
     }
 
-    /// <param name="Components">Empty for every component with an argument named <paramref name="Alloy"/>.</param>
+    /// <param name="Components">Prefixes of component ids. If empty, the row applies to every component with an
+    /// argument named <paramref name="Alloy"/>.</param>
     /// <param name="Promtail">Null if it is the same as in Alloy syntax.</param>
     private sealed record Row(string Name, string[] Components, string Alloy, string? Promtail = null)
     {

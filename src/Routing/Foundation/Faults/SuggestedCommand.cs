@@ -5,16 +5,16 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>What a command acts on, which decides the options that it needs.</summary>
 internal enum CommandScope : byte
 {
-    /// <summary>Files on the machine where it runs. It takes no node address.</summary>
+    /// <summary>The command works on files of the machine where it runs, and takes no node address.</summary>
     Machine,
 
-    /// <summary>Only the node that it asks.</summary>
+    /// <summary>The command concerns only the node that it queries.</summary>
     Node,
 
-    /// <summary>The cluster of the node that it asks.</summary>
+    /// <summary>The command concerns the whole cluster of the node that it queries.</summary>
     Cluster,
 
-    /// <summary>The same, and <c>--tenant</c> limits what it shows.</summary>
+    /// <summary>Like <see cref="Cluster"/>, but <c>--tenant</c> limits what the command shows.</summary>
     Tenant,
 }
 
@@ -32,10 +32,10 @@ internal sealed record SuggestedCommand(string Line, CommandScope Scope)
     public SuggestedCommand With(params IEnumerable<string> arguments) =>
         this with { Line = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(Line)) };
 
-    /// <summary>Adds nothing without a value, or if the command has that option.</summary>
+    /// <summary>Appends an option, unless the value is null or empty, or the command already has that option.</summary>
     public SuggestedCommand WithOption(string name, string? value) =>
         string.IsNullOrEmpty(value) || ShellWord.Split(Line).Contains(name) ? this : With(name, value);
 
-    /// <summary>As it appears in a sentence.</summary>
+    /// <summary>Returns the command in backticks, as it appears in a sentence.</summary>
     public override string ToString() => $"`{Line}`";
 }

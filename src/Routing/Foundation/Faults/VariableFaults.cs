@@ -1,6 +1,7 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Environment variables that have no effect. The subject is the name, and no fact is the value.</summary>
+/// <summary>Faults about environment variables that have no effect. The subject is the variable's name. Its value is
+/// never put into a fact.</summary>
 internal static class VariableFaults
 {
     private const string OnlyStore = "[[{only_store:if}, and lines go only to this node's own store]]";

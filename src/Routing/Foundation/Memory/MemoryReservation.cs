@@ -4,10 +4,11 @@ namespace Weir.Routing.Foundation.Memory;
 /// and can be used again after <see cref="Release"/>.</summary>
 internal sealed class MemoryReservation(MemoryAccount account)
 {
-    // Reads that could also be smaller leave most of the budget to those that cannot.
+    // Optional reservations may use only 1/8 of the free memory, which leaves most of it to reads that cannot be
+    // smaller.
     private const int FreePerOptional = 8;
 
-    // Each component can count on one such part of the budget, whatever the others hold.
+    // Each component is guaranteed 1/16 of the budget, whatever the other components hold.
     private const int GuaranteedParts = 16;
 
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(1);
@@ -32,8 +33,8 @@ internal sealed class MemoryReservation(MemoryAccount account)
     }
 
     /// <summary>Releases the reservation, and waits in line for a new one.</summary>
-    /// <param name="isOptional">The wait ends without memory when the component is stalled.</param>
-    /// <exception cref="OperationCanceledException">Nothing is reserved.</exception>
+    /// <param name="isOptional">If true, the wait ends without a reservation when the component is stalled.</param>
+    /// <exception cref="OperationCanceledException">The wait was cancelled, and nothing is reserved.</exception>
     public async Task ReserveAsync(long bytes, bool isOptional, TimeProvider time, CancellationToken cancel)
     {
         Task granted;

@@ -12,7 +12,7 @@ internal sealed class SourceMemory(long heapBytes)
 
     private const long BudgetBytesMax = 128 * 1024 * 1024;
 
-    // The rest is for copies in the pipeline, destinations, the spool and garbage.
+    // The budget is a quarter of the heap. The rest is for copies in the pipeline, destinations, the spool and garbage.
     private const int HeapPerBudget = 4;
 
     private readonly Dictionary<string, MemoryAccount> _accounts = new(StringComparer.Ordinal);
@@ -26,7 +26,7 @@ internal sealed class SourceMemory(long heapBytes)
 
     public long BytesMax { get; init; } = Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
 
-    /// <summary>Reserved by all components. Changed under <see cref="Gate"/>.</summary>
+    /// <summary>The bytes that all components have reserved. Changed under <see cref="Gate"/>.</summary>
     public long Bytes { get; set; }
 
     /// <summary>Guards the budget, its accounts and their reservations.</summary>

@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>What the status says about deliveries beyond the states of lanes, by destination. It is not stored.
-/// Thread-safe.</summary>
+/// <summary>Collects details about deliveries that the status shows in addition to the states of lanes, by destination.
+/// They are kept only in memory. Thread-safe.</summary>
 internal sealed class DeliveryNotes
 {
     private const int StreamsMax = 3;
@@ -13,7 +13,8 @@ internal sealed class DeliveryNotes
 
     private static readonly TimeSpan UnverifiedShownFor = TimeSpan.FromHours(1);
 
-    /// <summary>After the last wait, so that the note does not flicker between two pushes.</summary>
+    /// <summary>How long a note about pacing stays after the last wait, so that it does not flicker between two
+    /// pushes.</summary>
     private static readonly TimeSpan PaceShownFor = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();

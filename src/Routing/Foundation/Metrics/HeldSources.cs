@@ -4,8 +4,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Sources that wait for a destination to get an endpoint. One that also feeds a destination with an endpoint
-/// does not wait: that would stop the working one too. Any thread.</summary>
+/// <summary>Tracks the sources that are blocked because their destination has no endpoint. A source that also feeds a
+/// destination with an endpoint is not blocked, because that would stop the working destination too.
+/// Thread-safe.</summary>
 public sealed class HeldSources
 {
     private readonly Lock _gate = new();
@@ -13,14 +14,14 @@ public sealed class HeldSources
     private readonly HashSet<string> _working = new(StringComparer.Ordinal);
     private Dictionary<string, HashSet<string>> _ways = [];
 
-    /// <summary>What <see cref="HasOtherWay"/> answers may be different now.</summary>
+    /// <summary>Raised when the result of <see cref="HasOtherWay"/> may have changed.</summary>
     internal event Action? Changed;
 
-    /// <summary>By source component: the destination whose full backlog blocks it. It is replaced, never
-    /// changed.</summary>
+    /// <summary>Maps each blocked source component to the destination whose full backlog blocks it. The dictionary is
+    /// replaced, never modified.</summary>
     internal IReadOnlyDictionary<string, string> Backlogged { get; set; } = new Dictionary<string, string>();
 
-    /// <summary>Why sources are blocked to protect the spool's reserve; null when none is.</summary>
+    /// <summary>The reason why sources are blocked to protect the spool's reserve; null if none is blocked.</summary>
     internal Fault? ReserveFault { get; set; }
 
     /// <summary>Stored lines that have no pipeline to continue in, by source and by the component that held them.
@@ -49,10 +50,10 @@ public sealed class HeldSources
         }
     }
 
-    /// <param name="references">Of each component, by id.</param>
+    /// <param name="references">The ids that each component refers to, by component id.</param>
     internal void NoteGraph(IReadOnlyDictionary<string, IReadOnlyList<string>> references)
     {
-        // Nothing refers to a source.
+        // A source is a component that no other component refers to.
         var ways = references.Keys.Except(references.Values.SelectMany(ids => ids)).ToDictionary(id => id, Reach);
         lock (_gate) _ways = ways;
         Changed?.Invoke();
@@ -73,19 +74,19 @@ public sealed class HeldSources
         if (isChanged) Changed?.Invoke();
     }
 
-    /// <returns>The destination that the component waits for; null: it waits for none.</returns>
+    /// <returns>The destination that the source is waiting for, or null if it is not waiting.</returns>
     public string? HolderOf(string source)
     {
         lock (_gate) return _sources.TryGetValue(source, out var held) ? held.Destination : null;
     }
 
-    /// <summary>One of the component's actors begins to wait.</summary>
+    /// <summary>Records that one of the source's actors has begun to wait for the destination.</summary>
     public void Add(string source, string destination)
     {
         lock (_gate) _sources[source] = (destination, _sources.GetValueOrDefault(source).Waiting + 1);
     }
 
-    /// <summary>It waits no longer.</summary>
+    /// <summary>Records that one of the source's actors has stopped waiting.</summary>
     public void Remove(string source)
     {
         lock (_gate)

@@ -4,11 +4,12 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Finds streams whose lines are always equally old when they are read, as with a wrong time zone. In a first
-/// read, their age falls. Times are Unix nanoseconds. Thread-safe.</summary>
+/// <summary>Finds streams whose lines always have the same age when they are read, as with a wrong time zone. During
+/// the first read of an old file, the age decreases instead. Times are Unix nanoseconds. Thread-safe.</summary>
 internal sealed class LateClocks
 {
-    /// <summary>Time zones differ by half an hour or more, give or take a clock's drift.</summary>
+    /// <summary>The smallest lag that is tracked. Time zones differ by at least half an hour, less some clock
+    /// drift.</summary>
     public const long LagMin = 25 * Minute;
 
     private const int StreamsMax = 4096;

@@ -5,9 +5,9 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Tells the ledger what becomes of lines before they are stored.</summary>
-/// <remarks>A note goes with the position of its lines. Where a source keeps none, it waits here for the next commit.
-/// Any thread.</remarks>
+/// <summary>Records for the ledger what happens to lines before they are stored in the spool.</summary>
+/// <remarks>A note is committed with the position of its lines. If the source has no positions, the note waits here for
+/// the next commit. Thread-safe.</remarks>
 public sealed class LedgerNotes
 {
     private readonly Lock _gate = new();
@@ -17,18 +17,19 @@ public sealed class LedgerNotes
     /// <summary>Totals of what rules have dropped: log lines, and samples or OpenTelemetry records.</summary>
     internal (long Lines, long Others) Drops => (Volatile.Read(ref _droppedLines), Volatile.Read(ref _droppedOthers));
 
-    /// <summary>Makes a loss durable and visible on a node that has nothing else to commit.</summary>
+    /// <summary>Requests a commit, so that a loss becomes durable and visible on a node that has nothing else to
+    /// commit.</summary>
     internal Action? RequestCommit { get; set; }
 
-    /// <summary>Lines of a batch have come to a destination, which is about to take them.</summary>
-    /// <remarks>Of a source without positions, their fragment tells.</remarks>
+    /// <summary>Records that lines of a batch have arrived at a destination.</summary>
+    /// <remarks>Does nothing for a source without positions, whose lines are counted from their fragment.</remarks>
     public static void Came(IBatch batch, string destination, string tenant, long lines, long bytes)
     {
         if (lines != 0)
             batch.Checkpoint?.Note(new LedgerNote(batch.Source, destination, tenant, batch.Arrival, lines, bytes));
     }
 
-    /// <summary>A rule dropped lines of a batch before a destination had them.</summary>
+    /// <summary>Records that a rule dropped lines of a batch before they reached a destination.</summary>
     /// <param name="at">The component with the rule.</param>
     public void Dropped(IBatch batch, string at, string tenant, string reason, long lines, long bytes)
     {
@@ -48,22 +49,22 @@ public sealed class LedgerNotes
         RequestCommit?.Invoke();
     }
 
-    /// <summary>A rule of the destination dropped lines that had come to it.</summary>
+    /// <summary>Records that a destination's own rule dropped lines that were already counted as arrived.</summary>
     public void DroppedThere(IBatch batch, string destination, string tenant, string reason, long lines, long bytes)
     {
         Came(batch, destination, tenant, -lines, -bytes);
         Dropped(batch, destination, tenant, reason, lines, bytes);
     }
 
-    /// <summary>Lines came to a source and found no place. It cannot read them again.</summary>
-    /// <param name="reason">The word of its metrics.</param>
+    /// <summary>Records that a source lost lines that it cannot read again.</summary>
+    /// <param name="reason">The reason, as it appears in the source's metrics.</param>
     public void Missed(string source, string reason, long lines)
     {
         Ended(source, LedgerOutcome.MissedPrefix + reason, lines);
         if (lines != 0) RequestCommit?.Invoke();
     }
 
-    /// <summary>A source's own rules dropped lines, before there was a batch.</summary>
+    /// <summary>Records that a source's own rules dropped lines before they were put into a batch.</summary>
     /// <inheritdoc cref="Missed"/>
     public void DroppedBySource(string source, string reason, long lines)
     {
@@ -72,7 +73,7 @@ public sealed class LedgerNotes
         Ended(source, LedgerOutcome.DroppedPrefix + reason, lines);
     }
 
-    /// <summary>Adds what goes with the next commit.</summary>
+    /// <summary>Adds a note to be written with the next commit.</summary>
     public void Add(in LedgerNote note)
     {
         lock (_gate)
@@ -105,7 +106,7 @@ public sealed class LedgerNotes
         Add(came with { Outcome = outcome });
     }
 
-    /// <summary>Moves what waits to the end of a list.</summary>
+    /// <summary>Moves the pending notes to the end of a list.</summary>
     public void TakeTo(List<LedgerNote> taken)
     {
         lock (_gate)

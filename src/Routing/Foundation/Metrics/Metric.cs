@@ -23,7 +23,7 @@ public sealed class Metric
     /// <summary>A counter's or gauge's value; a histogram's sum.</summary>
     public double Value => Volatile.Read(ref _whole) + Volatile.Read(ref _sum);
 
-    /// <summary>A histogram's observations.</summary>
+    /// <summary>The number of a histogram's observations.</summary>
     public long Count => Volatile.Read(ref _count);
 
     public void Add(long amount) => Interlocked.Add(ref _whole, amount);
@@ -50,7 +50,7 @@ public sealed class Metric
     {
         for (var i = 0; i < _bounds.Length; i++)
         {
-            if (!(value <= _bounds[i])) continue; // NaN is below no bound
+            if (!(value <= _bounds[i])) continue; // the negated test also skips NaN
             Interlocked.Increment(ref _buckets[i]);
             break;
         }
@@ -59,6 +59,7 @@ public sealed class Metric
         Add(value);
     }
 
-    /// <summary>Observations at most <c>bounds[index]</c> and more than the bound before.</summary>
+    /// <summary>Returns the count of observations that are at most <c>bounds[index]</c> and greater than the previous
+    /// bound.</summary>
     internal long Bucket(int index) => Volatile.Read(ref _buckets[index]);
 }

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>A named metric with its series, one a combination of label values.</summary>
-/// <remarks>Take the series once (<see cref="With"/> looks it up) and count on it: that is one interlocked
+/// <summary>A named metric, with one series for each combination of label values.</summary>
+/// <remarks>Look a series up once with <see cref="With"/> and keep it. Each update is then a single interlocked
 /// addition.</remarks>
 public sealed class MetricFamily
 {
@@ -25,8 +25,8 @@ public sealed class MetricFamily
     public IReadOnlyList<string> LabelNames => _labelNames;
     internal double[] Bounds { get; }
 
-    /// <summary>A family with the same labels that decides which series this one shows. Those that were never used
-    /// show as 0 and take no memory.</summary>
+    /// <summary>Another family with the same labels, whose series this family also renders. Series that were never used
+    /// here are rendered as 0, and take no memory.</summary>
     internal MetricFamily? ShownWith { get; set; }
 
     public IEnumerable<Metric> Series => ShownWith is null ? _series.Values
@@ -45,8 +45,8 @@ public sealed class MetricFamily
     internal Metric GetOrAdd(string[] labelValues) =>
         _series.GetOrAdd(labelValues, static (values, bounds) => new Metric(values, bounds), Bounds);
 
-    /// <summary>Forgets the series whose values of these two labels are among the pairs; none where the family has
-    /// other labels.</summary>
+    /// <summary>Removes the series whose values for these two labels are among the pairs. Does nothing if the family
+    /// lacks either label.</summary>
     internal void Remove(string first, string second, IReadOnlySet<(string First, string Second)> pairs)
     {
         var (firstPlace, secondPlace) = (Array.IndexOf(_labelNames, first), Array.IndexOf(_labelNames, second));
@@ -58,10 +58,11 @@ public sealed class MetricFamily
         }
     }
 
-    /// <summary>Forgets a series: its component is gone.</summary>
+    /// <summary>Removes a series, for example after its component was removed.</summary>
     public void Remove(params string[] labelValues) => _series.TryRemove(labelValues, out _);
 
-    /// <summary>A joined key would repeat the path of a file for each of its series.</summary>
+    /// <summary>Compares arrays of label values directly. A joined string key would repeat the path of a file for each
+    /// of its series.</summary>
     private sealed class LabelValuesComparer : IEqualityComparer<string[]>
     {
         public bool Equals(string[]? x, string[]? y) => x.AsSpan().SequenceEqual(y);

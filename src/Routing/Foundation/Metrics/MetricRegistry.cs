@@ -22,17 +22,18 @@ public sealed class MetricRegistry
     public MetricFamily Gauge(string name, string help, params string[] labelNames) =>
         Family(name, help, MetricKind.Gauge, [], labelNames);
 
-    /// <summary>A metric of Alloy's under a name that its type must not have: dashboards need the name, and tools such
-    /// as promtool check names by type.</summary>
+    /// <summary>Registers a metric without a type. Used for Alloy's metrics whose names break the naming rules for
+    /// their type: dashboards need the name, and tools such as promtool check names by type.</summary>
     public MetricFamily Untyped(string name, string help, params string[] labelNames) =>
         Family(name, help, MetricKind.Untyped, [], labelNames);
 
-    /// <param name="bounds">Upper bounds, rising; +Inf is added by the rendering.</param>
+    /// <param name="bounds">The upper bounds of the buckets, ascending. The +Inf bucket is added when the metric is
+    /// rendered.</param>
     public MetricFamily Histogram(string name, string help, double[] bounds, params string[] labelNames) =>
         Family(name, help, MetricKind.Histogram, bounds, labelNames);
 
-    /// <summary>Shows a metric, whenever there is one of that name, under a second name too: dashboards of other
-    /// software ask for it.</summary>
+    /// <summary>Also renders a metric under a second name, which dashboards of other software expect. Has no effect
+    /// while the metric does not exist.</summary>
     public void Alias(string name, string alias) => _aliases[alias] = name;
 
     /// <summary>Forgets the series of all metrics whose values of these two labels are among the pairs.</summary>
@@ -43,9 +44,9 @@ public sealed class MetricRegistry
 
     public void Remove(string name) => _families.TryRemove(name, out _);
 
-    /// <summary>Runs <paramref name="refresh"/> before each rendering, for gauges that are read rather than
-    /// kept.</summary>
-    /// <returns>Dispose it to stop that.</returns>
+    /// <summary>Runs <paramref name="refresh"/> before each rendering, for gauges that are computed on
+    /// demand.</summary>
+    /// <returns>A registration. Disposing of it stops the calls.</returns>
     public IDisposable OnCollect(Action refresh)
     {
         var registration = new Registration(this);
@@ -60,8 +61,8 @@ public sealed class MetricRegistry
         lock (_streams) return _streams.Where(metric => metric.Name == name).Sum(metric => metric.Sum());
     }
 
-    /// <summary>Renders the metric from now on.</summary>
-    /// <param name="problem">Why it cannot be: its name is taken by another kind of metric.</param>
+    /// <summary>Registers a metric, so that it is rendered from now on.</summary>
+    /// <param name="problem">On failure, says that the name is reserved or is used by another type of metric.</param>
     public bool TryAdd(StreamMetric metric, out string problem)
     {
         problem = "";
@@ -94,14 +95,14 @@ public sealed class MetricRegistry
 
     public string Render() => string.Concat(RenderParts(part => part));
 
-    /// <summary>The page in UTF-8, in small parts. With thousands of files it has megabytes, and a single string would
-    /// take five times that.</summary>
+    /// <summary>Renders the metrics page as UTF-8, in small parts. With thousands of files the page has megabytes, and
+    /// a single string would need five times as much memory.</summary>
     internal List<byte[]> RenderParts() => RenderParts<byte[]>(Encoding.UTF8.GetBytes);
 
     private List<T> RenderParts<T>(Func<string, T> encode)
     {
         var (text, parts) = (new StringBuilder(PartCharacters), new List<T>());
-        // One at a time: those that are read remember what they have shown.
+        // Only one rendering runs at a time, because collectors remember what they have already reported.
         lock (_rendering)
         {
             foreach (var refresh in _collectors.Values) refresh();
@@ -139,7 +140,7 @@ public sealed class MetricRegistry
                 : string.CompareOrdinal(a.Component, b.Component));
         for (var i = 0; i < streams.Length; i++)
         {
-            // Components may share a name; the format wants one head for all.
+            // Components may share a metric name, but the format allows only one HELP and TYPE header for it.
             if (i == 0 || streams[i].Name != streams[i - 1].Name)
                 MetricText.Head(text, streams[i].Name, streams[i].Help, streams[i].Kind);
             streams[i].Render(text);
@@ -149,7 +150,7 @@ public sealed class MetricRegistry
     private MetricFamily Family(string name, string help, MetricKind kind, double[] bounds, string[] labelNames) =>
         _families.GetOrAdd(name, _ => new MetricFamily(name, help, kind, bounds, labelNames));
 
-    /// <param name="name">The family's, or an alias.</param>
+    /// <param name="name">The family's name, or an alias.</param>
     private static void Render(MetricFamily family, string name, StringBuilder text, Action endPart)
     {
         var scratch = new StringBuilder();
@@ -173,7 +174,7 @@ public sealed class MetricRegistry
             MetricText.Sample(text, name, "_bucket", labels, MetricText.Number(family.Bounds[i]), cumulative);
         }
 
-        // Read after the buckets: never below them.
+        // The count is updated separately from the buckets, and must never be rendered below their sum.
         var count = Math.Max(metric.Count, cumulative);
         MetricText.Sample(text, name, "_bucket", labels, "+Inf", count);
         MetricText.Sample(text, name, "_sum", labels, null, metric.Value);

@@ -33,8 +33,8 @@ internal static class MetricText
         text.Append('"');
     }
 
-    /// <param name="labels">Rendered, without braces.</param>
-    /// <param name="bound">Of a histogram's bucket; null elsewhere.</param>
+    /// <param name="labels">The rendered labels, without braces.</param>
+    /// <param name="bound">The upper bound of a histogram's bucket; null for other samples.</param>
     public static void Sample(
         StringBuilder text, string name, string suffix, string labels, string? bound, double value)
     {

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Sampling;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Weir's own log and metrics. Each district has a class of events on top of it: one method an event, with its
-/// log line and its counter.</summary>
+/// <summary>Weir's own log and metrics. Each area of the code has a class of events on top of this one, with one method
+/// per event that writes its log line and updates its counter.</summary>
 public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 {
     /// <summary>Containers and files come and go, so only the actors that faulted last keep their series.</summary>
@@ -24,11 +24,11 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     public MetricRegistry Metrics { get; } = metrics;
 
-    /// <summary>Runs the loops of the node's actors. Null: they run in their callers' scheduling context, by which a
-    /// simulation orders all steps.</summary>
+    /// <summary>Runs the loops of the node's actors. If null, they run in their callers' scheduling context, through
+    /// which a simulation orders all steps.</summary>
     public ISupervision? Supervision { get; init; }
 
-    /// <summary>Why the spool takes nothing and sources wait, and what to do about it; null while commits
+    /// <summary>The reason why the spool accepts no data and sources are blocked, with its remedy; null while commits
     /// succeed.</summary>
     public string? SpoolTrouble => _spoolFault?.Message;
 
@@ -38,7 +38,7 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
         set => _spoolFault = value;
     }
 
-    /// <summary>What becomes of lines before they are stored.</summary>
+    /// <summary>Records what happens to lines before they are stored in the spool.</summary>
     public LedgerNotes Ledger { get; } = new();
 
     /// <summary>Completes when an endpoint has accepted something for the first time.</summary>
@@ -53,7 +53,8 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     internal EndpointWarnings EndpointWarnings { get; } = new();
 
-    /// <summary>While there are any, <c>series_guard</c> keeps places for them.</summary>
+    /// <summary>The targets that have not been scraped yet. While there are any, <c>series_guard</c> reserves room for
+    /// their series.</summary>
     internal UnscrapedTargets UnscrapedTargets { get; } = new();
 
     /// <summary>Samples the lines of sources for <c>weir config plan</c>.</summary>
@@ -66,8 +67,8 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
     /// <summary>The budget from which sources reserve memory before they read.</summary>
     internal SourceMemory Memory { get; set; } = new();
 
-    /// <summary>All lanes of this node, its own and those of its shards: the series of a tenant go with its last
-    /// one.</summary>
+    /// <summary>Counts all lanes of this node, including those of its shards. A tenant's metric series are removed with
+    /// its last lane.</summary>
     internal TenantLanes Lanes { get; } = new(gone => metrics.RemoveSeries("component_id", "tenant", gone));
 
     internal void Delivered() => _firstDelivery.TrySetResult();
@@ -91,7 +92,7 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
             new("faults_in_a_row", faults), new("error", cause));
     }
 
-    /// <param name="children">Actors below it that run still; "": none.</param>
+    /// <param name="children">The names of child actors that are still running; "" if there are none.</param>
     public void ActorHangs(string actor, TimeSpan deadline, string children) =>
         Log.Write(LogSeverity.Error, actor, "did not stop in time; shutdown continues without it",
             new("waited_seconds", deadline.TotalSeconds), new("still_running", children));

@@ -4,16 +4,14 @@ using Weir.Protocol.Time;
 
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>A metric of one component with a series a stream: its labels are the component's id and those of the
-/// stream.</summary>
-/// <remarks>
-/// Whoever counts holds <see cref="Gate"/> for a batch; the rendering takes it too. A series that nothing has changed
-/// for as long as <see cref="MaxIdle"/> is rendered a last time and then forgotten.
-/// </remarks>
+/// <summary>A metric of one component, with one series per stream. Its labels are the component's id and the stream's
+/// labels.</summary>
+/// <remarks>A writer of the metric holds <see cref="Gate"/> for a whole batch, and rendering takes it too. A series
+/// that has not changed for <see cref="MaxIdle"/> is rendered a last time and then removed.</remarks>
 public sealed class StreamMetric(
     string name, string help, MetricKind kind, string component, double[] bounds, TimeProvider time)
 {
-    /// <summary>Streams that a metric counts apart; further ones are not counted.</summary>
+    /// <summary>The most series in one metric. Further streams are not counted.</summary>
     public const int SeriesMax = 100_000;
 
     private const string ComponentLabel = "component_id";
@@ -32,19 +30,20 @@ public sealed class StreamMetric(
     /// <summary>The id of the component that counts.</summary>
     public string Component => component;
 
-    /// <summary>Upper bounds of a histogram, rising.</summary>
+    /// <summary>The upper bounds of a histogram's buckets, ascending.</summary>
     public IReadOnlyList<double> Bounds => bounds;
 
     public TimeSpan MaxIdle { get; set; }
 
-    /// <summary>To be held while series are looked up and changed.</summary>
+    /// <summary>The lock to hold while looking up and changing series.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>The series of a stream, or null when there are too many already. Hold the gate.</summary>
+    /// <summary>Returns the series of a stream, or null if the limit of series is reached. The caller must hold
+    /// <see cref="Gate"/>.</summary>
     public StreamSeries? Of(LabelSet labels)
     {
         if (_bySet.TryGetValue(labels, out var known)) return known;
-        // Sets that differ in what is not shown share a series, so there are more of them.
+        // Label sets that differ only in omitted labels share a series, so this cache can outgrow the series.
         if (_bySet.Count >= 2 * SeriesMax) _bySet.Clear();
         var text = Render(labels);
         if (!_series.TryGetValue(text, out var series))
@@ -109,7 +108,8 @@ public sealed class StreamMetric(
         MetricText.Sample(text, name, "_count", series.Labels, null, series.Count);
     }
 
-    /// <summary>Without hidden labels, those that no metric can have, and those that the metric has itself.</summary>
+    /// <summary>Renders a stream's labels. Omits hidden labels, names that are invalid in a metric, and names that the
+    /// metric sets itself.</summary>
     private string Render(LabelSet labels)
     {
         var text = new StringBuilder();
@@ -130,7 +130,7 @@ public sealed class StreamMetric(
     }
 }
 
-/// <summary>The numbers of one stream. Hold the gate of its metric.</summary>
+/// <summary>The values of one series of a <see cref="StreamMetric"/>. Callers must hold that metric's gate.</summary>
 public sealed class StreamSeries
 {
     private readonly double[] _bounds;
@@ -143,16 +143,16 @@ public sealed class StreamSeries
         _buckets = new long[bounds.Length];
     }
 
-    /// <summary>As they are rendered, without braces.</summary>
+    /// <summary>The rendered labels, without braces.</summary>
     public string Labels { get; }
 
     /// <summary>A counter's or gauge's value; a histogram's sum.</summary>
     public double Value { get; private set; }
 
-    /// <summary>A histogram's observations.</summary>
+    /// <summary>The number of a histogram's observations.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Nanoseconds of a clock that nobody sets.</summary>
+    /// <summary>The time of the last change, in nanoseconds of the monotonic clock.</summary>
     public long ChangedAt { get; private set; }
 
     public void Add(double amount, long now)

@@ -1,11 +1,11 @@
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Counts the targets of all components that have not been scraped in the current round. A round begins
-/// whenever a <c>series_guard</c> is configured, as at a start. Any thread.</summary>
+/// <summary>Tracks the targets of all components that have not been scraped in the current round. A round begins
+/// whenever a <c>series_guard</c> is configured, as at startup. Thread-safe.</summary>
 internal sealed class UnscrapedTargets
 {
-    /// <summary>Discovery finds the first targets within this time. Later ones would prolong a round without end.
-    /// </summary>
+    /// <summary>Targets that are added within this time of a round's start belong to the round. Counting later ones
+    /// would prolong it without end.</summary>
     internal static readonly TimeSpan DiscoveryTime = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
@@ -39,7 +39,7 @@ internal sealed class UnscrapedTargets
         }
     }
 
-    /// <param name="round">In which the scrape began to send.</param>
+    /// <param name="round">The round in which the scrape began to send its samples.</param>
     public void NoteScraped(object target, int round)
     {
         if (_isEmpty) return;

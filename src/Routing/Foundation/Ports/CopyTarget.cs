@@ -3,7 +3,8 @@ namespace Weir.Routing.Foundation.Ports;
 /// <summary>An endpoint that receives the backlog of another lane.</summary>
 internal sealed record CopyTarget(string Endpoint)
 {
-    /// <summary>Fragments that it acknowledged under these names are left out too.</summary>
+    /// <summary>Earlier names of the endpoint. Fragments that it acknowledged under these names are not copied
+    /// either.</summary>
     public IReadOnlyList<string> FormerNames { get; init; } = [];
 
     /// <summary>The endpoint has no entry for the tenant: see <see cref="Fragment.UnlistedAt"/>.</summary>
@@ -14,6 +15,6 @@ internal sealed record CopyTarget(string Endpoint)
 }
 
 /// <summary>Fragments that were stored while the endpoint of a lane had no entry for its tenant.</summary>
-/// <param name="HasHeld">Some of them wait in the lane.</param>
-/// <param name="HasSkipped">Some of them do not.</param>
+/// <param name="HasHeld">Some of these fragments are held in the lane.</param>
+/// <param name="HasSkipped">Some of these fragments were skipped, and are not in the lane.</param>
 internal readonly record struct UnlistedCopies(LaneKey Lane, bool HasHeld, bool HasSkipped);

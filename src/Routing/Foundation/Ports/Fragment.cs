@@ -5,15 +5,17 @@ namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>An encoded, compressed piece of a push or write request, on its way from a
 /// builder to its endpoints.</summary>
-/// <remarks>Several holders share it. Each releases it once. After the last release its memory is used again.</remarks>
-/// <param name="endpoints">The endpoints that need it. Each acknowledges it by itself.</param>
+/// <remarks>Reference-counted: each holder releases the fragment once, and the last release returns its memory to the
+/// pool.</remarks>
+/// <param name="endpoints">The endpoints that must receive the fragment. Each acknowledges it separately.</param>
 /// <param name="body">A Snappy block with its preamble. It never changes.</param>
 public class Fragment(
     FragmentKey key, IReadOnlyList<string> endpoints, FragmentFacts facts, ReadOnlyMemory<byte> body)
 {
     private int _holders = 1;
 
-    /// <summary>Grows in the order of commits. A lane sends in this order. 0 until the spool sets it.</summary>
+    /// <summary>The id, which increases in the order of commits. A lane sends in this order. 0 until the spool assigns
+    /// it.</summary>
     public long Id { get; set; }
 
     /// <summary>When the spool stored it, by this node's clock.</summary>
@@ -22,22 +24,25 @@ public class Fragment(
     /// <summary>The component that read its lines; "" when it is not known.</summary>
     public string Source { get; set; } = "";
 
-    /// <summary>The ledger's account of its lines, a number from the spool; 0: none.</summary>
+    /// <summary>The spool's number for the ledger account of the fragment's lines; 0 if there is none.</summary>
     public long Account { get; set; }
 
-    /// <summary>The hour of the account, since the Unix epoch.</summary>
+    /// <summary>The hour of that account, counted from the Unix epoch.</summary>
     public long Hour { get; set; }
 
-    /// <summary>Its entries by stream and hour, for whoever stores it first; else empty.</summary>
+    /// <summary>The counts of the entries by stream and hour. Set only for the spool that first stores the fragment;
+    /// otherwise empty.</summary>
     public IReadOnlyList<StreamCount> Streams { get; init; } = [];
 
-    /// <summary>The elements of a Loki push, in order; null where it would have to be decoded to tell.</summary>
+    /// <summary>The stream elements of a Loki push, in order; null if they are unknown without decoding the
+    /// body.</summary>
     internal StreamElement[]? Elements { get; set; }
 
-    /// <summary>In order; empty if it has only one, or they are unknown. Not stored.</summary>
+    /// <summary>The independently compressed sections, in order; empty if there is only one, or if they are unknown.
+    /// Not stored in the spool.</summary>
     internal FragmentSection[] Sections { get; set; } = [];
 
-    /// <summary>Some lines were in their file before Weir opened it. Not stored.</summary>
+    /// <summary>Whether some lines were already in their file when Weir opened it. Not stored in the spool.</summary>
     internal bool HasOldLines { get; init; }
 
     public FragmentKey Key => key;
@@ -48,17 +53,16 @@ public class Fragment(
     /// change of <c>other_tenants</c> or of the entries.</summary>
     internal IReadOnlyList<string> UnlistedAt { get; set; } = [];
 
-    /// <summary>A fragment with the same entries under another tenant, or 0. The commit deletes it for all its
-    /// endpoints, and moves its counts to this fragment's tenant.</summary>
+    /// <summary>The id of a fragment with the same entries under another tenant, or 0. The commit deletes that fragment
+    /// for all its endpoints, and moves its counts to this fragment's tenant.</summary>
     internal long ReplacedId { get; init; }
 
     public FragmentFacts Facts => facts;
 
-    /// <summary>The request before it was compressed, in memory of the shared pool; empty when it is not at
-    /// hand.</summary>
+    /// <summary>The uncompressed request, in memory from the shared pool; empty if it is not available.</summary>
     public ArraySegment<byte> Plain { get; init; } = [];
 
-    /// <summary>Bytes of memory that it takes.</summary>
+    /// <summary>The bytes of memory that the fragment holds.</summary>
     public int BytesHeld => body.Length + Plain.Count;
 
     /// <exception cref="ObjectDisposedException">All holders have released it.</exception>
@@ -88,7 +92,7 @@ public class Fragment(
         if (left == 0) GiveBack();
     }
 
-    /// <summary>Called by the last release.</summary>
+    /// <summary>Returns the fragment's memory to the pool. Called by the last release.</summary>
     protected virtual void GiveBack()
     {
         if (Plain.Count > 0) ArrayPool<byte>.Shared.Return(Plain.Array!);

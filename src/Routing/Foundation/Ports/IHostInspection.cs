@@ -2,14 +2,14 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Foundation.Ports;
 
-/// <summary>What the config doctor asks of the host that a configuration is checked on. Answers change nothing on
-/// it.</summary>
+/// <summary>The checks that the config doctor runs on the host where a configuration is validated. They change nothing
+/// on the host.</summary>
 public interface IHostInspection
 {
     /// <returns>Why the unix socket cannot be used; null when it can.</returns>
     string? SocketProblem(string path);
 
-    /// <param name="folder">Of journal files; "" for the system's own.</param>
+    /// <param name="folder">A folder of journal files; "" for the system's journal.</param>
     /// <returns>Why the journal cannot be read; null when it can.</returns>
     string? JournalProblem(string folder);
 

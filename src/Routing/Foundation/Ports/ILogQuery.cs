@@ -5,36 +5,36 @@ namespace Weir.Routing.Foundation.Ports;
 /// <summary>How a query ended.</summary>
 public enum QueryOutcome : byte
 {
-    /// <summary>The server answered: see the status.</summary>
+    /// <summary>The server responded. The status says whether the query succeeded.</summary>
     Answered,
 
-    /// <summary>No connection to the server came about.</summary>
+    /// <summary>No connection to the server could be established.</summary>
     Unreachable,
 
-    /// <summary>It broke off, or no answer came in time.</summary>
+    /// <summary>The connection broke, or the response did not arrive in time.</summary>
     Failed,
 
     /// <summary>The answer was larger than <see cref="LogPageQuery.AnswerBytesMax"/>.</summary>
     TooLarge,
 }
 
-/// <summary>One page of what an endpoint holds, oldest first.</summary>
+/// <summary>A query for one page of an endpoint's entries, oldest first.</summary>
 /// <param name="Selector">LogQL: <c>{job="a", file=~"x|y"}</c>.</param>
 /// <param name="From">Inclusive, ns since the epoch.</param>
 /// <param name="To">Exclusive.</param>
-/// <param name="Limit">Entries at the most.</param>
-/// <param name="AnswerBytesMax">Bytes of the answer at the most.</param>
+/// <param name="Limit">The most entries to return.</param>
+/// <param name="AnswerBytesMax">The largest response that is accepted, in bytes.</param>
 public readonly record struct LogPageQuery(string Selector, long From, long To, int Limit, int AnswerBytesMax)
 {
-    /// <summary>Not zero: <see cref="Selector"/> is a metric query, asked for each step from the first instant to the
-    /// last, and nothing limits its answer.</summary>
+    /// <summary>If not zero, <see cref="Selector"/> is a metric query. It is evaluated at this interval from the first
+    /// instant to the last, and its result is not limited.</summary>
     public TimeSpan Step { get; init; }
 }
 
 /// <param name="Status">HTTP status; 0 unless answered.</param>
-/// <param name="Detail">The text of an answer other than 200, or the failure, cut to
-/// <see cref="PushAnswer.DetailMax"/>; never a secret.</param>
-/// <param name="Body">The JSON of a 200 as it came: nothing is known of it. Else empty.</param>
+/// <param name="Detail">The body of a response other than 200, or the text of the failure, truncated to
+/// <see cref="PushAnswer.DetailMax"/>. Never contains a secret.</param>
+/// <param name="Body">The unvalidated JSON body of a 200 response; otherwise empty.</param>
 public readonly record struct QueryAnswer(QueryOutcome Outcome, int Status, string Detail, ReadOnlyMemory<byte> Body)
 {
     /// <summary>Why there was no response; null if there was one, or if the client does not know.</summary>
@@ -44,13 +44,13 @@ public readonly record struct QueryAnswer(QueryOutcome Outcome, int Status, stri
     internal bool ShowsAllStored { get; init; }
 }
 
-/// <summary>Asks one Loki endpoint what it has stored (<c>query_range</c>), with credentials, TLS and
+/// <summary>Queries one Loki endpoint for its stored entries (<c>query_range</c>), with credentials, TLS and
 /// headers.</summary>
 public interface ILogQuery : IDisposable
 {
-    /// <summary>Failures of the network are answers, not exceptions.</summary>
+    /// <summary>Runs a query. Network failures are returned as results, not thrown.</summary>
     /// <param name="tenant">For <c>X-Scope-OrgID</c>; "" sends none.</param>
-    /// <exception cref="OperationCanceledException"><paramref name="cancel"/> only; the timeout is an
-    /// answer.</exception>
+    /// <exception cref="OperationCanceledException">Thrown only through <paramref name="cancel"/>. A timeout is
+    /// returned as a result.</exception>
     ValueTask<QueryAnswer> QueryAsync(LogPageQuery query, string tenant, CancellationToken cancel);
 }

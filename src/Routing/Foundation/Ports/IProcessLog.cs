@@ -6,7 +6,7 @@ public enum LogSeverity : byte { Debug, Info, Warn, Error }
 /// secret.</summary>
 public readonly record struct LogField(string Key, object? Value);
 
-/// <summary>Weir's own log: what it says about itself, on stderr and to <c>logging.write_to</c>.</summary>
+/// <summary>Weir's own log, which goes to stderr and to <c>logging.write_to</c>.</summary>
 public interface IProcessLog
 {
     bool IsEnabled(LogSeverity severity);
@@ -14,7 +14,7 @@ public interface IProcessLog
     /// <param name="component">The component's id, or a part of the process ("spool", "admin").</param>
     void Write(LogSeverity severity, string component, string message, params ReadOnlySpan<LogField> fields);
 
-    /// <summary>Prints every line, however many there are, where info is said: for what a user asked to see. It goes to
-    /// stderr alone.</summary>
+    /// <summary>Prints a line that the user asked to see, if the level info is enabled. It is never rate-limited, and
+    /// goes only to stderr.</summary>
     void Print(string component, string message, params ReadOnlySpan<LogField> fields);
 }

@@ -5,18 +5,18 @@ namespace Weir.Routing.Foundation.Ports;
 /// <summary>How far a push got.</summary>
 public enum PushOutcome : byte
 {
-    /// <summary>The endpoint answered: see the status.</summary>
+    /// <summary>The endpoint responded. The status says whether it accepted the push.</summary>
     Answered,
 
     /// <summary>No byte of the body left this node. Sending it again cannot store it twice.</summary>
     NotSent,
 
-    /// <summary>The body was sent, or part of it, and no answer came. It may be stored.</summary>
+    /// <summary>All or part of the body was sent, and no response arrived. The endpoint may have stored it.</summary>
     Unknown,
 }
 
 /// <param name="Status">HTTP status; 0 when there was no answer.</param>
-/// <param name="RetryAfter">Wait that the endpoint asked for; zero when it did not.</param>
+/// <param name="RetryAfter">The delay that the endpoint asked for; zero if it asked for none.</param>
 /// <param name="Detail">Text of the answer or of the failure, cut to <see cref="DetailMax"/>. Never a secret.</param>
 public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSpan RetryAfter, string Detail)
 {
@@ -31,8 +31,8 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The endpoint would have reported an error about any stream. Loki does so only for the last.</summary>
     internal bool CoversAllStreams { get; init; }
 
-    /// <summary>Bytes that are read of a 400. Loki takes about 200 for each second of entries that are too old.
-    /// </summary>
+    /// <summary>The most bytes that are read of a 400 response. Loki writes about 200 bytes for each second of entries
+    /// that are too old.</summary>
     internal const int LongDetailMax = 4 * 1024 * 1024;
 
     /// <summary>The text of a 400 that does not fit into <see cref="Detail"/>; otherwise null.</summary>
@@ -41,16 +41,19 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>The detail is the text of an OTLP partial success with a count of 0.</summary>
     internal bool IsWarning { get; init; }
 
-    /// <summary>Of a 2xx. Null if the protocol shows that a receiver has answered, as gRPC's status does.</summary>
+    /// <summary>The form of a 2xx response. Null if the protocol itself proves that a receiver has answered, as gRPC's
+    /// status does.</summary>
     internal SuccessShape? Shape { get; init; }
 
-    /// <summary>A 2xx of another shape than its URL has given before. It may be from another site.</summary>
+    /// <summary>Whether this is a 2xx of a different form than the URL has returned before. It may come from another
+    /// site.</summary>
     internal bool IsUnusual { get; init; }
 
-    /// <summary>A 2xx from a URL without a history. It counts only after a test.</summary>
+    /// <summary>Whether this is a 2xx from a URL without a history. It counts as a success only after the URL has been
+    /// tested.</summary>
     internal bool IsUntested { get; init; }
 
-    /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
+    /// <summary>The number of samples that the endpoint reports as stored; null if it does not report one.</summary>
     public long? Written { get; init; }
 
     /// <summary>The cause of a failure, if the client knows more than the status says; otherwise null.</summary>
@@ -68,7 +71,8 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     internal static PushAnswer CreateUnsent(FaultKind failure, string detail) =>
         new(PushOutcome.NotSent, 0, default, detail) { Failure = failure };
 
-    /// <summary>The answer is a web page. No endpoint answers a push with one, whatever the status says.</summary>
+    /// <summary>Whether the response is an HTML page. No real endpoint answers a push with one, whatever the
+    /// status.</summary>
     public bool IsWebPage
     {
         get
@@ -84,25 +88,25 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
 public interface IPushClient : IDisposable
 {
     /// <summary>Posts one body, given in pieces. Network failures are results, not exceptions.</summary>
-    /// <param name="tenant">Value of <c>X-Scope-OrgID</c>; "": the header is not sent.</param>
-    /// <param name="mayLeave">Called right before the body is sent, because the process may have been stopped since the
-    /// call. False: nothing is sent. Null: it is always sent.</param>
-    /// <exception cref="OperationCanceledException">Only by <paramref name="cancel"/>. A timeout of the
-    /// endpoint is a result.</exception>
+    /// <param name="tenant">The value of <c>X-Scope-OrgID</c>. With "", the header is not sent.</param>
+    /// <param name="mayLeave">Called right before the body is sent, because the process may have been suspended since
+    /// the call. If it returns false, nothing is sent. If null, the body is always sent.</param>
+    /// <exception cref="OperationCanceledException">Thrown only through <paramref name="cancel"/>. A timeout of the
+    /// endpoint is returned as a result.</exception>
     ValueTask<PushAnswer> PushAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
         Func<bool>? mayLeave = null);
 
-    /// <summary>Posts a body that was tried before, and tells the endpoint so where its protocol has a way.</summary>
-    /// <param name="attempts">Earlier ones, from 1.</param>
+    /// <summary>Posts a body again, and marks the request as a retry if the protocol supports that.</summary>
+    /// <param name="attempts">The number of earlier attempts, at least 1.</param>
     /// <inheritdoc cref="PushAsync"/>
     ValueTask<PushAnswer> PushAgainAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
         Func<bool>? mayLeave = null) => PushAsync(body, tenant, cancel, mayLeave);
 }
 
-/// <summary>A client whose endpoint takes requests uncompressed, or compressed in another way than the spool has
-/// them.</summary>
+/// <summary>A client whose endpoint accepts requests uncompressed, or in another compression than the spool
+/// uses.</summary>
 public interface IPlainPushClient : IPushClient
 {
     /// <summary>Posts a request that is not compressed.</summary>

@@ -7,7 +7,7 @@ internal interface ISeriesFile
     /// <returns>Null if there is no file.</returns>
     byte[]? Read();
 
-    /// <summary>A crash leaves the old content or the new one.</summary>
+    /// <summary>Replaces the file atomically: a crash leaves either the old content or the new.</summary>
     void Replace(ReadOnlySpan<byte> content);
 
     void Delete();

@@ -11,8 +11,8 @@ public readonly record struct FragmentKey(string Destination, string Tenant, int
 
 /// <summary>An endpoint and a tenant, and a partition where streams are spread over several. Everything in a lane is
 /// sent in order, with the same credentials and limits.</summary>
-/// <param name="Tenant">As in the <see cref="FragmentKey"/>: "" where entries name none; the endpoint may put its
-/// own.</param>
+/// <param name="Tenant">As in the <see cref="FragmentKey"/>: "" if the entries name no tenant. The endpoint may then
+/// use its default.</param>
 public readonly record struct LaneKey(string Destination, string Endpoint, string Tenant, int Partition)
 {
     /// <summary>The endpoint of fragments that an agent hands to the broker. Only writers know the real
@@ -22,7 +22,8 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>The endpoint of spans that wait until their trace is decided.</summary>
     public const string Decision = "@decision";
 
-    /// <summary>The endpoint of a host's fragments until the writers of its fleet have told their endpoints.</summary>
+    /// <summary>The endpoint of a host's fragments until the writers of its fleet have reported their
+    /// endpoints.</summary>
     internal const string Writers = "@writers";
 
     /// <summary>The endpoint of fragments whose tenant every endpoint skips.</summary>
@@ -34,19 +35,19 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>The endpoint for logs, metrics and responses.</summary>
     internal string ShownEndpoint => DisplayUrl.ShowEndpoint(Endpoint);
 
-    /// <summary>Its fragments are for a destination as a whole.</summary>
+    /// <summary>Whether the lane's fragments are for a destination as a whole, and not for one endpoint.</summary>
     internal bool IsUnassigned => Carrier.Placeholders.Contains(Endpoint);
 
-    /// <summary>It holds one stream or series that its <see cref="Origin"/> has set aside.</summary>
+    /// <summary>Whether the lane holds one stream or series that was set aside from its <see cref="Origin"/>.</summary>
     internal bool IsSetAside => Partition < 0;
 
     /// <inheritdoc cref="PartitionNumber.GetSide"/>
     internal int Side => PartitionNumber.GetSide(Partition);
 
-    /// <summary>Stands for all partitions of its endpoint and tenant.</summary>
+    /// <summary>The key that stands for all partitions of this endpoint and tenant.</summary>
     internal LaneKey Whole => this with { Partition = 0 };
 
-    /// <summary>Of a set-aside lane: the ordinary lane of its stream.</summary>
+    /// <summary>For a set-aside lane, the ordinary lane that its stream came from.</summary>
     internal LaneKey Origin => this with { Partition = Partition & ((1 << PartitionBits) - 1) };
 
     /// <param name="number">Its low 21 bits tell the set-aside lanes of this lane apart.</param>
@@ -55,10 +56,10 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
 }
 
 /// <summary>What is known of a fragment without decoding it.</summary>
-/// <param name="UncompressedLength">Bytes of the request.</param>
-/// <param name="Entries">Log entries in it, or samples.</param>
-/// <param name="LineBytes">Bytes that limits count. For logs, the lines alone, as Loki's limits and Alloy's
-/// <c>batch_size</c> do. For samples, the whole request.</param>
+/// <param name="UncompressedLength">The size of the uncompressed request in bytes.</param>
+/// <param name="Entries">The number of log entries or samples.</param>
+/// <param name="LineBytes">The bytes that count towards limits. For logs, only the text of the lines, as in Loki's
+/// limits and Alloy's <c>batch_size</c>. For samples, the whole request.</param>
 /// <param name="TimestampMin">Oldest entry, ns since the epoch.</param>
 /// <param name="TimestampMax">Newest entry, ns since the epoch.</param>
 public readonly record struct FragmentFacts(
@@ -68,7 +69,7 @@ public readonly record struct FragmentFacts(
         header.UncompressedLength, header.EntryCount, header.LineBytes, header.TimestampMin, header.TimestampMax);
 
     /// <summary>For <see cref="FragmentMessage.Write"/>, which sets the payload's length and checksum.</summary>
-    /// <param name="destination">Whose fragment it is.</param>
+    /// <param name="destination">The id of the fragment's destination.</param>
     public FragmentHeader ToHeader(string destination) => new()
     {
         Kind = FragmentKinds.Of(destination),
@@ -86,10 +87,11 @@ public readonly record struct FragmentFacts(
 /// any longer.</summary>
 public readonly record struct Acknowledgement(long FragmentId, string Endpoint)
 {
-    /// <summary>Entries that the endpoint did not take: they are dead letters now, or set aside.</summary>
+    /// <summary>The number of entries that the endpoint did not accept. They are now dead letters, or set
+    /// aside.</summary>
     public long Refused { get; init; }
 
-    /// <summary>Bytes of their lines.</summary>
+    /// <summary>The bytes of the lines counted in <see cref="Refused"/>.</summary>
     public long RefusedBytes { get; init; }
 
     /// <summary>Entries that were not sent, because an operator has discarded their streams.</summary>
@@ -97,35 +99,37 @@ public readonly record struct Acknowledgement(long FragmentId, string Endpoint)
 
     internal int DiscardedBytes { get; init; }
 
-    /// <summary>What became of the others, as the ledger says it; null: the endpoint has them.</summary>
+    /// <summary>The ledger's outcome for the remaining entries; null if the endpoint has them.</summary>
     public string? Outcome { get; init; }
 
-    /// <summary>Delivered entries of its account that have no proof.</summary>
+    /// <summary>The number of entries in the fragment's ledger account that count as delivered without proof.</summary>
     internal long Unverified { get; init; }
 }
 
-/// <summary>Entries that an endpoint refused for good, kept with the reason.</summary>
+/// <summary>Entries that an endpoint has permanently rejected, stored with the reason.</summary>
 /// <param name="Body">A Snappy block of a request with just these entries.</param>
-/// <param name="Reason">The word for metrics: <c>ingester_error</c>, <c>rate_limited</c>…</param>
+/// <param name="Reason">The reason as it appears in metrics: <c>ingester_error</c>, <c>rate_limited</c>…</param>
 /// <param name="Detail">What the endpoint answered, cut to 1 KiB; never a secret.</param>
 public sealed record DeadLetter(
     LaneKey Lane, FragmentFacts Facts, ReadOnlyMemory<byte> Body,
     string Reason, int StatusCode, string Detail, DateTimeOffset At)
 {
-    /// <summary>Where the ledger has its entries: that of their fragment. 0: nowhere.</summary>
+    /// <summary>The ledger account of the entries, which is that of their fragment; 0 if there is none.</summary>
     public long Account { get; init; }
 
-    /// <summary>The component whose lines it has, where they never were in a fragment.</summary>
+    /// <summary>The component that read the lines. Set only if they never were in a fragment.</summary>
     public string Source { get; init; } = "";
 
-    /// <summary>The fragment with which its entries came over the broker; null where they did not.</summary>
+    /// <summary>The fragment in which the entries arrived through the broker; null if they did not come that
+    /// way.</summary>
     public FragmentFields? CameWith { get; init; }
 }
 
 /// <summary>A dead letter as the spool lists it.</summary>
 public sealed record StoredDeadLetter(long Id, DeadLetter Letter);
 
-/// <summary>A dead letter of which the endpoint turned out to have entries. Those count as delivered.</summary>
+/// <summary>A dead letter some of whose entries the endpoint turned out to have stored. These count as
+/// delivered.</summary>
 /// <param name="Rest">The entries that the letter keeps; null if there are none.</param>
 internal sealed record ConfirmedLetter(StoredDeadLetter Before, Fragment? Rest);
 
@@ -134,30 +138,31 @@ internal sealed record ConfirmedLetter(StoredDeadLetter Before, Fragment? Rest);
 /// <param name="IsAudited">The fragments have the new counts. Otherwise an audit does not compare the lines.</param>
 internal sealed record RelabeledLetter(long Id, FragmentKey Key, IReadOnlyList<StreamCount> Streams, bool IsAudited);
 
-/// <summary>One atomic, durable step: all of it or nothing. Its memory is the caller's again when the commit
-/// returns.</summary>
+/// <summary>One atomic, durable write to the spool. The caller may reuse its memory once the commit returns.</summary>
 public sealed record SpoolTransaction
 {
     public IReadOnlyList<Fragment> Fragments { get; init; } = [];
     public IReadOnlyList<SourcePosition> Positions { get; init; } = [];
 
-    /// <summary>Removed before <see cref="Positions"/> are written: the same source may have begun anew.</summary>
+    /// <summary>Sources whose positions are removed. This happens before <see cref="Positions"/> are written, because
+    /// the same source may have started again.</summary>
     public IReadOnlyList<SourceKey> Forgotten { get; init; } = [];
     public IReadOnlyList<Acknowledgement> Acknowledged { get; init; } = [];
     public IReadOnlyList<DeadLetter> DeadLetters { get; init; } = [];
 
-    /// <summary>A letter that has changed or gone since it was read is skipped.</summary>
+    /// <summary>Dead letters with confirmed entries. A letter that was changed or removed since it was read is
+    /// skipped.</summary>
     internal IReadOnlyList<ConfirmedLetter> Confirmed { get; init; } = [];
 
     internal IReadOnlyList<RelabeledLetter> Relabeled { get; init; } = [];
 
-    /// <summary>For the ledger, in the hour of this commit.</summary>
+    /// <summary>Notes for the ledger, which are recorded under the hour of this commit.</summary>
     public IReadOnlyList<LedgerNote> Notes { get; init; } = [];
 }
 
-/// <summary>The fragments that wait in a lane.</summary>
-/// <param name="FirstId">The lowest id that waits.</param>
-/// <param name="LastId">The highest id that waits.</param>
+/// <summary>The backlog of one lane.</summary>
+/// <param name="FirstId">The lowest fragment id in the backlog.</param>
+/// <param name="LastId">The highest fragment id in the backlog.</param>
 public readonly record struct LaneBacklog(
     LaneKey Lane, long Fragments, long Bytes, long FirstId, long LastId, DateTimeOffset OldestAt)
 {
@@ -168,17 +173,17 @@ public readonly record struct LaneBacklog(
     /// the endpoint. 0 when nothing was sent.</summary>
     public long BegunTo { get; init; }
 
-    /// <summary>From the first to the last fragment, less the time in which the node was stopped. Only lanes of
-    /// traces have it.</summary>
+    /// <summary>The time from the first to the last fragment, less the time in which the node was stopped. Set only for
+    /// lanes of traces.</summary>
     internal TimeSpan? InputTime { get; init; }
 }
 
 /// <summary>A row of the ledger.</summary>
-/// <param name="Hour">In which the lines were stored, or dropped: its beginning.</param>
-/// <param name="Note">What became of them.</param>
+/// <param name="Hour">The start of the hour in which the lines were stored or dropped.</param>
+/// <param name="Note">The outcome of the lines.</param>
 public readonly record struct LedgerRow(DateTimeOffset Hour, LedgerNote Note);
 
-/// <summary>What a ledger has.</summary>
+/// <summary>The rows that were read from a ledger.</summary>
 /// <param name="Since">The beginning of the first hour that counts. It is later than asked for when older hours were
 /// deleted to save space.</param>
 public sealed record LedgerRows(DateTimeOffset Since, IReadOnlyList<LedgerRow> Rows);
@@ -199,14 +204,14 @@ public readonly record struct SpoolUsage(
     internal long FreedBytes { get; init; }
 }
 
-/// <param name="Fragments">Whose bytes are gone, damaged or cannot be read.</param>
-/// <param name="Entries">In them.</param>
+/// <param name="Fragments">The number of fragments whose bytes are missing, damaged or unreadable.</param>
+/// <param name="Entries">The number of entries in those fragments.</param>
 /// <param name="LastAt">When the last one was found.</param>
 public readonly record struct SpoolLosses(long Fragments, long Entries, DateTimeOffset LastAt)
 {
     internal static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
-    /// <summary>For people; null where nothing was lost lately.</summary>
+    /// <summary>Returns a message about the losses; null if nothing was lost in the last hour.</summary>
     public string? Describe(DateTimeOffset now) => Fragments > 0 && now - LastAt < ShownFor
         ? LossFaults.Damaged.Create().With("count", Entries).Message : null;
 }
@@ -226,13 +231,14 @@ public interface ISpool : IAsyncDisposable
 
     /// <summary>Reads the next fragments of a lane, in order of id. The caller releases them.</summary>
     /// <param name="afterId">Exclusive.</param>
-    /// <param name="bytesMax">Of bodies; one fragment is returned even when it is larger.</param>
+    /// <param name="bytesMax">The limit on the total size of the bodies. One fragment is returned even if it is
+    /// larger.</param>
     /// <exception cref="IOException">The disk failed: try again. A fragment that stays unreadable becomes a dead
     /// letter without a body, and leaves the lane.</exception>
     ValueTask<IReadOnlyList<Fragment>> ReadAsync(
         LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel);
 
-    /// <summary>Lists what waits, one row for each lane. Writers start from it, and gauges show it.</summary>
+    /// <summary>Lists the backlog of each lane. Lane writers start from this list, and gauges show it.</summary>
     ValueTask<IReadOnlyList<LaneBacklog>> ListBacklogsAsync(CancellationToken cancel);
 
     /// <summary>Call it before a push begins, with the highest id in the push. Any thread can call it; it does not
@@ -241,13 +247,13 @@ public interface ISpool : IAsyncDisposable
     /// is sent again without a check whether it arrived.</remarks>
     void NoteSending(LaneKey lane, long fragmentId);
 
-    /// <summary>Gives all that waits in a lane to the lanes of some endpoints, with what is known of pushes that have
-    /// begun. It is durable, and all or nothing. Call it between commits.</summary>
+    /// <summary>Moves a lane's whole backlog to the lanes of the given endpoints, together with its send mark. Durable
+    /// and atomic. Call it between commits.</summary>
     /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
     ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel) =>
         throw new NotSupportedException("this spool does not support hosts in a fleet");
 
-    /// <summary>As <see cref="AssignAsync"/>, but leaves out the fragments that a target is owed already or has
+    /// <summary>Like <see cref="AssignAsync"/>, but omits the fragments that a target already has in its backlog or has
     /// acknowledged.</summary>
     internal ValueTask MoveAsync(LaneKey lane, IReadOnlyList<CopyTarget> targets, CancellationToken cancel) =>
         AssignAsync(lane, [.. targets.Where(one => !one.IsSkipped).Select(one => one.Endpoint)], cancel);
@@ -271,9 +277,9 @@ public interface ISpool : IAsyncDisposable
     /// committer.</summary>
     IReadOnlyList<SourcePosition> PositionsAtOpen { get; }
 
-    /// <summary>What became of the lines of each hour, at one moment. Waiting lines and dead letters are counted from
-    /// the spool itself.</summary>
-    /// <param name="since">From the hour that it is in.</param>
+    /// <summary>Reads a consistent snapshot of the outcomes of each hour's lines. Waiting lines and dead letters are
+    /// counted from the spool itself.</summary>
+    /// <param name="since">Rows are returned from the start of the hour that contains this time.</param>
     ValueTask<LedgerRows> ReadLedgerAsync(DateTimeOffset since, CancellationToken cancel);
 
     /// <summary>How many entries of each stream and hour the spool has stored.</summary>
@@ -284,27 +290,27 @@ public interface ISpool : IAsyncDisposable
     ValueTask<IReadOnlyList<StoredDeadLetter>> ListDeadLettersAsync(
         long afterId, int countMax, CancellationToken cancel);
 
-    /// <summary>Turns dead letters into fragments again, for the endpoint that refused them.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Turns dead letters into fragments again, for the endpoint that rejected them.</summary>
+    /// <returns>The number of letters that were resent.</returns>
     ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel);
 
-    /// <summary>Removes dead letters for good. From any thread.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Deletes dead letters permanently. Can be called from any thread.</summary>
+    /// <returns>The number of letters that were deleted.</returns>
     ValueTask<int> DiscardDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel);
 }
 
-/// <summary>What the spool has no room in.</summary>
+/// <summary>The limit that a full spool has reached.</summary>
 public enum SpoolLimit : byte
 {
-    /// <summary>What it may take on disk.</summary>
+    /// <summary>The spool's own budget of disk space.</summary>
     Budget,
 
-    /// <summary>The disk is full, by Weir or by others.</summary>
+    /// <summary>The disk is full, whether through Weir or other programs.</summary>
     Disk,
 }
 
-/// <summary>The spool takes no more for now.</summary>
-/// <param name="diskFree">What the disk has free, in bytes.</param>
+/// <summary>The spool is full, and accepts no more data for now.</summary>
+/// <param name="diskFree">The free space on the disk, in bytes.</param>
 public sealed class SpoolFullException(SpoolLimit limit, SpoolUsage usage, long diskFree)
     : IOException(limit == SpoolLimit.Disk
         ? $"the spool's disk is full, {diskFree} bytes are free: writes resume when there is space"

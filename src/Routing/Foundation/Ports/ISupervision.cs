@@ -16,7 +16,8 @@ public sealed record SupervisedLoop(
 public interface ISupervision
 {
     /// <summary>Returns when the loop does. It runs at least once, and two of its runs never overlap.</summary>
-    /// <param name="cancel">Given to the loop. What the loop throws after it is no fault.</param>
+    /// <param name="cancel">Passed to the loop. An exception that the loop throws after cancellation does not count as
+    /// a fault.</param>
     /// <exception cref="Exception">The last fault, when no restart is left.</exception>
     Task RunAsync(SupervisedLoop supervised, CancellationToken cancel);
 }

@@ -20,7 +20,8 @@ internal static class LokiVisibility
     public static readonly TimeSpan CurrentWithin = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether the entry's absence from a query at <paramref name="now"/> proves nothing.</summary>
-    /// <param name="timestamp">Of the entry, in Unix nanoseconds. For several entries, pass the oldest.</param>
+    /// <param name="timestamp">The entry's timestamp, in Unix nanoseconds. For several entries, pass the
+    /// oldest.</param>
     /// <param name="sentAt">The last attempt that may have stored it. If that is unknown, pass a later time.</param>
     public static bool MayBeHidden(long timestamp, DateTimeOffset sentAt, DateTimeOffset now) =>
         timestamp < UnixNanoseconds.Of(now - IngesterWindow) && now < GetVisibleAt(timestamp, sentAt);

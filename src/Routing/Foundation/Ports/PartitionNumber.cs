@@ -23,7 +23,7 @@ internal static class PartitionNumber
 
     public static int WithSide(int partition, int side) => (side << SideShift) | (partition & ((1 << SideShift) - 1));
 
-    /// <summary>Whether the partition follows any other.</summary>
+    /// <summary>Whether the partition may have to wait for another one; see <see cref="Follows"/>.</summary>
     public static bool HasBarrier(int partition) => partition > ShardMask;
 
     /// <summary>Whether streams can have moved to a partition from another one that still has their older entries.

@@ -5,13 +5,13 @@ using Weir.Protocol.Time;
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>Entries of one stream in one hour.</summary>
-/// <param name="Hour">By their timestamps: <see cref="HourOf"/>.</param>
-/// <param name="Hash">The sum of <see cref="HashOf"/>: the same in any order.</param>
+/// <param name="Hour">The hour of the entries' timestamps, from <see cref="HourOf"/>.</param>
+/// <param name="Hash">The sum of <see cref="HashOf"/> over the entries, which is independent of their order.</param>
 public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries, long Hash)
 {
     public const long HourNanoseconds = 3600 * UnixNanoseconds.PerSecond;
 
-    /// <summary>Bits of a sum of hashes: two of them can be added in 64 bits.</summary>
+    /// <summary>A sum of hashes keeps 62 bits, so that two sums can be added in 64 bits without overflow.</summary>
     private const long HashMask = (1L << 62) - 1;
 
     /// <summary>The size of the entries in a push. A batch that spans hours counts in its first.</summary>
@@ -19,12 +19,12 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
 
     internal StreamEdge Edge { get; init; }
 
-    /// <summary>Hours since the Unix epoch. An hour has its end and not its beginning, as the ranges of Loki's
-    /// <c>count_over_time</c> have.</summary>
+    /// <summary>Returns the hour of a timestamp, counted from the Unix epoch. An hour includes its end and excludes its
+    /// start, like the ranges of Loki's <c>count_over_time</c>.</summary>
     public static int HourOf(long timestamp) => (int)((timestamp - 1) / HourNanoseconds);
 
-    /// <summary>The square of an entry's timestamp, which hardly two entries of a stream share: it costs next to
-    /// nothing. A line's text comes back changed where it was no UTF-8.</summary>
+    /// <summary>Hashes an entry by the square of its timestamp, which is cheap, and which two entries of a stream
+    /// rarely share. The text is not used, because Loki returns invalid UTF-8 changed.</summary>
     public static long HashOf(long timestamp) => unchecked(timestamp * timestamp);
 
     /// <summary>Adds two hashes, or two sums of them.</summary>
@@ -37,7 +37,7 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     public override int GetHashCode() => Hash.GetHashCode();
 }
 
-/// <summary>What a node has sent of a stream, as it counted when it stored the entries.</summary>
+/// <summary>The entries of one stream that a node has sent, as it counted them when it stored them.</summary>
 /// <param name="Labels">As Loki writes them: <c>{app="x"}</c>.</param>
 public sealed record CountedStream(
     string Destination, string Tenant, string Labels, IReadOnlyList<CountedHour> Hours);
@@ -46,11 +46,11 @@ public sealed record CountedStream(
 /// <param name="Hash">As in <see cref="StreamCount"/>.</param>
 public readonly record struct CountedHour(int Hour, long Entries, long Hash)
 {
-    /// <summary>Null if the lines were sent while they were current, and from a node of 0.6.0.</summary>
+    /// <summary>Null if the lines were sent soon after their timestamps, or if the node runs Weir 0.6.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LateDelivery? Late { get; init; }
 
-    /// <summary>Null if the hour has not grown lately, and from a node of 0.9.0.</summary>
+    /// <summary>Null if the hour has had no new entries lately, or if the node runs Weir 0.9.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StreamEdge? Edge { get; init; }
 }
@@ -79,8 +79,9 @@ public sealed record LateDelivery(long OldestMs, long SentMs)
 public sealed record CountedLetters(
     string Destination, string Endpoint, string Tenant, string Labels, int Hour, long Lines);
 
-/// <summary>The counts of a node.</summary>
-/// <param name="Others">Entries of streams that were too many to count each.</param>
+/// <summary>The stream counts of one node.</summary>
+/// <param name="Others">The entries of streams that were not counted separately, because there were too many
+/// streams.</param>
 public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others)
 {
     /// <summary>Since when the node has delivered as it does now: alone, through a broker, or as a member of its
@@ -97,7 +98,7 @@ public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Oth
     /// nanoseconds. 0 from a node of 0.9.0.</summary>
     public long EdgesSince { get; init; }
 
-    /// <summary>Null unless they were requested, and from a node of 0.10.0.</summary>
+    /// <summary>Null if they were not requested, or if the node runs Weir 0.10.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CountedLetters>? DeadLetters { get; init; }
 }

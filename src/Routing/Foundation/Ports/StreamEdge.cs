@@ -4,9 +4,10 @@ namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>Where the counted entries of a stream and hour end. An audit needs this to tell them from the entries that
 /// are read while it runs. Timestamps are Unix nanoseconds.</summary>
-/// <param name="Entries">Those that it describes. After a restart, the hour can have more.</param>
-/// <param name="TailEntries">Those in the same slot of ten seconds as the newest one.</param>
-/// <param name="TailHash">Of those, as in <see cref="StreamCount"/>.</param>
+/// <param name="Entries">The number of entries that the edge describes. After a restart, the hour can have
+/// more.</param>
+/// <param name="TailEntries">The number of entries in the same ten-second slot as the newest entry.</param>
+/// <param name="TailHash">The hash of the entries in that slot, as in <see cref="StreamCount"/>.</param>
 /// <param name="Unordered">At most this many were appended after an entry with the same or a later timestamp.</param>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 public readonly record struct StreamEdge(
@@ -14,7 +15,8 @@ public readonly record struct StreamEdge(
 {
     internal const long SlotNanoseconds = 10 * UnixNanoseconds.PerSecond;
 
-    /// <summary>Like an hour, a slot has its end and not its start.</summary>
+    /// <summary>Returns the start of a timestamp's slot. Like an hour, a slot includes its end and excludes its
+    /// start.</summary>
     internal static long GetSlotStart(long timestamp) => (timestamp - 1) / SlotNanoseconds * SlotNanoseconds;
 
     /// <param name="later">Entries that were counted after these.</param>

@@ -5,7 +5,8 @@ namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>One element of the <c>streams</c> field of a Loki push. A stream can have several.</summary>
 /// <param name="Stream">The <see cref="Hash"/> of its labels.</param>
-/// <param name="Bytes">Its encoded entries: a little more than Loki counts against its rate limits.</param>
+/// <param name="Bytes">The size of its encoded entries, which is a little more than Loki counts against its rate
+/// limits.</param>
 internal readonly record struct StreamElement(int Stream, int Bytes)
 {
     public static int Hash(ReadOnlySpan<byte> labels) => (int)Crc32C.Of(labels);

@@ -8,7 +8,7 @@ public static class Amount
     private static readonly string[] Units = ["KiB", "MiB", "GiB", "TiB", "PiB"];
 
     /// <returns><c>1 file</c>, <c>4,812,204 lines</c>.</returns>
-    /// <param name="many">Where it is more than <paramref name="one"/> with an s.</param>
+    /// <param name="many">The plural, if it is not <paramref name="one"/> plus "s".</param>
     public static string Of(long count, string one, string? many = null) =>
         string.Create(CultureInfo.InvariantCulture, $"{count:#,0} {(count == 1 ? one : many ?? one + "s")}");
 

@@ -91,7 +91,7 @@ internal readonly partial struct DisplayUrl(string text)
         if (host > start) hidden[start..(host - 1)].Fill(true);
         var path = FindEnd(url, start, "/?#");
         var query = FindEnd(url, path, "?#&;");
-        // Text after one of these signs is probably a query without its question mark, or another option.
+        // Text after one of these characters is probably a query without its question mark, or another option.
         var stray = FindEnd(url, path, "= \t\n");
         if (stray < query) hidden[(stray + 1)..query].Fill(true);
         // A scrape escapes the question mark in metrics_path, as Prometheus does. Its query need not have a name.
@@ -175,7 +175,8 @@ internal readonly partial struct DisplayUrl(string text)
     [GeneratedRegex(@"(?:^|@)(?:localhost|\d+\.\d+\.\d+\.\d+|\[[\w:.%]+\])(?::\d+)?$")]
     private static partial Regex CertainHost();
 
-    /// <summary>A key in Base64 can end with equals signs, and is no name.</summary>
+    /// <summary>Matches a parameter's name with its equals sign. A Base64 key can also end with equals signs, and must
+    /// not match.</summary>
     [GeneratedRegex(@"^(?:[\w.%\[\]-]{1,40}=(?=[^=])|[a-z_]{1,20}=$)")]
     private static partial Regex ParameterName();
 

@@ -6,9 +6,9 @@ namespace Weir.Routing.Foundation.Text;
 internal static class GoNumber
 {
     /// <summary>The shortest text that reads back to the same number: <c>0.5</c>, <c>1e+21</c>, <c>1e-07</c>.</summary>
-    /// <param name="plainMax">The power of ten from which on an exponent is written: 21 for <c>%v</c>, 6 for the labels
-    /// of Prometheus.</param>
-    /// <param name="plainMin">The power of ten below which one is written: -6 in JSON.</param>
+    /// <param name="plainMax">Exponent notation is used from this power of ten upwards: 6 for Go's <c>%v</c> and for
+    /// Prometheus labels, 21 in JSON.</param>
+    /// <param name="plainMin">Exponent notation is also used below this power of ten: -6 in JSON.</param>
     public static string Shortest(double number, int plainMax = 21, int plainMin = -4)
     {
         if (double.IsNaN(number)) return "NaN";

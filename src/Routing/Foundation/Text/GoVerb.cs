@@ -4,18 +4,18 @@ using System.Text;
 namespace Weir.Routing.Foundation.Text;
 
 /// <summary>A verb of Go's <c>printf</c> with its flags, width and precision.</summary>
-/// <param name="Letter">Zero where the format ends before it.</param>
-/// <param name="Precision">Below zero where there is none.</param>
+/// <param name="Letter">The verb's letter; zero if the format ends before it.</param>
+/// <param name="Precision">Negative if no precision is given.</param>
 /// <param name="IsTooWide">Width or precision was cut to <see cref="WidthMax"/>.</param>
 internal readonly record struct GoVerb(char Letter, string Flags, int Width, int Precision, bool IsTooWide)
 {
-    /// <summary>No line of a log needs wider fields.</summary>
+    /// <summary>The largest width or precision. No log line needs wider fields.</summary>
     public const int WidthMax = 10_000;
 
-    /// <summary>A double has no more of them that mean anything.</summary>
+    /// <summary>The most decimal places that are printed. Further digits of a double are not significant.</summary>
     private const int DecimalsMax = 400;
 
-    /// <param name="at">Behind the percent sign; then behind the verb.</param>
+    /// <param name="at">The index after the percent sign. It is advanced past the verb.</param>
     public static GoVerb Read(string format, ref int at)
     {
         var start = at;
@@ -33,14 +33,14 @@ internal readonly record struct GoVerb(char Letter, string Flags, int Width, int
             Math.Max(width, precision) > WidthMax);
     }
 
-    /// <summary>As many characters as the precision allows.</summary>
+    /// <summary>Truncates a text to the number of characters that the precision allows.</summary>
     public string Cut(string text) => Precision < 0 ? text
         : string.Concat(text.EnumerateRunes().Take(Precision).Select(rune => rune.ToString()));
 
     public string Hex(string text) => Letter == 'X'
         ? Convert.ToHexString(Encoding.UTF8.GetBytes(text)) : Convert.ToHexStringLower(Encoding.UTF8.GetBytes(text));
 
-    /// <summary>For <c>d</c>, <c>x</c>, <c>X</c>, <c>o</c> and <c>b</c>.</summary>
+    /// <summary>Formats an integer for the verbs <c>d</c>, <c>x</c>, <c>X</c>, <c>o</c> and <c>b</c>.</summary>
     public string Whole(Int128 number)
     {
         var size = (ulong)Int128.Abs(number);
@@ -54,7 +54,7 @@ internal readonly record struct GoVerb(char Letter, string Flags, int Width, int
         return Sign(number < 0) + prefix + digits.PadLeft(Math.Max(0, Precision), '0');
     }
 
-    /// <summary>For <c>f</c>, <c>e</c> and <c>g</c> in both cases.</summary>
+    /// <summary>Formats a double for the verbs <c>f</c>, <c>e</c> and <c>g</c>, in lower or upper case.</summary>
     /// <param name="plainMax">For <c>g</c>, as in <see cref="GoNumber.Shortest"/>.</param>
     public string Real(double number, int plainMax)
     {
@@ -68,7 +68,7 @@ internal readonly record struct GoVerb(char Letter, string Flags, int Width, int
         return sign + (Letter is 'e' or 'E' && text is [.., '+' or '-', '0', _, _] ? text[..^3] + text[^2..] : text);
     }
 
-    /// <param name="isNumber">Zeros may stand between its sign and its digits.</param>
+    /// <param name="isNumber">Whether the text is a number, which the flag 0 pads with zeros after its sign.</param>
     public string Pad(string text, bool isNumber)
     {
         var missing = Width - text.EnumerateRunes().Count();

@@ -1,19 +1,20 @@
 namespace Weir.Routing.Foundation.Text;
 
-/// <summary>A pair's places in its text; a quoted value's is without the quotes.</summary>
+/// <summary>The positions of a logfmt key and value in their text. The range of a quoted value excludes the
+/// quotes.</summary>
 internal readonly record struct LogfmtPair(
     int KeyStart, int KeyLength, int ValueStart, int ValueLength, bool IsEscaped);
 
-/// <summary>Walks logfmt as Go's decoder does: pairs apart by anything up to a space, values bare or in
-/// quotes.</summary>
-/// <remarks>A key without a value has an empty one. At a fault the walk ends.</remarks>
+/// <summary>Scans logfmt as Go's decoder does. Pairs are separated by spaces or control characters, and values are bare
+/// or quoted.</summary>
+/// <remarks>A key without a value has an empty value. Scanning stops at a syntax error.</remarks>
 internal ref struct LogfmtScanner(ReadOnlySpan<byte> text)
 {
     private readonly ReadOnlySpan<byte> _text = text;
     private int _at;
 
-    /// <summary>The walk ended at a fault: a quote or equals sign where none may be, a quote that is not closed, an
-    /// escape that is none, a key that is no UTF-8.</summary>
+    /// <summary>Whether scanning has met a syntax error: a misplaced quote or equals sign, an unclosed quote, an
+    /// invalid escape, or a key that is not valid UTF-8.</summary>
     public bool IsMalformed { get; private set; }
 
     public bool TryNext(out LogfmtPair pair)
@@ -49,7 +50,7 @@ internal ref struct LogfmtScanner(ReadOnlySpan<byte> text)
         return true;
     }
 
-    /// <summary>Goes on behind the word at which the walk has ended.</summary>
+    /// <summary>Skips the rest of the malformed word, so that scanning can continue.</summary>
     /// <returns>False when nothing is left.</returns>
     public bool TrySkipWord()
     {
@@ -69,12 +70,12 @@ internal ref struct LogfmtScanner(ReadOnlySpan<byte> text)
         }
 
         var key = _text[start.._at];
-        // Go looks for U+FFFD, which is what invalid bytes decode to, written out or not.
+        // Go rejects a key with U+FFFD, whether it is literal or comes from invalid bytes.
         return key.Length > 0
             && (ascii || (System.Text.Unicode.Utf8.IsValid(key) && key.IndexOf("\uFFFD"u8) < 0));
     }
 
-    /// <summary>Behind an opening quote, to behind the closing one.</summary>
+    /// <summary>Advances from after an opening quote to after the closing quote.</summary>
     private bool TryQuoted(out bool escaped)
     {
         escaped = false;

@@ -3,7 +3,7 @@ namespace Weir.Routing.Foundation.Text;
 /// <summary>Finds the known name that a mistyped one most likely means.</summary>
 public static class Suggestion
 {
-    // Longer words are no typing mistakes of a name, and the distance is quadratic.
+    // Longer words are not compared. They are unlikely to be typos of a name, and the distance takes quadratic time.
     private const int LengthMax = 64;
 
     /// <summary><c>did you mean "x"?</c> for the closest known name, or null when none is close.</summary>
@@ -26,8 +26,8 @@ public static class Suggestion
         return best;
     }
 
-    /// <summary>Insertions, deletions, replacements and swaps of neighbours that part two words; case is
-    /// free.</summary>
+    /// <summary>Returns the edit distance between two words, ignoring case. Counts insertions, deletions, replacements
+    /// and swaps of adjacent characters.</summary>
     public static int Distance(string left, string right)
     {
         var before = new int[right.Length + 1];

@@ -3,16 +3,16 @@ using System.Text.Unicode;
 
 namespace Weir.Routing.Foundation.Text;
 
-/// <summary>Makes text of a file as editors and shells save it: UTF-8, UTF-16 or UTF-32, with or without a byte order
+/// <summary>Decodes a text file as editors and shells save it: UTF-8, UTF-16 or UTF-32, with or without a byte order
 /// mark.</summary>
 public static class TextDecoding
 {
-    /// <summary>So many bytes at the start tell the encoding.</summary>
+    /// <summary>The number of bytes at the start of a file that determine its encoding.</summary>
     public const int HeadBytes = 4;
 
     private static readonly UTF32Encoding Utf32BigEndian = new(bigEndian: true, byteOrderMark: true);
 
-    /// <param name="markBytes">Length of the byte order mark; 0: there is none.</param>
+    /// <param name="markBytes">The length of the byte order mark; 0 if there is none.</param>
     public static Encoding Detect(ReadOnlySpan<byte> head, out int markBytes)
     {
         (Encoding encoding, markBytes) = head switch
@@ -30,7 +30,8 @@ public static class TextDecoding
         return encoding;
     }
 
-    /// <param name="isGarbled">Some bytes are no text in that encoding, and have become U+FFFD.</param>
+    /// <param name="isGarbled">Whether some bytes were invalid in the detected encoding, and were replaced with
+    /// U+FFFD.</param>
     /// <returns>The text without its byte order mark.</returns>
     public static string Decode(ReadOnlySpan<byte> bytes, out bool isGarbled)
     {
