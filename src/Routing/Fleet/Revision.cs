@@ -29,7 +29,7 @@ internal sealed class Revision
         Id = Files.Count == 0 ? "" : Hash(string.Concat(Files.Select(file => $"{Hash(file.Value)}  {file.Key}\n")));
     }
 
-    /// <summary>Has no files, so every host runs its local configuration. Its id is "".</summary>
+    /// <summary>The revision without files, with which every host runs its local configuration. Its id is "".</summary>
     public static Revision Empty { get; } = new([]);
 
     public string Id { get; }

@@ -8,7 +8,7 @@ namespace Weir.Routing.Fleet;
 
 /// <summary>Why a host declined a file.</summary>
 /// <param name="Rollout">The latest rollout in which the host declined the file.</param>
-/// <param name="ConsentMs">As in <see cref="RunRevision.ConsentMs"/>, for the next attempt.</param>
+/// <param name="ConsentMs">The <see cref="RunRevision.ConsentMs"/> to use when the file is ordered again.</param>
 internal sealed record RevisionRefusal(Fault Fault, long Rollout, long ConsentMs);
 
 /// <summary>Remembers the files that a host has run or declined, and decides which orders need consent. Files are

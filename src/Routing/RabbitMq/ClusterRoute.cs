@@ -15,7 +15,7 @@ public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node,
     /// agents must stop sending; "" if there is none.</summary>
     public Func<string, string, int, string> HeldBackBy { get; init; } = (_, _, _) => "";
 
-    /// <summary>The starts of this node, for the epochs of its fragments.</summary>
+    /// <summary>Finds the epoch of each fragment from the recorded starts of this node.</summary>
     public FragmentEpochs Epochs { get; init; } = new([]);
 
     internal override string Placeholder => LaneKey.Broker;

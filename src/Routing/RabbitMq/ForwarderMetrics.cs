@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.RabbitMq;
 
-/// <summary>The series of a forwarder, looked up once.</summary>
+/// <summary>The metric series of a <see cref="LaneForwarder"/>, looked up once.</summary>
 internal sealed record ForwarderMetrics(Metric Fragments, Metric Entries, Metric Bytes, Metric Retries)
 {
     public static ForwarderMetrics Of(MetricRegistry metrics, string component)

@@ -22,7 +22,7 @@ internal sealed class LaneEntry(ShardMessage message, bool isDrained)
     /// letter.</summary>
     public string? Outcome { get; private set; }
 
-    /// <summary>Entries that became dead letters.</summary>
+    /// <summary>The number of the fragment's entries that became dead letters.</summary>
     public int Refused { get; private set; }
 
     /// <summary>The bytes of the lines counted in <see cref="Refused"/>.</summary>

@@ -16,7 +16,7 @@ internal sealed class OrphanedLanes(
     private readonly Dictionary<string, long> _bytesOfOne = new(StringComparer.Ordinal);
     private IReadOnlyList<LaneStatus> _statuses = [];
 
-    /// <summary>The lanes at the last count.</summary>
+    /// <summary>The status of each orphaned lane at the last count.</summary>
     public IReadOnlyList<LaneStatus> Statuses => Volatile.Read(ref _statuses);
 
     public async ValueTask CountAsync(CancellationToken cancel)

@@ -9,10 +9,10 @@ internal sealed class ParkedBacklog(ShardLane lane)
     private long _seenBytes;
     private long _unread;
 
-    /// <summary>A message was put into a queue.</summary>
+    /// <summary>Records that a message was put into a parked queue.</summary>
     public void Put(int bytes) => See(bytes, unread: 1);
 
-    /// <summary>A message was read from a queue. The lane counts it from now on.</summary>
+    /// <summary>Records that a message was read from a parked queue. The lane itself counts it from now on.</summary>
     public void Read(int bytes) => See(bytes, unread: -1);
 
     /// <summary>Replaces the number of unread messages with the broker's count.</summary>

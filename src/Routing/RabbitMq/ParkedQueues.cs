@@ -239,7 +239,7 @@ internal sealed class ParkedQueues(
         return added;
     }
 
-    /// <summary>Returns when the broker has confirmed the note.</summary>
+    /// <summary>Publishes the queue's note to the index, and waits for the broker's confirmation.</summary>
     private async ValueTask WriteAsync(ParkedQueue queue, CancellationToken cancel)
     {
         await publisher.SendAsync(_index, _ =>

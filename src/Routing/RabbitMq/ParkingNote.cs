@@ -12,7 +12,8 @@ internal readonly record struct LaneName(string Endpoint, string Tenant);
 /// <param name="Parking">The id of the lane's parking; "" if the queue is free.</param>
 /// <param name="Queue">The number of the queue, or 0 for a queue named after its lane, as Weir 0.1 created
 /// them.</param>
-/// <param name="Order">A queue with a lower number was filled earlier.</param>
+/// <param name="Order">The position in the order in which queues were filled. A lower number was filled
+/// earlier.</param>
 /// <param name="Version">The note with the highest version is valid.</param>
 internal sealed record ParkingNote(LaneName Lane, string Parking, int Queue, long Order, long Version)
 {

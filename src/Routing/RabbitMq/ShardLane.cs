@@ -256,7 +256,7 @@ internal sealed class ShardLane(
         }
     }
 
-    /// <summary>The first entry is now in the parked queue.</summary>
+    /// <summary>Removes the first waiting entry, which is now in the parked queue.</summary>
     public void MarkParked()
     {
         LaneEntry entry;

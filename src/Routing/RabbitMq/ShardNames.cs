@@ -21,11 +21,11 @@ public sealed class ShardNames(string cluster)
     /// <summary>The queue for the fragments of a destination (the id of its <c>loki.write</c>) in one shard.</summary>
     public string Shard(string destination, int shard) => $"{Prefix}.{Text(destination)}.{shard}";
 
-    /// <summary>The index: which lanes of the shard are parked.</summary>
+    /// <summary>The index queue, whose notes say which lanes of the shard are parked.</summary>
     public string ParkedIndex(string destination, int shard) => $"{Shard(destination, shard)}.parked";
 
     /// <summary>A queue for parked fragments. A note in the index says which lane uses it.</summary>
-    /// <param name="number">From 1.</param>
+    /// <param name="number">The queue's number, starting at 1.</param>
     public string Parked(string destination, int shard, int number) => $"{ParkedIndex(destination, shard)}#{number}";
 
     /// <summary>The queue in which version 0.1 parked one lane of the shard.</summary>

@@ -78,7 +78,8 @@ internal readonly ref struct AccessLine
         return unit.StartsWith(" ms"u8) || unit.StartsWith(" bytes"u8) ? default : status;
     }
 
-    /// <summary>Gin writes <c>| 200 |</c>, and HAProxy the status after its timers, <c>0/0/1/2/3 200</c>.</summary>
+    /// <summary>Finds a status that precedes the request. Gin writes <c>| 200 |</c>, and HAProxy writes it after its
+    /// timers: <c>0/0/1/2/3 200</c>.</summary>
     private static ReadOnlySpan<byte> FindBefore(ReadOnlySpan<byte> text)
     {
         ReadOnlySpan<byte> previous = default;

@@ -7,7 +7,7 @@ namespace Weir.Routing.Expressions.Entries;
 /// request as Rails writes it.</summary>
 internal readonly ref struct LinePrefix
 {
-    /// <summary>Of <c>Jan 31 </c>.</summary>
+    /// <summary>The length of a date such as <c>Jan 31 </c>, with its trailing space.</summary>
     private const int DayBytes = 7;
 
     private const int RequestIdBytesMin = 16;
@@ -35,7 +35,8 @@ internal readonly ref struct LinePrefix
 
     public bool IsFound => (Process | Request) != 0;
 
-    /// <summary>In the first line of an entry, Ruby's logger puts its header before the id.</summary>
+    /// <summary>Returns the hash of the request id in an entry's first line, where Ruby's logger puts its header before
+    /// the id.</summary>
     public ulong FindRequest()
     {
         var header = Text is [_, (byte)',', ..] ? Text.IndexOf(": ["u8) : -1;

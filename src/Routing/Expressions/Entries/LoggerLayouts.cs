@@ -5,7 +5,8 @@ internal static class LoggerLayouts
 {
     public static ReadOnlySpan<byte> TracebackHeading => "Traceback (most recent call last)"u8;
 
-    /// <summary>Rich draws a box around a traceback, also for structlog and Typer.</summary>
+    /// <summary>Whether the line opens the box that Rich draws around a traceback. structlog and Typer use Rich
+    /// too.</summary>
     public static bool OpensBox(ReadOnlySpan<byte> line) =>
         line.StartsWith("╭"u8) && line.IndexOf(TracebackHeading) > 0;
 
@@ -13,7 +14,7 @@ internal static class LoggerLayouts
 
     public static bool ClosesBox(ReadOnlySpan<byte> line) => line.StartsWith("╰"u8);
 
-    /// <summary>Loguru marks the frame that has caught the exception.</summary>
+    /// <summary>Whether the line is a frame with Loguru's mark for the frame that caught the exception.</summary>
     public static bool IsMarkedFrame(ReadOnlySpan<byte> line) => line.StartsWith("> File \""u8);
 
     public static bool IsRuby(ReadOnlySpan<byte> line) =>

@@ -9,7 +9,7 @@ internal enum TracePart : byte
     None,
     Blank,
 
-    /// <summary>Indented, and nothing more specific.</summary>
+    /// <summary>An indented line that is none of the other parts.</summary>
     Indented,
 
     Frame,

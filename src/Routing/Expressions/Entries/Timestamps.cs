@@ -3,7 +3,7 @@ namespace Weir.Routing.Expressions.Entries;
 /// <summary>Recognizes the timestamps in the header of a line by their shape, without parsing them.</summary>
 internal static class Timestamps
 {
-    /// <summary>A date, a time of day, or seconds since the epoch.</summary>
+    /// <summary>Whether the word is a date, a time of day, or seconds since the epoch.</summary>
     public static bool IsTime(ReadOnlySpan<byte> word)
     {
         var digits = word.IndexOfAnyExceptInRange((byte)'0', (byte)'9');
@@ -23,7 +23,7 @@ internal static class Timestamps
 
     public static bool IsDigits(ReadOnlySpan<byte> text) => !text.ContainsAnyExceptInRange((byte)'0', (byte)'9');
 
-    /// <summary>The short name of a month or a day of the week.</summary>
+    /// <summary>Whether the word is the short name of a month or a day of the week.</summary>
     public static bool IsDateWord(ReadOnlySpan<byte> word) =>
         word.Length == 3 && "JanFebMarAprMayJunJulAugSepOctNovDecMonTueWedThuFriSatSun"u8.IndexOf(word) % 3 == 0;
 

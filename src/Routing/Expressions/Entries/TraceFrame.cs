@@ -23,7 +23,8 @@ internal readonly ref struct TraceFrame
 
     public ReadOnlySpan<byte> Function { get; }
 
-    /// <summary>Empty for the JVM and .NET, whose functions have qualified names.</summary>
+    /// <summary>The path of the source file. Empty for the JVM and .NET, whose functions have qualified
+    /// names.</summary>
     public ReadOnlySpan<byte> Path { get; }
 
     public ReadOnlySpan<byte> FileName => Path[(Path.LastIndexOfAny((byte)'/', (byte)'\\') + 1)..];

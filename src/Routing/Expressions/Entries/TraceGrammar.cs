@@ -5,7 +5,7 @@ namespace Weir.Routing.Expressions.Entries;
 /// <remarks>Reads one line at a time, without colours or a prefix. <c>default</c> is the start of a text.</remarks>
 internal struct TraceGrammar
 {
-    /// <summary>Lines of an exception's message that are accepted before its first frame.</summary>
+    /// <summary>The most lines of an exception's message that are accepted before its first frame.</summary>
     private const int MessageLinesMax = 20;
 
     private const int BlankLinesMax = 2;
@@ -29,7 +29,7 @@ internal struct TraceGrammar
         /// <summary>Nothing: the entry is complete.</summary>
         Closed,
 
-        /// <summary>The start of a trace, if the entry announces one.</summary>
+        /// <summary>The start of a trace may follow, if <see cref="IsAnnounced"/> is set.</summary>
         Plain,
 
         /// <summary>More of an exception's message, or its frames.</summary>
@@ -50,7 +50,7 @@ internal struct TraceGrammar
         /// <summary>The line of source code that Node.js quotes.</summary>
         NodeSource,
 
-        /// <summary>The carets under that line, and then what was thrown.</summary>
+        /// <summary>The carets under the quoted source line may follow, and then the thrown value.</summary>
         NodeThrown,
     }
 
@@ -142,7 +142,7 @@ internal struct TraceGrammar
     }
 
     /// <summary>Reads the next line of an entry that is already joined, and returns its role in the trace.</summary>
-    /// <param name="line">Without trailing spaces.</param>
+    /// <param name="line">The line, without trailing spaces.</param>
     /// <param name="previous">The last line that was not empty.</param>
     public TraceLine Read(ReadOnlySpan<byte> line, ReadOnlySpan<byte> previous)
     {

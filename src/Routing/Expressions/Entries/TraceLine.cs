@@ -48,7 +48,7 @@ internal readonly ref struct TraceLine(TraceRole role, ReadOnlySpan<byte> text)
 {
     public TraceRole Role { get; } = role;
 
-    /// <summary>The line without its margin.</summary>
+    /// <summary>The line after <see cref="StackTraces.TrimMargin"/>, which removes its indentation.</summary>
     public ReadOnlySpan<byte> Text { get; } = text;
 
     /// <summary>The exception from its type on, or only its message; empty if the line has neither.</summary>

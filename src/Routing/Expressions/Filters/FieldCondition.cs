@@ -5,7 +5,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.Filters;
 
-/// <summary>The right side of a <see cref="FieldTerm"/>.</summary>
+/// <summary>The test that a <see cref="FieldTerm"/> applies to a field's value, such as <c>=500</c> or
+/// <c>&gt;=5</c>.</summary>
 /// <param name="Exact">The only value that the condition accepts; null if it can accept several values.</param>
 internal sealed record FieldCondition(Func<ReadOnlySpan<byte>, bool> Accepts, string? Exact = null)
 {

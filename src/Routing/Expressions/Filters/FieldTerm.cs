@@ -75,7 +75,7 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
 
     /// <summary>The fields of an access log win over pairs in its user name and in quotes, because a client chooses
     /// those.</summary>
-    /// <returns>Null for other names and other lines.</returns>
+    /// <returns>Null unless the field is status, method or path, and the line is from an access log.</returns>
     private bool? TestRequest(ReadOnlySpan<byte> line)
     {
         if (!_namesRequest) return null;

@@ -27,7 +27,7 @@ internal sealed record LogFilter
     /// terms.</summary>
     public LogQuery? Query { get; init; }
 
-    /// <summary>The query names <see cref="LineLevels.Detected"/>.</summary>
+    /// <summary>Whether the query mentions the label <see cref="LineLevels.Detected"/>.</summary>
     public bool DetectsLevel { get; init; }
 
     /// <summary>Whether the filter has wildcards, alternatives, comparisons or dotted names, which older nodes read as
@@ -72,7 +72,7 @@ internal sealed record LogFilter
     public static string ToContains(string text) =>
         new LogFilterParser(text) { AcceptsErrorKind = true }.RewriteToContains();
 
-    /// <summary>Writes a text as a phrase.</summary>
+    /// <summary>Quotes and escapes a text, so that a filter reads it as a phrase.</summary>
     public static string Quote(string text) =>
         $"\"{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 

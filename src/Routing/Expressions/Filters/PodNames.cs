@@ -81,7 +81,7 @@ internal static partial class PodNames
     public static bool IsFormerName(string name, string group) =>
         group.StartsWith(name, StringComparison.Ordinal) && (group == name || FindFormerTask(group) == name);
 
-    /// <summary>Whether the name is that of a run of the group's task, as 0.9.0 listed it.</summary>
+    /// <summary>Whether the name is one that Weir 0.9.0 listed for a single run of the group's task.</summary>
     public static bool IsRunOf(string name, string group)
     {
         if (!IsOfTask(group)) return false;
@@ -96,7 +96,7 @@ internal static partial class PodNames
     public static string? FindTask(string pod) => FindTaskId(pod) is { } start ? pod[..start] : null;
 
     /// <summary>Returns the workload of a pod whose name is given as bytes. Allocates nothing.</summary>
-    /// <param name="former">As from <see cref="GetFormerWorkload"/>.</param>
+    /// <param name="former">Receives the result of <see cref="GetFormerWorkload"/>.</param>
     public static ReadOnlySpan<byte> GetWorkload(ReadOnlySpan<byte> pod, out ReadOnlySpan<byte> former)
     {
         former = pod;

@@ -9,15 +9,15 @@ internal readonly record struct ServiceOrigin(string Name, string Project, strin
     public static IReadOnlyList<string> ProjectLabels { get; } =
         ["compose_project", "com_docker_compose_project", "project"];
 
-    /// <summary>From <see cref="PodNames.GetGroup"/>.</summary>
+    /// <summary>The pod's group, from <see cref="PodNames.GetGroup"/>; "" outside Kubernetes.</summary>
     public string PodGroup { get; init; } = "";
 
-    /// <summary>From <see cref="ServiceIdentity.FindWorkload"/>.</summary>
+    /// <summary>The pod's workload, from <see cref="ServiceIdentity.FindWorkload"/>; "" if there is none.</summary>
     public string Workload { get; init; } = "";
 
     public bool IsOfKubernetes => ProjectLabel == PodLabels.Namespace;
 
-    /// <param name="name">From <see cref="ServiceName.OfErrors"/>.</param>
+    /// <param name="name">The service's name, from <see cref="ServiceName.OfErrors"/>.</param>
     /// <param name="metadata">The metadata of a line, which can name the pod.</param>
     public static ServiceOrigin Read(string name, LabelSet stream, ReadOnlySpan<byte> metadata = default)
     {

@@ -7,7 +7,7 @@ internal sealed class ErrorTitle
 {
     private readonly StringBuilder _text = new();
 
-    /// <param name="separator">Left out at the start, and before an empty part.</param>
+    /// <param name="separator">Inserted before the part, unless the title or the part is empty.</param>
     /// <param name="lengthMax">The part is shortened to this many characters.</param>
     public void Add(string separator, ReadOnlySpan<byte> part, int lengthMax = ErrorFingerprint.TitleLengthMax)
     {

@@ -80,7 +80,7 @@ internal static class LogMessage
         return isQualified && isEnded && !field.EndsWith(".service:"u8);
     }
 
-    /// <summary>A word, or brackets with their content.</summary>
+    /// <summary>Returns the first field of the text: a word, or brackets with their content.</summary>
     private static ReadOnlySpan<byte> TakeField(ReadOnlySpan<byte> text)
     {
         var kind = "[(<"u8.IndexOf(text[0]);

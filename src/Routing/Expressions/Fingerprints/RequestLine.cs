@@ -11,13 +11,14 @@ internal static class RequestLine
     /// <summary>The most segments of a path that are hashed. Deeper segments name an object, not a route.</summary>
     private const int SegmentsMax = 6;
 
-    /// <summary>A longer segment is a token or a slug.</summary>
+    /// <summary>A longer path segment counts as an id, such as a token or a slug.</summary>
     private const int SegmentBytesMax = 32;
 
     private static readonly SearchValues<byte> RouteBytes =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_-.:{}"u8);
 
-    /// <returns>Not found unless the line has a method, a target and a status.</returns>
+    /// <returns>The request. Its <see cref="AccessLine.IsFound"/> is false unless the line has a method, a target and a
+    /// status.</returns>
     public static AccessLine Find(ReadOnlySpan<byte> line)
     {
         var request = AccessLine.ReadCommon(line);

@@ -16,7 +16,7 @@ internal ref struct RestoredTrace
     private byte[]? _rented;
     private int _length;
 
-    /// <param name="entry">Without colours.</param>
+    /// <param name="entry">The entry, without ANSI colours.</param>
     public RestoredTrace(ReadOnlySpan<byte> entry)
     {
         var isPython = entry.IndexOf(LoggerLayouts.TracebackHeading) >= 0;

@@ -124,7 +124,7 @@ internal ref struct StackSummary
         else if (!root.Type.SequenceEqual(outer.Type)) title.Add(", caused by ", root.Type);
     }
 
-    /// <param name="whole">The line with its margin.</param>
+    /// <param name="whole">The whole line, including its indentation.</param>
     private void Add(scoped in TraceLine line, ReadOnlySpan<byte> whole, ReadOnlySpan<byte> previous)
     {
         if (line.Role == TraceRole.Traceback)

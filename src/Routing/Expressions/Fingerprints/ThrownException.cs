@@ -17,7 +17,7 @@ internal ref struct ThrownException
     /// <summary>The exception's class name. Empty if the line names none, as in a crash of Go or Rust.</summary>
     public ReadOnlySpan<byte> Type { get; set; }
 
-    /// <summary>Its top frame outside libraries, else its top frame.</summary>
+    /// <summary>The exception's top frame outside libraries, or its top frame if all frames are in libraries.</summary>
     public TraceFrame Place { get; private set; }
 
     /// <summary>The source code at <see cref="Place"/>, if the trace prints it.</summary>

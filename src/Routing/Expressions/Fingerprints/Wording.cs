@@ -21,7 +21,8 @@ internal struct Wording
 
     private const int MaskedMax = 3;
 
-    /// <summary>In <see cref="_causeWords"/>: the cause lies in a value, which has no words.</summary>
+    /// <summary>A bit of <see cref="_causeWords"/> that is set when the cause lies inside a value, and not among the
+    /// words.</summary>
     private const int InValue = 1 << WordsMax;
 
     private const int CauseRevision = 2;
@@ -63,7 +64,8 @@ internal struct Wording
     /// <summary>The wording as it is hashed before <see cref="CauseRevision"/>.</summary>
     public readonly Wording WithoutCause => this with { Cause = 0, _causeWords = 0 };
 
-    /// <summary>The fingerprint of its kind, or of all the kinds that it stands for.</summary>
+    /// <summary>The fingerprint of the error's kind. If words are masked, it covers all kinds that differ only in
+    /// them.</summary>
     public readonly ulong Fingerprint => IsPathData ? PathKind : Hash(Mask);
 
     /// <summary>The masks that can apply to this wording: those with the fewest words first, and tails last.</summary>

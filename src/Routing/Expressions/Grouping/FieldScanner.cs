@@ -19,7 +19,7 @@ internal ref struct FieldScanner(ReadOnlySpan<byte> line, bool isJson)
     /// <summary>The offset after the current value and its closing quote.</summary>
     public readonly int Position => _at;
 
-    /// <summary>0 for a top-level field.</summary>
+    /// <summary>The nesting depth of the current field; 0 for a top-level field.</summary>
     public int Depth { get; private set; } = isJson ? -1 : 0;
 
     public bool Read() => isJson ? ReadJson() : ReadLogfmt();

@@ -147,7 +147,8 @@ internal sealed class LineMasker
         else _text.Add(value, isProse || Rank(field, 0) == NoMessage ? Keywords.Prose : Keywords.Identifiers);
     }
 
-    /// <summary>The fields with the lowest rank hold the message.</summary>
+    /// <summary>Ranks a field as a candidate for the message. The fields with the lowest rank hold the
+    /// message.</summary>
     private static int Rank(WordKind field, int depth) => field switch
     {
         WordKind.MessageField => 2 * depth,

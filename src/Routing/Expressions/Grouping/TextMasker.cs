@@ -226,7 +226,8 @@ internal sealed class TextMasker(TemplateWriter template)
     private static bool IsHexNumber(ReadOnlySpan<byte> text, int start, int end) => end - start >= HexBytesMin
         || (end - start is 2 or 4 && (text[..start] is [.., (byte)':'] || text[end..] is [(byte)':', > (byte)' ', ..]));
 
-    /// <summary>A compound name with one digit after a letter, such as <c>oauth2_failed</c>.</summary>
+    /// <summary>Whether the word is a compound name with one digit after a letter, such as
+    /// <c>oauth2_failed</c>.</summary>
     private static bool IsIdentifier(ReadOnlySpan<byte> word) => word.IndexOfAny(Digits) is > 0 and var digit
         && digit == word.LastIndexOfAny(Digits) && char.IsAsciiLetter((char)word[digit - 1])
         && word[digit..].ContainsAny((byte)'_', (byte)'.');

@@ -146,7 +146,7 @@ internal abstract record JmesNode
         }
     }
 
-    /// <summary>Gives null unless both sides are numbers and the result is finite.</summary>
+    /// <summary>An arithmetic operation. Returns null unless both sides are numbers and the result is finite.</summary>
     public sealed record Arithmetic(JmesNode Left, string Operator, JmesNode Right) : JmesNode
     {
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget)

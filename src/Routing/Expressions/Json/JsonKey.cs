@@ -30,7 +30,7 @@ internal readonly struct JsonKey
     /// <summary>The length of the key in bytes, with its quotes and colon.</summary>
     public int Length { get; }
 
-    /// <summary>Null when the key is not wanted.</summary>
+    /// <summary>The node of the wanted paths for this key; null if no wanted path has the key.</summary>
     public JsonPathNode? Child { get; }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -77,7 +77,7 @@ internal static class JsonLiteral
     }
 
     /// <summary>Prints a number as Go's shortest decimal without an exponent.</summary>
-    /// <returns>Bytes written; 0 when it is beyond a double's range.</returns>
+    /// <returns>The bytes written; 0 if the number is beyond a double's range.</returns>
     public static int FormatNumber(ReadOnlySpan<byte> number, Span<byte> to)
     {
         if (!Utf8Parser.TryParse(number, out double value, out _) || !double.IsFinite(value)) return 0;

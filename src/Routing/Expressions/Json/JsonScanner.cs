@@ -46,7 +46,7 @@ internal ref struct JsonScanner(ReadOnlySpan<byte> json, Span<JsonToken> tokens,
     }
 
     /// <summary>Reads the next member of an object that <see cref="TryScan"/> has found well-formed.</summary>
-    /// <param name="key">Without its quotes.</param>
+    /// <param name="key">The member's key, without its quotes.</param>
     /// <returns>False if there are no more members.</returns>
     public bool TryMember(out JsonToken key, out JsonToken value)
     {

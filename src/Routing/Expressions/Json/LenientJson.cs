@@ -124,7 +124,7 @@ internal ref struct LenientJson(ReadOnlySpan<byte> json)
         return rest.Length == text.Length || JsonLiteral.HasWholePairs(text);
     }
 
-    /// <summary>Loki turns U+FFFD, and each byte that is not UTF-8, into a space.</summary>
+    /// <summary>Replaces U+FFFD, and each byte that is not valid UTF-8, with a space, as Loki does.</summary>
     /// <returns>The new length.</returns>
     private static int BlankInvalid(Span<byte> text)
     {

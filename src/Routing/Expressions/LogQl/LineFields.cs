@@ -31,7 +31,7 @@ internal static class LineFields
 
     public static ReadOnlySpan<byte> TrimJson(ReadOnlySpan<byte> line) => line[JsonScanner.SkipSpace(line, 0)..];
 
-    /// <summary>Arrays, objects and null do not become labels.</summary>
+    /// <summary>Whether a JSON value can become a label. Arrays, objects and null cannot.</summary>
     public static bool IsScalar(ReadOnlySpan<byte> value) => value[0] is not ((byte)'{' or (byte)'[' or (byte)'n');
 
     /// <param name="packed">The original line; null if the object was not written by <c>stage.pack</c>.</param>

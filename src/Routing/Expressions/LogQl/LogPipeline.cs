@@ -68,7 +68,8 @@ public sealed class LogPipeline(LogQuery query)
         return true;
     }
 
-    /// <summary>As in Loki, metadata never replaces a label of the stream.</summary>
+    /// <summary>Returns the label name for metadata. As in Loki, it gets the suffix <c>_extracted</c> if the stream has
+    /// that label.</summary>
     internal static string NameMetadata(LabelSet stream, string name) =>
         stream.TryGet(name, out _) ? $"{name}_extracted" : name;
 

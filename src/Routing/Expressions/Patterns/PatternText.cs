@@ -5,7 +5,7 @@ namespace Weir.Routing.Expressions.Patterns;
 /// <summary>Reads valid UTF-8 one code point at a time, and evaluates assertions between two code points.</summary>
 internal static class PatternText
 {
-    /// <summary>No code point: the text's start or end.</summary>
+    /// <summary>Takes the place of a code point at the start or the end of the text.</summary>
     public const int None = -1;
 
     /// <summary>Decodes the code point that starts at an offset, which must be inside the text.</summary>

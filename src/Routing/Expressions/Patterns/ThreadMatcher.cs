@@ -20,7 +20,7 @@ internal sealed class ThreadMatcher
         _next = new Threads(program.Instructions.Length, boundsEach);
     }
 
-    /// <summary>As <see cref="BacktrackMatcher.TryMatch"/>, for texts of any length.</summary>
+    /// <summary>Like <see cref="BacktrackMatcher.TryMatch"/>, but for texts of any length.</summary>
     public bool TryMatch(ReadOnlySpan<byte> text, int start, int end, Span<int> bounds)
     {
         var isFound = false;

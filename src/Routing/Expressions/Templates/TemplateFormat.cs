@@ -10,7 +10,8 @@ internal static class TemplateFormat
     /// <summary>The largest width to which a value may be padded, in characters.</summary>
     public const int WidthMax = GoVerb.WidthMax;
 
-    /// <summary>As <c>print</c>: a space between two values when neither is a text.</summary>
+    /// <summary>Formats values as Go's <c>print</c> does, with a space between two values if neither is a
+    /// string.</summary>
     public static string PrintAll(object?[] values, bool isLine)
     {
         var text = new StringBuilder();
@@ -23,7 +24,8 @@ internal static class TemplateFormat
         return isLine ? text.Append('\n').ToString() : text.ToString();
     }
 
-    /// <summary>Go's <c>html</c>, <c>js</c> and <c>urlquery</c> print a missing value as an action does.</summary>
+    /// <summary>Formats the arguments of <c>html</c>, <c>js</c> and <c>urlquery</c>. As in Go, a missing value is
+    /// <c>&lt;no value&gt;</c>.</summary>
     public static string PrintForEscaping(object?[] values) =>
         PrintAll([.. values.Select(value => value ?? TemplateValues.PrintResult(value))], isLine: false);
 
@@ -56,7 +58,7 @@ internal static class TemplateFormat
         return text.ToString();
     }
 
-    /// <summary>As Go's strconv.Quote.</summary>
+    /// <summary>Quotes a string as Go's strconv.Quote does.</summary>
     public static string Quote(string text)
     {
         var quoted = new StringBuilder("\"");

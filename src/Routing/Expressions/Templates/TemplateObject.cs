@@ -1,6 +1,6 @@
 namespace Weir.Routing.Expressions.Templates;
 
-/// <summary>A value that is more than text, number, list or map: a time or a version.</summary>
+/// <summary>A template value with fields and methods: a time or a semantic version.</summary>
 internal interface ITemplateObject
 {
     /// <summary>The type's name, as Go's <c>%T</c> prints it.</summary>

@@ -36,7 +36,7 @@ internal sealed record TemplateTime(long Seconds, int Nanosecond, int Offset) : 
         return At((nanoseconds - nanosecond) / Second, (int)nanosecond, zone);
     }
 
-    /// <summary>Reads a text by a layout, as Go does: without a year, it is year 0.</summary>
+    /// <summary>Parses a text with a Go layout. As in Go, a time without a year is in year 0.</summary>
     /// <exception cref="TemplateException">The layout is too long.</exception>
     public static bool TryParse(string layout, string text, TimeZoneInfo zone, out TemplateTime time)
     {

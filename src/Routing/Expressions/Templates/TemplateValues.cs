@@ -144,7 +144,8 @@ internal static class TemplateValues
         _ => ReferenceEquals(value, Nothing) ? NoValue : "map[]",
     };
 
-    /// <summary>The shortest digits; an exponent from 1e6 up and below 1e-4, as Go's <c>%v</c>.</summary>
+    /// <summary>Formats a number as Go's <c>%v</c> does: with the fewest digits, and with an exponent from 1e6 up and
+    /// below 1e-4.</summary>
     public static string Print(double number) => GoNumber.Shortest(number, plainMax: 6);
 
     private static IEnumerable<(object? Key, object? Value)> Count(long count)

@@ -77,7 +77,7 @@ internal struct GoTimeFields
     public static int OffsetOf(TimeZoneInfo location, long seconds) => (int)location.GetUtcOffset(
         DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, RuntimeSecondsMin, SecondsMax))).TotalSeconds;
 
-    /// <summary>Sunday is 0.</summary>
+    /// <summary>The day of the week, where Sunday is 0.</summary>
     public readonly int Weekday => (int)((Calendar.DaysFromEpoch(Year, Month, Day) % 7 + 11) % 7);
 
     /// <summary>Fills in the fields that the text did not specify, and checks that the day exists, as Go

@@ -124,7 +124,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         return At > start;
     }
 
-    /// <summary>One or two digits.</summary>
+    /// <summary>Reads a number of one or two digits.</summary>
     private bool TryReadNumber(bool isPadded, int most, out int value) =>
         (isPadded && !IsStrptime ? TryReadDigits(2, out value) : TryReadUpTo(2, out value)) && value <= most;
 

@@ -11,7 +11,8 @@ internal static partial class PrometheusDuration
     private const long HoursOfWeek = 7 * 24;
     private const long HoursOfDay = 24;
 
-    /// <summary>Rewrites these units as hours for <see cref="GoDuration"/>. Other text is unchanged.</summary>
+    /// <summary>Converts days, weeks and years to hours, so that <see cref="GoDuration"/> can parse them. Other text is
+    /// unchanged.</summary>
     public static string ToGo(string text)
     {
         if (text.AsSpan().IndexOfAny('d', 'w', 'y') < 0) return text;

@@ -7,7 +7,7 @@ namespace Weir.Routing.Foundation.Actors;
 /// <seealso href="docs/decisions/0058-quiet-sockets.md"/>
 internal sealed class ReadTick
 {
-    /// <summary>The longest pause.</summary>
+    /// <summary>The longest pause of a reader, and the interval between ticks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The shortest pause: two steps of the kernel's coarse clock, which timers use.</summary>

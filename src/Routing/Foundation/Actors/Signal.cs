@@ -17,7 +17,7 @@ public sealed class Signal
         }
     }
 
-    /// <summary>Waits until it is set, and resets it.</summary>
+    /// <summary>Waits until the signal is set, and resets it.</summary>
     public ValueTask WaitAsync(CancellationToken cancel) =>
         new(WaitAsync(Timeout.InfiniteTimeSpan, TimeProvider.System, cancel).AsTask());
 

@@ -31,7 +31,7 @@ internal sealed record Installation(InstallationKind Kind)
     public const string PackagedEnvironmentFile = "/etc/weir/environment";
     public const string PackagedDropIns = "/usr/share/weir/systemd";
 
-    /// <summary>The administrator's units and drop-ins.</summary>
+    /// <summary>The folder for the systemd units and drop-ins that an administrator adds.</summary>
     public const string UnitFolder = "/etc/systemd/system";
 
     /// <summary>The drop-in that marks a unit as taken over.</summary>

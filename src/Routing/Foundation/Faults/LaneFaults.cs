@@ -18,7 +18,8 @@ internal static class LaneFaults
     /// </summary>
     public const string AskAWriter = "`weir status` on a writer says more";
 
-    /// <summary>A fact of <see cref="TenantHeld"/>: the endpoint has <c>other_tenants = "skip"</c>.</summary>
+    /// <summary>The name of a fact of <see cref="TenantHeld"/> that is set when the endpoint has <c>other_tenants =
+    /// "skip"</c>.</summary>
     public const string IsSkipped = "is_skipped";
 
     private const string Late = "WeirDeliveryLate";

@@ -27,7 +27,7 @@ public sealed class StreamMetric(
 
     public MetricKind Kind => kind;
 
-    /// <summary>The id of the component that counts.</summary>
+    /// <summary>The id of the component that updates the metric.</summary>
     public string Component => component;
 
     /// <summary>The upper bounds of a histogram's buckets, ascending.</summary>

@@ -18,7 +18,7 @@ public class Fragment(
     /// it.</summary>
     public long Id { get; set; }
 
-    /// <summary>When the spool stored it, by this node's clock.</summary>
+    /// <summary>When the spool stored the fragment, by this node's clock.</summary>
     public DateTimeOffset StoredAt { get; set; }
 
     /// <summary>The component that read its lines; "" when it is not known.</summary>

@@ -60,13 +60,13 @@ public sealed record BrokerStatus(bool IsConnected, string Node, string BlockedB
     /// <summary>Queues from which the broker discards messages, or may do so, with the reason.</summary>
     public IReadOnlyList<string> Risks { get; init; } = [];
 
-    /// <summary>The fault behind <see cref="LastError"/>.</summary>
+    /// <summary>The structured fault for <see cref="LastError"/>.</summary>
     internal Fault? ConnectionFault { get; init; }
 
-    /// <summary>The fault behind <see cref="Refusal"/>.</summary>
+    /// <summary>The structured fault for <see cref="Refusal"/>.</summary>
     internal Fault? ShardFault { get; init; }
 
-    /// <summary>The faults behind <see cref="Risks"/>.</summary>
+    /// <summary>The structured faults for <see cref="Risks"/>.</summary>
     internal IReadOnlyList<Fault> QueueFaults { get; init; } = [];
 
     /// <summary>Creates the fault that describes the outage, while the broker is disconnected or blocked.</summary>

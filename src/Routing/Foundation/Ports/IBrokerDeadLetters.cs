@@ -12,9 +12,9 @@ internal interface IBrokerDeadLetters
     /// <returns>Null if no letter has this id.</returns>
     ValueTask<StoredDeadLetter?> FindAsync(long id, CancellationToken cancel);
 
-    /// <returns>The number of letters.</returns>
+    /// <returns>The number of letters that were resent.</returns>
     ValueTask<int> ResendAsync(IReadOnlyCollection<long> ids, CancellationToken cancel);
 
-    /// <returns>The number of letters.</returns>
+    /// <returns>The number of letters that were deleted.</returns>
     ValueTask<int> DiscardAsync(IReadOnlyCollection<long> ids, CancellationToken cancel);
 }

@@ -28,7 +28,7 @@ public readonly record struct HandoverRow(string Node, LedgerRow Row);
 /// <summary>A row that another writer may have too.</summary>
 public readonly record struct DoubtfulRow(HandoverKey Key, HandoverRow Row);
 
-/// <param name="Since">As in <see cref="LedgerRows"/>.</param>
+/// <param name="Since">The start of the first hour that the rows cover, as in <see cref="LedgerRows"/>.</param>
 /// <param name="Doubtful">Rows that another writer may have too. They are not included in
 /// <paramref name="Rows"/>.</param>
 public sealed record HandoverRows(

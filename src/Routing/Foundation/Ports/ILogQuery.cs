@@ -20,8 +20,8 @@ public enum QueryOutcome : byte
 
 /// <summary>A query for one page of an endpoint's entries, oldest first.</summary>
 /// <param name="Selector">LogQL: <c>{job="a", file=~"x|y"}</c>.</param>
-/// <param name="From">Inclusive, ns since the epoch.</param>
-/// <param name="To">Exclusive.</param>
+/// <param name="From">The start of the time range, inclusive, in nanoseconds since the epoch.</param>
+/// <param name="To">The end of the time range, exclusive.</param>
 /// <param name="Limit">The most entries to return.</param>
 /// <param name="AnswerBytesMax">The largest response that is accepted, in bytes.</param>
 public readonly record struct LogPageQuery(string Selector, long From, long To, int Limit, int AnswerBytesMax)

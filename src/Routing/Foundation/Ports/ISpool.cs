@@ -32,7 +32,7 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>A destination has at most 1,024 partitions.</summary>
     internal const int PartitionBits = 10;
 
-    /// <summary>The endpoint for logs, metrics and responses.</summary>
+    /// <summary>The endpoint's name with any secrets hidden, for logs, metrics and API responses.</summary>
     internal string ShownEndpoint => DisplayUrl.ShowEndpoint(Endpoint);
 
     /// <summary>Whether the lane's fragments are for a destination as a whole, and not for one endpoint.</summary>
@@ -68,7 +68,8 @@ public readonly record struct FragmentFacts(
     public static FragmentFacts Of(in FragmentHeader header) => new(
         header.UncompressedLength, header.EntryCount, header.LineBytes, header.TimestampMin, header.TimestampMax);
 
-    /// <summary>For <see cref="FragmentMessage.Write"/>, which sets the payload's length and checksum.</summary>
+    /// <summary>Creates a header for <see cref="FragmentMessage.Write"/>, which fills in the payload's length and
+    /// checksum.</summary>
     /// <param name="destination">The id of the fragment's destination.</param>
     public FragmentHeader ToHeader(string destination) => new()
     {
@@ -188,7 +189,7 @@ public readonly record struct LedgerRow(DateTimeOffset Hour, LedgerNote Note);
 /// deleted to save space.</param>
 public sealed record LedgerRows(DateTimeOffset Since, IReadOnlyList<LedgerRow> Rows);
 
-/// <param name="Bytes">On disk, dead letters included.</param>
+/// <param name="Bytes">The size on disk, including dead letters.</param>
 /// <param name="BytesMax">The budget. When it is used up, the spool accepts no fragments and sources stop
 /// reading.</param>
 public readonly record struct SpoolUsage(
@@ -206,7 +207,7 @@ public readonly record struct SpoolUsage(
 
 /// <param name="Fragments">The number of fragments whose bytes are missing, damaged or unreadable.</param>
 /// <param name="Entries">The number of entries in those fragments.</param>
-/// <param name="LastAt">When the last one was found.</param>
+/// <param name="LastAt">When the last lost fragment was detected.</param>
 public readonly record struct SpoolLosses(long Fragments, long Entries, DateTimeOffset LastAt)
 {
     internal static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
@@ -230,7 +231,7 @@ public interface ISpool : IAsyncDisposable
     ValueTask CommitAsync(SpoolTransaction transaction, CancellationToken cancel);
 
     /// <summary>Reads the next fragments of a lane, in order of id. The caller releases them.</summary>
-    /// <param name="afterId">Exclusive.</param>
+    /// <param name="afterId">Only fragments with a higher id are returned.</param>
     /// <param name="bytesMax">The limit on the total size of the bodies. One fragment is returned even if it is
     /// larger.</param>
     /// <exception cref="IOException">The disk failed: try again. A fragment that stays unreadable becomes a dead
@@ -286,7 +287,7 @@ public interface ISpool : IAsyncDisposable
     /// <param name="since">The first hour, as <see cref="StreamCount.HourOf"/> gives it.</param>
     ValueTask<StreamCounts> CountStreamsAsync(int since, CancellationToken cancel);
 
-    /// <param name="afterId">Exclusive; 0 from the start.</param>
+    /// <param name="afterId">Only letters with a higher id are returned. Pass 0 to start at the first.</param>
     ValueTask<IReadOnlyList<StoredDeadLetter>> ListDeadLettersAsync(
         long afterId, int countMax, CancellationToken cancel);
 

@@ -4,14 +4,15 @@ namespace Weir.Routing.Foundation.Ports;
 /// <param name="Parents">Names of the actors above it, from the top. The host is not among them.</param>
 /// <param name="RunAsync">One run, until it ends or faults.</param>
 /// <param name="Faulted">Called for each fault, with the number of faults in a row.</param>
-/// <param name="FaultsMax">Faults in a row that are followed by a restart; <see cref="int.MaxValue"/>: all.</param>
+/// <param name="FaultsMax">The most consecutive faults that are followed by a restart; <see cref="int.MaxValue"/> for
+/// no limit.</param>
 /// <param name="DelayMin">Wait before the first restart. It doubles with each fault in a row.</param>
 /// <param name="HealthyAfter">After a run of this length, faults are counted from 1 again.</param>
 public sealed record SupervisedLoop(
     IReadOnlyList<string> Parents, string Name, Func<CancellationToken, Task> RunAsync, Action<int, Exception> Faulted,
     int FaultsMax, TimeSpan DelayMin, TimeSpan DelayMax, TimeSpan HealthyAfter);
 
-/// <summary>Runs loops and restarts them after faults. In a node that is Akka.NET.</summary>
+/// <summary>Runs loops and restarts them after faults. A node implements this with Akka.NET.</summary>
 /// <seealso href="docs/decisions/0033-actor-tree.md"/>
 public interface ISupervision
 {

@@ -73,9 +73,9 @@ public sealed record LateDelivery(long OldestMs, long SentMs)
 }
 
 /// <summary>The lines of one stream and hour that are dead letters of an endpoint.</summary>
-/// <param name="Endpoint">The name in the letters' lane.</param>
+/// <param name="Endpoint">The endpoint's name in the lane of the dead letters.</param>
 /// <param name="Labels">As in <see cref="CountedStream"/>; "" for the streams that were not asked for.</param>
-/// <param name="Hour">By their timestamps: <see cref="StreamCount.HourOf"/>.</param>
+/// <param name="Hour">The hour of the lines' timestamps, from <see cref="StreamCount.HourOf"/>.</param>
 public sealed record CountedLetters(
     string Destination, string Endpoint, string Tenant, string Labels, int Hour, long Lines);
 

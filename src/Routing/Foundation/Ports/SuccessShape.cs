@@ -1,6 +1,6 @@
 namespace Weir.Routing.Foundation.Ports;
 
-/// <summary>The body of a 2xx. The numbers are stored.</summary>
+/// <summary>The kind of body in a 2xx response. The numbers are persisted.</summary>
 internal enum SuccessBody : byte
 {
     Empty = 0,

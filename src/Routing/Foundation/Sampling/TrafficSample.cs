@@ -16,7 +16,7 @@ internal sealed class SampledInput(SourceKey source, bool startsMidRecord)
     /// <summary>The first lines, without gaps, so that multiline stages work on them.</summary>
     public List<SampledLine> Lines { get; } = [];
 
-    /// <summary>Includes the lines that were not copied.</summary>
+    /// <summary>The number of lines seen, including those that were not copied.</summary>
     public long LinesSeen { get; set; }
 }
 

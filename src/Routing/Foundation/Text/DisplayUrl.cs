@@ -12,7 +12,7 @@ internal readonly partial struct DisplayUrl(string text)
 {
     public const string Mask = "***";
 
-    /// <summary>The parameter in which a prober gets an address.</summary>
+    /// <summary>The query parameter that passes an address to a prober, such as the blackbox exporter.</summary>
     public const string TargetParameter = "target";
 
     private const int NestedTargetsMax = 3;

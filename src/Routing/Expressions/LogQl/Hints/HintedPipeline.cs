@@ -38,7 +38,7 @@ internal sealed class HintedPipeline
         _general = new LogPipeline(query);
     }
 
-    /// <summary>How much of the query the steps answer.</summary>
+    /// <summary>How much of the query is evaluated on the slots, without <see cref="LogPipeline"/>.</summary>
     private enum Coverage : byte { Rejections, LeadingStages, AllStages }
 
     /// <summary>Labels after the stages. Only the wanted ones are reliable.</summary>
@@ -81,7 +81,7 @@ internal sealed class HintedPipeline
 
     /// <summary>Writes a text that two lines share only if they have the same wanted labels. Allocates nothing.
     /// </summary>
-    /// <returns>Its length; 0 if it does not fit, or the labels have already been decoded.</returns>
+    /// <returns>The length of the text; 0 if it does not fit, or the labels have already been decoded.</returns>
     public int WriteIdentity(Span<char> target)
     {
         if (!_isInSlots) return 0;

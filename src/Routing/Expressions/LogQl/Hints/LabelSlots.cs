@@ -12,7 +12,7 @@ internal sealed class LabelSlots
 {
     private const string Extracted = "_extracted";
 
-    /// <summary>A larger buffer is released at the next line.</summary>
+    /// <summary>The largest buffer that is reused. A larger one is released when the next line begins.</summary>
     private const int KeptBytesMax = 64 * 1024;
 
     private readonly string[] _names;
@@ -41,7 +41,7 @@ internal sealed class LabelSlots
     /// <summary>The number that <c>unwrap</c> has read, or NaN if there is none.</summary>
     public double Number { get; set; }
 
-    /// <summary>Empty if the line has no such label.</summary>
+    /// <summary>The value of the label in a slot; empty if the line has no such label.</summary>
     public ReadOnlySpan<byte> this[int slot] => _bytes.AsSpan(_values[slot].Start, _values[slot].Length);
 
     /// <returns>-1 if the label has no slot.</returns>

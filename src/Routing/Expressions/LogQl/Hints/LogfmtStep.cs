@@ -11,7 +11,7 @@ internal sealed class LogfmtStep
     private readonly LogfmtLineStage _stage;
     private readonly LabelSlots _slots;
 
-    /// <summary>Null if the stage has no arguments.</summary>
+    /// <summary>The fields that the stage's arguments name; null if the stage has no arguments.</summary>
     private readonly Field[]? _fields;
 
     /// <summary>The keys of the arguments; without arguments, the names of the slots.</summary>
@@ -75,7 +75,8 @@ internal sealed class LogfmtStep
         return true;
     }
 
-    /// <param name="KeyIndex">In the tree, which matches a key by its label name.</param>
-    /// <param name="Key">Matches a key as it is written.</param>
+    /// <param name="KeyIndex">The key's index in the trie, which matches keys by the label name that they would
+    /// become.</param>
+    /// <param name="Key">The key as UTF-8, for matching it exactly as it is written.</param>
     private sealed record Field(int Slot, int KeyIndex, byte[] Key);
 }
