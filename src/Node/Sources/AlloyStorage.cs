@@ -6,8 +6,8 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Where Alloy keeps what its components remember: a folder for each, by its id.</summary>
-/// <param name="folder">Its <c>--storage.path</c>; "" where there was no Alloy.</param>
+/// <summary>Alloy's storage folder, which has a subfolder for each component id.</summary>
+/// <param name="folder">Alloy's <c>--storage.path</c>, or "" if the host has not run Alloy.</param>
 public sealed class AlloyStorage(string folder)
 {
     private const string FileName = "positions.yml";
@@ -19,29 +19,31 @@ public sealed class AlloyStorage(string folder)
 
     public string Folder => folder;
 
-    /// <summary>The positions file to go on from.</summary>
+    /// <summary>Returns the positions file that a source resumes from.</summary>
     /// <param name="component">The id of a source.</param>
-    /// <param name="configured">What the configuration names, from the time before Alloy: it counts only where Alloy
-    /// never ran.</param>
+    /// <param name="configured">The legacy file in the configuration. It is used only if Alloy left no positions
+    /// file.</param>
     public string PositionsOf(string component, string configured) =>
         TryFind(component, out var file) ? file : configured;
 
-    /// <returns>False: Alloy left no positions of the component.</returns>
+    /// <returns>False if Alloy left no positions file for the component.</returns>
     public bool TryFind(string component, out string file)
     {
         file = folder.Length > 0 ? FileOf(component) : "";
         return file.Length > 0 && !FileFacts.IsMissing(file);
     }
 
-    /// <summary>There or not.</summary>
+    /// <summary>Returns the path of a component's positions file, whether or not the file exists.</summary>
     public string FileOf(string component) => Path.Combine(folder, component, FileName);
 
-    /// <summary>A source says which labels Alloy would give to what it reads: Alloy finds a position by them.</summary>
-    /// <param name="labels">By the key of the position; asked at the end.</param>
+    /// <summary>Registers the labels that Alloy would give to a source's targets. Alloy finds a position by its
+    /// labels.</summary>
+    /// <param name="labels">Returns the labels for each position key. It is called only by
+    /// <see cref="LabelsOf"/>.</param>
     public void Label(string component, Func<IEnumerable<KeyValuePair<string, IEnumerable<Label>>>> labels) =>
         _labels[component] = labels;
 
-    /// <returns>Labels as Alloy writes them, by the key of the position.</returns>
+    /// <returns>The labels for each position key, in Alloy's text format.</returns>
     public IReadOnlyDictionary<string, string> LabelsOf(string component) =>
         _labels.TryGetValue(component, out var labels)
             ? labels().ToDictionary(one => one.Key, one => TextOf(one.Value), StringComparer.Ordinal)

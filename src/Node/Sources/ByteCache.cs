@@ -2,8 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Weir.Node.Sources;
 
-/// <summary>What bytes lead to, worked out once. Full, it forgets everything and begins anew. One user at a
-/// time.</summary>
+/// <summary>A cache with byte strings as keys. It is cleared when it is full. Not thread-safe.</summary>
 internal sealed class ByteCache<T>
 {
     private readonly int _countMax;
@@ -11,8 +10,8 @@ internal sealed class ByteCache<T>
     private readonly Dictionary<byte[], T> _known = new(ByteKeys.Instance);
     private readonly Dictionary<byte[], T>.AlternateLookup<ReadOnlySpan<byte>> _byKey;
 
-    /// <param name="countMax">Keys kept.</param>
-    /// <param name="keyBytesMax">Longest key kept; what a longer one leads to is worked out each time.</param>
+    /// <param name="countMax">Maximum number of keys.</param>
+    /// <param name="keyBytesMax">Maximum length of a key. Values with longer keys are not cached.</param>
     public ByteCache(int countMax, int keyBytesMax)
     {
         (_countMax, _keyBytesMax) = (countMax, keyBytesMax);
@@ -22,7 +21,7 @@ internal sealed class ByteCache<T>
     public bool TryGet(ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out T value) =>
         _byKey.TryGetValue(key, out value);
 
-    /// <param name="key">Not known yet; it is copied.</param>
+    /// <param name="key">A key that is not in the cache yet. It is copied.</param>
     /// <returns><paramref name="value"/>.</returns>
     public T Keep(ReadOnlySpan<byte> key, T value)
     {

@@ -3,7 +3,7 @@ using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Bytes as keys that are looked up without being copied.</summary>
+/// <summary>Compares byte arrays as dictionary keys, and allows lookups by span without a copy.</summary>
 internal sealed class ByteKeys : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly ByteKeys Instance = new();
@@ -16,8 +16,8 @@ internal sealed class ByteKeys : IEqualityComparer<byte[]>, IAlternateEqualityCo
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 
-    /// <summary>FNV-1a over eight bytes at a time: names and keys are short, and come 20 times an entry. XXH3 takes up
-    /// to twice as long for them.</summary>
+    /// <summary>FNV-1a over eight bytes at a time. Keys are short, and about 20 are hashed for each entry. XXH3 takes
+    /// up to twice as long for such keys.</summary>
     public int GetHashCode(ReadOnlySpan<byte> key)
     {
         var hash = Fnv1a.Start ^ (ulong)key.Length;

@@ -4,16 +4,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Datagrams between the socket and the pipeline: two buffers, one being filled while the other is
-/// worked off.</summary>
-/// <remarks>The socket's loop adds, the pipeline's takes. What does not fit is refused, for a socket that nobody reads
-/// loses datagrams without saying how many. The pipeline's loop is paced like a connection.</remarks>
+/// <summary>Queues datagrams between the socket and the pipeline. One buffer is filled while the other is
+/// processed.</summary>
+/// <remarks>When the queue is full, it rejects datagrams so that they can be counted: an unread socket would drop them
+/// silently. The pipeline's loop is paced like the reader of a connection.</remarks>
 internal sealed class DatagramQueue(TimeProvider time)
 {
-    /// <summary>Of datagrams that wait.</summary>
+    /// <summary>Capacity of each of the two buffers.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
-    /// <summary>This much ends a pause, so a burst finds the queue nearly empty.</summary>
+    /// <summary>A pause ends early when this many bytes are queued, which leaves room for a burst.</summary>
     private const int BusyBytes = 128 * 1024;
 
     private readonly ReadTick _tick = ReadTick.For(time);
@@ -35,7 +35,7 @@ internal sealed class DatagramQueue(TimeProvider time)
     }
 
     /// <param name="arrival">Unix nanoseconds.</param>
-    /// <returns>False: it is full.</returns>
+    /// <returns>False if the queue is full.</returns>
     public bool TryAdd(ReadOnlySpan<byte> datagram, SenderAddress sender, long arrival)
     {
         lock (_gate)
@@ -51,7 +51,7 @@ internal sealed class DatagramQueue(TimeProvider time)
         return true;
     }
 
-    /// <summary>Waits for a datagram or for the end of a pause, and returns all datagrams that came.</summary>
+    /// <summary>Waits for a datagram or for the end of a pause, and returns all queued datagrams.</summary>
     /// <param name="longest">Limits the wait; may be infinite.</param>
     /// <returns>Valid until the next call. May be empty.</returns>
     public async ValueTask<Datagrams> TakeAsync(TimeSpan longest, CancellationToken cancel)
@@ -70,7 +70,7 @@ internal sealed class DatagramQueue(TimeProvider time)
         return datagrams;
     }
 
-    /// <summary>All datagrams that came, valid until the next call.</summary>
+    /// <summary>Returns all queued datagrams. The result is valid until the next call.</summary>
     public Datagrams Swap()
     {
         lock (_gate)
@@ -83,7 +83,7 @@ internal sealed class DatagramQueue(TimeProvider time)
     }
 }
 
-/// <summary>Datagrams back to back.</summary>
+/// <summary>Datagrams stored consecutively in one buffer.</summary>
 internal sealed class Datagrams
 {
     private const int BytesMin = 64 * 1024;

@@ -8,20 +8,21 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Empties a UDP socket into a queue, so that the kernel keeps little: what it cannot keep is lost.</summary>
-/// <remarks>It never pauses. A thread of its own waits for the socket, so a datagram costs one wakeup, and does not
-/// wait for a busy thread pool.</remarks>
+/// <summary>Drains a UDP socket into a queue, because the kernel drops datagrams when its buffer is full.</summary>
+/// <remarks>The receiver never pauses. It has a dedicated thread, so a datagram costs one wakeup, and does not wait for
+/// a busy thread pool.</remarks>
 /// <param name="refuse">Called for each datagram that the queue has no room for.</param>
 internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress progress, TimeProvider time, Action refuse)
 {
     /// <summary>Largest datagram of UDP.</summary>
     private const int DatagramBytesMax = 65_535;
 
-    /// <summary>What the kernel is asked to keep while this process gets no time; it gives as much as
-    /// <c>net.core.rmem_max</c> allows.</summary>
+    /// <summary>Requested size of the kernel's receive buffer. The kernel caps it at
+    /// <c>net.core.rmem_max</c>.</summary>
     private const int ReceiveBufferBytes = 4 * 1024 * 1024;
 
-    /// <summary>Read between two checks for a stop. The kernel's buffer holds fewer.</summary>
+    /// <summary>Maximum number of datagrams read between two checks for a stop. The kernel's buffer holds
+    /// fewer.</summary>
     private const int DatagramsAtOnceMax = 16 * 1024;
 
     private readonly Socket _socket = lease.Socket;
@@ -29,7 +30,8 @@ internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress prog
     public DatagramQueue Queue { get; } = new(time);
 
     /// <summary>Receives until the lease ends, while another loop takes from the queue.</summary>
-    /// <param name="feed">That loop. It is cancelled when the last datagram is in the queue.</param>
+    /// <param name="feed">The loop that reads the queue. It is cancelled after the last datagram has been
+    /// queued.</param>
     /// <exception cref="SocketException">The socket cannot be read.</exception>
     public async Task RunAsync(Func<CancellationToken, Task> feed)
     {
@@ -66,7 +68,7 @@ internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress prog
         if (opened < 0) throw Failure(Marshal.GetLastPInvokeError());
         using var stop = new SafeFileHandle(opened, ownsHandle: true);
         using var stopping = cancel.Register(() => Notify(stop));
-        var descriptor = (int)_socket.SafeHandle.DangerousGetHandle(); // its owner waits for this loop
+        var descriptor = (int)_socket.SafeHandle.DangerousGetHandle(); // the socket stays open until this loop ends
         var entries = stackalloc PollEntry[2];
         entries[0] = new PollEntry { Descriptor = opened, Wanted = LibC.PollIn };
         entries[1] = new PollEntry { Descriptor = descriptor, Wanted = LibC.PollIn };

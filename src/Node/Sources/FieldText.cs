@@ -4,14 +4,14 @@ using System.Text.Unicode;
 
 namespace Weir.Node.Sources;
 
-/// <summary>Fields are bytes of any kind; what is delivered is UTF-8.</summary>
+/// <summary>Converts field values, which may contain any bytes, to valid UTF-8.</summary>
 internal static class FieldText
 {
-    // A replacement takes three bytes, and may stand for a single one.
+    // U+FFFD takes three bytes, and may replace a single byte.
     private const int GrowthMax = 3;
 
-    /// <summary>Copies a value, with U+FFFD where it is no UTF-8.</summary>
-    /// <returns>Bytes that were replaced.</returns>
+    /// <summary>Copies a value, and replaces invalid UTF-8 with U+FFFD.</summary>
+    /// <returns>The number of bytes that were replaced.</returns>
     public static long Append(ReadOnlySpan<byte> value, IBufferWriter<byte> to)
     {
         if (Utf8.IsValid(value))
@@ -25,9 +25,9 @@ internal static class FieldText
         return invalid;
     }
 
-    /// <summary>Writes a value that is no UTF-8 as one.</summary>
-    /// <param name="to">Three times as long as the value.</param>
-    /// <returns>Bytes that were replaced.</returns>
+    /// <summary>Copies a value to a span, and replaces invalid UTF-8 with U+FFFD.</summary>
+    /// <param name="to">Must be at least three times as long as the value.</param>
+    /// <returns>The number of bytes that were replaced.</returns>
     public static long Clean(ReadOnlySpan<byte> value, Span<byte> to, out int length)
     {
         var invalid = 0L;

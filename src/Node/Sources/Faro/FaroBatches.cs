@@ -10,22 +10,24 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Faro;
 
 /// <summary>Makes the batches of one request: its lines, then its traces.</summary>
-/// <param name="bytesHeld">What the share holds already.</param>
+/// <param name="bytesHeld">Bytes that the request has already reserved in its share of the memory budget.</param>
 internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, PushShare share, long bytesHeld)
 {
-    /// <summary>The meta of a request stands in each of its lines, so a small request can make many bytes.</summary>
+    /// <summary>A request's metadata is repeated in each of its lines, so a small request can produce many
+    /// bytes.</summary>
     private const long LinesBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Of a label's value that a sender chooses; Loki takes no longer ones.</summary>
+    /// <summary>Maximum length of a label value that comes from the sender. Loki rejects longer values.</summary>
     private const int LabelLengthMax = 2048;
 
     private readonly FaroReceiverOptions _options = settings.Options;
     private readonly ReceivedLines _lines = new(host, tenant: "");
     private long _bytes;
 
-    /// <returns>None where nobody wants what the request has. The share holds what they take.</returns>
+    /// <returns>The batches, whose memory is reserved in the share. Empty if no receiver is configured for the
+    /// request's data.</returns>
     /// <exception cref="PayloadLimitException">The lines are too large.</exception>
-    /// <exception cref="PushesBusyException">Other requests hold too much.</exception>
+    /// <exception cref="PushesBusyException">Other requests have used up the memory budget.</exception>
     public async Task<IReadOnlyList<IBatch>> MakeAsync(FaroPayload payload, HttpContext context)
     {
         var isMade = false;
@@ -72,7 +74,7 @@ internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, Pu
         fields.AddAll(item.Fields);
         if (item.Frames.Count > 0) fields.Set(FaroPayload.Stacktrace, StacktraceOf(item, maps));
         fields.AddAll(meta);
-        // Before the line is written: names that logfmt shortens to nothing cost time too.
+        // Counted before encoding, because names that logfmt strips to nothing also cost time.
         var length = fields.Length;
         Count(length);
         var line = Encoding.UTF8.GetBytes(
@@ -88,7 +90,7 @@ internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, Pu
         {
             var frame = maps.GetValueOrDefault(sent.File)?.Find(sent.Line, sent.Column) ?? sent;
             text.Append("\n  at ").Append(frame);
-            if (_bytes + text.Length > LinesBytesMax) break; // the line is refused
+            if (_bytes + text.Length > LinesBytesMax) break; // Count will reject the line
         }
 
         return text.ToString();

@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>Takes what Grafana Faro sends from browsers.</summary>
+/// <summary>Registers <c>faro.receiver</c>, which receives Grafana Faro data from browsers.</summary>
 internal sealed class FaroFeature : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

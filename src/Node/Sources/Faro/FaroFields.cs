@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>The fields of a line, in their order. One that is set again keeps its place.</summary>
+/// <summary>The ordered fields of a line. A field that is set again keeps its position.</summary>
 internal sealed class FaroFields
 {
     private readonly OrderedDictionary<string, object> _values = new(StringComparer.Ordinal);
@@ -10,13 +10,13 @@ internal sealed class FaroFields
     /// <summary>Each value is a string or a double.</summary>
     public IEnumerable<KeyValuePair<string, object>> All => _values;
 
-    /// <summary>Characters of all names and texts.</summary>
+    /// <summary>The total number of characters in all names and string values.</summary>
     public long Length => _values.Sum(one => one.Key.Length + (long)(one.Value is string text ? text.Length : 0));
 
-    /// <summary>As Go prints it: from a million on, a number has an exponent.</summary>
+    /// <summary>Formats a value as Go does: numbers of a million or more have an exponent.</summary>
     public static string Show(object value) => value as string ?? GoNumber.Shortest((double)value, plainMax: 6);
 
-    /// <summary>An empty text is left out.</summary>
+    /// <summary>Sets a field, unless the text is empty.</summary>
     public void Set(string name, string text)
     {
         if (text.Length > 0) _values[name] = text;

@@ -7,7 +7,8 @@ namespace Weir.Node.Sources.Faro;
 /// <summary>Writes fields as Alloy does, byte for byte: queries and dashboards read these lines.</summary>
 internal static class FaroLine
 {
-    /// <summary>The order of texts in UTF-8. In UTF-16, surrogates would come before U+E000 to U+FFFF.</summary>
+    /// <summary>Orders strings by their UTF-8 bytes. In UTF-16 order, surrogates would come before U+E000 to
+    /// U+FFFF.</summary>
     public static Comparer<string> NameOrder { get; } = Comparer<string>.Create(static (left, right) =>
     {
         var same = left.AsSpan().CommonPrefixLength(right);
@@ -47,16 +48,16 @@ internal static class FaroLine
         return line.Append('}').ToString();
     }
 
-    /// <summary>With six decimals, as Go's <c>%f</c>.</summary>
+    /// <summary>Formats a number with six decimals, like Go's <c>%f</c>.</summary>
     public static string WithDecimals(double number)
     {
-        // Only odd multiples of 1/128 lie exactly between two such texts. Go takes the even one.
+        // Only odd multiples of 1/128 lie exactly between two six-decimal values. Go rounds them to even.
         var exact = number.ToString("F7", CultureInfo.InvariantCulture);
         return Math.Abs(number * 128 % 2) == 1 && exact.EndsWith("25", StringComparison.Ordinal)
             ? exact[..^1] : number.ToString("F6", CultureInfo.InvariantCulture);
     }
 
-    /// <summary>The beginning of a text, without half a character at its end.</summary>
+    /// <summary>Truncates a text without splitting a surrogate pair.</summary>
     public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
         ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
 

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>What one <c>faro.receiver</c> counts; Alloy's names where there is one.</summary>
+/// <summary>The metrics of one <c>faro.receiver</c>. They have Alloy's names where Alloy has the same metric.</summary>
 internal sealed class FaroMetrics(MetricRegistry metrics, string component)
 {
     private const string Id = "component_id";
@@ -15,7 +15,7 @@ internal sealed class FaroMetrics(MetricRegistry metrics, string component)
     private static readonly double[] Sizes =
         [MiB, 2.5 * MiB, 5 * MiB, 10 * MiB, 25 * MiB, 50 * MiB, 100 * MiB, 250 * MiB];
 
-    /// <summary>By <see cref="FaroKind"/>.</summary>
+    /// <summary>Counters of accepted items, indexed by <see cref="FaroKind"/>.</summary>
     private readonly Metric[] _items =
     [
         metrics.Counter("faro_receiver_logs_total", "Logs accepted.", Id).With(component),
@@ -77,7 +77,7 @@ internal sealed class FaroMetrics(MetricRegistry metrics, string component)
 
     public void AppCame() => _apps.With(component).Add(1L);
 
-    /// <summary>Its series go too: senders choose these names.</summary>
+    /// <summary>Also removes the application's series, because senders can choose any number of names.</summary>
     public void AppLeft(string app, string environment)
     {
         _apps.With(component).Add(-1L);

@@ -9,7 +9,7 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>In the order of their lines.</summary>
+/// <summary>The kinds of items in a request, in the order in which they become lines.</summary>
 internal enum FaroKind : byte
 {
     Log,
@@ -18,19 +18,19 @@ internal enum FaroKind : byte
     Event,
 }
 
-/// <summary>What becomes one line.</summary>
-/// <param name="Frames">Of an exception. They follow what its field <c>stacktrace</c> has.</param>
+/// <summary>A log, exception, measurement or event. Each becomes one line.</summary>
+/// <param name="Frames">An exception's stack frames, which are appended to its <c>stacktrace</c> field.</param>
 internal sealed record FaroItem(FaroKind Kind, FaroFields Fields, IReadOnlyList<ScriptFrame> Frames);
 
-/// <summary>A request of the allowed size has more in it than is taken at once.</summary>
+/// <summary>A request is within the size limit, but has too many values or expands to too many bytes.</summary>
 internal sealed class PayloadLimitException(string message) : Exception(message);
 
-/// <summary>A request of Faro, as the fields that Alloy makes of it.</summary>
+/// <summary>A Faro request, parsed into the same fields as in Alloy.</summary>
 internal sealed class FaroPayload
 {
     public const string Stacktrace = "stacktrace";
 
-    /// <summary>Items, frames and attributes together. Faro sends 50 items at once.</summary>
+    /// <summary>Maximum total of items, frames and attributes in a request. Faro sends 50 items at once.</summary>
     public const int ValuesMax = 50_000;
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = ExportRequest.DepthMax * 4 };
@@ -42,10 +42,10 @@ internal sealed class FaroPayload
 
     public IReadOnlyList<FaroItem> Items => _items;
 
-    /// <summary>What each line ends with.</summary>
+    /// <summary>The metadata fields that are appended to each line.</summary>
     public FaroFields Meta { get; } = new();
 
-    /// <summary>An export request of OTLP, in protobuf.</summary>
+    /// <summary>The traces as an OTLP export request in protobuf.</summary>
     public byte[] Traces { get; private set; } = [];
 
     public ExportFacts TraceFacts { get; private set; }
@@ -53,9 +53,9 @@ internal sealed class FaroPayload
     /// <summary>Whether a section of the request, or a field of its traces, was skipped.</summary>
     public bool HasUnknownFields { get; private set; }
 
-    /// <summary>Reads all of it, or nothing.</summary>
-    /// <exception cref="PushException">It is malformed.</exception>
-    /// <exception cref="PayloadLimitException">It has too many values.</exception>
+    /// <summary>Parses a request body. Any error rejects the whole request.</summary>
+    /// <exception cref="PushException">The request is malformed.</exception>
+    /// <exception cref="PayloadLimitException">The request has too many values.</exception>
     public static FaroPayload Read(ReadOnlyMemory<byte> body)
     {
         try
@@ -163,7 +163,7 @@ internal sealed class FaroPayload
         HasUnknownFields |= converter.HasUnknownFields;
     }
 
-    /// <summary>Begins the fields of an item.</summary>
+    /// <summary>Adds an item with its timestamp and kind, and returns its fields.</summary>
     private FaroFields Add(FaroKind kind, string word, PayloadPart item, IReadOnlyList<ScriptFrame> frames)
     {
         var (fields, time) = (new FaroFields(), item["timestamp"]);

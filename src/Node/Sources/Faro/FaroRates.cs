@@ -2,13 +2,14 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>The limit of requests for all senders, or those for each application. Any thread.</summary>
+/// <summary>Limits the request rate, either globally or for each application. Thread-safe.</summary>
 internal sealed class FaroRates(FaroRateOptions options, FaroMetrics metrics, TimeProvider time) : IDisposable
 {
-    /// <summary>Senders choose the names. Further applications share one limit.</summary>
+    /// <summary>Maximum number of applications with their own limit, because senders choose the names. Further
+    /// applications share one limit.</summary>
     public const int AppsMax = 1000;
 
-    /// <summary>Of a name or an environment; the rest does not count.</summary>
+    /// <summary>Application names and environments are truncated to this length.</summary>
     private const int NameLengthMax = 128;
 
     private const string Others = "(others)";
@@ -22,11 +23,11 @@ internal sealed class FaroRates(FaroRateOptions options, FaroMetrics metrics, Ti
     private ITimer? _sweep; // only while there are applications
     private bool _isDisposed;
 
-    /// <summary>Asked before a request is read.</summary>
+    /// <summary>Applies the global limit. Called before the request body is read.</summary>
     public bool AllowsRequest() =>
         options is not { IsEnabled: true, Strategy: FaroRateStrategy.Global } || _shared.TryTake();
 
-    /// <summary>Asked when the request has told of which application it is.</summary>
+    /// <summary>Applies an application's limit. Called after the request body has been parsed.</summary>
     public bool AllowsApp(string name, string environment)
     {
         if (options is not { IsEnabled: true, Strategy: FaroRateStrategy.PerApp }) return true;

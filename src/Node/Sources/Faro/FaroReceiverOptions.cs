@@ -12,7 +12,7 @@ public enum FaroLineFormat : byte
     Json,
 }
 
-/// <summary>Who shares a limit of requests.</summary>
+/// <summary>Whether all requests share one rate limit, or each application has its own.</summary>
 public enum FaroRateStrategy : byte
 {
     Global,
@@ -52,7 +52,7 @@ public sealed record FaroServerOptions : IListenerOptions
 {
     private const long PayloadBytesCeiling = 64 * 1024 * 1024;
 
-    /// <summary>Address to listen on. Defaults to all addresses of the host.</summary>
+    /// <summary>Address to listen on. An empty string means all addresses of the host.</summary>
     [Argument("listen_address")]
     public string Address { get; init; } = "127.0.0.1";
 
@@ -78,7 +78,7 @@ public sealed record FaroServerOptions : IListenerOptions
     [Argument("include_metadata")]
     public bool IncludeMetadata { get; init; }
 
-    /// <summary>How many requests are taken.</summary>
+    /// <summary>Limit of the request rate.</summary>
     [Block("rate_limiting")]
     public FaroRateOptions Rate { get; init; } = new();
 
@@ -114,7 +114,7 @@ public sealed record FaroRateOptions
 /// <summary><c>output</c> sets the receivers of lines and traces. Data without a receiver is dropped.</summary>
 public sealed record FaroOutputOptions
 {
-    /// <summary>Receivers of logs, exceptions, measurements and events, a line each.</summary>
+    /// <summary>Receivers of logs, exceptions, measurements and events. Each item becomes one line.</summary>
     [Argument("logs")]
     public IReadOnlyList<ILogsReceiver> Logs { get; init; } = [];
 

@@ -8,20 +8,20 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>What <c>faro.receiver</c> answers.</summary>
-/// <remarks>202 when the spool has the request; 503 when it could not take it, so that the page sends it again. That
-/// repetition takes up what the pipeline already has.</remarks>
+/// <summary>The HTTP routes of <c>faro.receiver</c>.</summary>
+/// <remarks>Responds with 202 once the data is in the spool. Otherwise it responds with 503, so that the page retries.
+/// A retry joins the first attempt if that is still in the pipeline.</remarks>
 internal sealed class FaroRoutes(
     IComponentHost host, PushIntake intake, FaroMetrics metrics, Func<FaroSettings> current)
 {
     private const string Collect = "collect";
     private const string Other = "other";
 
-    /// <summary>A body, its document and its fields take so many times its bytes.</summary>
+    /// <summary>Memory for a body, its JSON document and its fields, as a multiple of the body's size.</summary>
     private const int ParsedGrowth = 10;
 
-    /// <summary>Longest wait for the spool. With that for source maps it is below the ten seconds after which Faro
-    /// gives up.</summary>
+    /// <summary>Longest wait for the spool. Together with the wait for source maps, it stays below Faro's timeout of
+    /// ten seconds.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(6);
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
@@ -79,7 +79,8 @@ internal sealed class FaroRoutes(
         }
     }
 
-    /// <summary>The key is checked before the rate, so that who lacks it cannot use the rate up.</summary>
+    /// <summary>Checks the API key before the rate limit, so that unauthorized senders cannot use up the
+    /// limit.</summary>
     private async Task<Answer> CollectAsync(HttpContext context)
     {
         var (settings, request) = (current(), context.Request);
@@ -176,7 +177,7 @@ internal sealed class FaroRoutes(
         _unrecognized.Observe(payload.Items.Count + payload.TraceFacts.Items, payload.HasUnknownFields);
         if (push.Batches is [.., TelemetryBatch { Metadata.Refusal: { } refusal }])
         {
-            metrics.NotHandedOver("traces"); // not to be repeated: the lines are stored
+            metrics.NotHandedOver("traces"); // a retry would duplicate the stored lines
             return new Answer(StatusCodes.Status400BadRequest, refusal);
         }
 
@@ -211,6 +212,7 @@ internal sealed class FaroRoutes(
         return Busy(why);
     }
 
-    /// <param name="Refusal">The reason that is counted; null: none.</param>
+    /// <param name="Refusal">The <c>reason</c> label in the metric of rejected requests. Null if the request is not
+    /// counted there.</param>
     private sealed record Answer(int Status, string Text, string? Refusal = null);
 }

@@ -8,14 +8,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>Arguments, and what lives as long as they stay the same.</summary>
+/// <summary>The component's arguments, with the rate limiter and source map cache that were built from them.</summary>
 internal sealed record FaroSettings(FaroReceiverOptions Options, FaroRates Rates, SourceMapCache Maps);
 
-/// <summary><c>faro.receiver</c>: takes what browsers send, and answers when the spool has it.</summary>
+/// <summary><c>faro.receiver</c>: receives data from browsers, and responds once the data is in the spool.</summary>
 internal sealed class FaroSource(IComponentHost host, ISourcePositions positions)
     : Component<FaroReceiverOptions>(host), IProgressSource
 {
-    /// <summary>At once. Each open page keeps one.</summary>
+    /// <summary>Maximum number of concurrent connections. Each open page keeps one.</summary>
     private const int ConnectionsMax = 10_000;
 
     private const string OpenWarning = "anyone who can reach this address can send lines and traces: set api_key in "
@@ -51,7 +51,8 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         return base.DisposeAsync();
     }
 
-    /// <summary>Listener, rates and maps each stay while their own arguments do.</summary>
+    /// <summary>Replaces the listener, the rate limiter and the source map cache only if their own arguments
+    /// changed.</summary>
     protected override async ValueTask ApplyAsync(FaroReceiverOptions options, CancellationToken cancel)
     {
         var (before, server) = (_settings.Current, options.Server);
@@ -76,7 +77,7 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         return new HttpListenerPlan(address, settings, () => routes.Map, warning);
     }
 
-    /// <summary>Lines and traces of a request go their own ways, under one position.</summary>
+    /// <summary>Sends the lines and the traces of a request to separate receivers, under one position.</summary>
     private sealed class FaroTarget(Func<FaroOutputOptions> output) : IPushTarget
     {
         private readonly LinesTarget _lines = new(() => output().Logs);

@@ -2,17 +2,17 @@ using System.IO.Enumeration;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>Lets pages of other origins send, where <c>cors_allowed_origins</c> names them.</summary>
+/// <summary>Handles CORS for the origins in <c>cors_allowed_origins</c>.</summary>
 internal static class PageOrigins
 {
     private const string Any = "*";
 
-    // Those of Alloy, and Idempotency-Key: Faro 2.13 sends it with each request.
+    // The headers that Alloy allows, plus Idempotency-Key, which Faro 2.13 sends with each request.
     private const string Headers =
         "content-type, content-encoding, traceparent, x-api-key, x-faro-session-id, x-scope-orgid, idempotency-key";
 
-    /// <summary>Tells the browser what a page of an allowed origin may do.</summary>
-    /// <returns>Whether the request is of such a page.</returns>
+    /// <summary>Sets the CORS response headers if the request's origin is allowed.</summary>
+    /// <returns>Whether the request has an allowed origin.</returns>
     public static bool Admit(HttpContext context, IReadOnlyList<string> allowed)
     {
         if (allowed.Count == 0) return false;
@@ -20,7 +20,7 @@ internal static class PageOrigins
         answer.Vary = "Origin";
         if (origin.Length == 0 || !allowed.Any(one => FileSystemName.MatchesSimpleExpression(one, origin)))
             return false;
-        // Other characters cannot be sent back, and no browser has them in an origin.
+        // Other characters are invalid in a response header, and no browser sends them in an origin.
         if (origin.AsSpan().ContainsAnyExceptInRange('!', '~')) return false;
 
         answer.AccessControlAllowOrigin = allowed.Contains(Any) ? Any : origin;
@@ -34,8 +34,8 @@ internal static class PageOrigins
         return true;
     }
 
-    /// <summary>Whether a page of another origin may have sent this without asking. A browser asks before it sends
-    /// JSON, and does not for text.</summary>
+    /// <summary>Whether a cross-origin page may have sent the request without a CORS preflight. Browsers send a
+    /// preflight for JSON, but not for plain text.</summary>
     public static bool IsUnasked(HttpRequest request) =>
         request.Headers.Origin.Count > 0 && request.Headers["Sec-Fetch-Site"] != "same-origin"
         && !request.HasJsonContentType();

@@ -5,9 +5,9 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>A value in the JSON of a request, read as Alloy reads it: names in any case, and null or nothing for what
-/// is empty. A value of another type is a <see cref="PushException"/>.</summary>
-/// <param name="path">Where it stands, for errors: <c>meta.app</c>.</param>
+/// <summary>A JSON value in a request, read as in Alloy: names are case-insensitive, and a null or missing value reads
+/// as empty. Reading a value as the wrong type throws <see cref="PushException"/>.</summary>
+/// <param name="path">The value's path for error messages, such as <c>meta.app</c>.</param>
 internal readonly struct PayloadPart(JsonElement value, string path)
 {
     public bool IsMissing => value.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null;
@@ -24,7 +24,7 @@ internal readonly struct PayloadPart(JsonElement value, string path)
 
     public bool Truth => value.ValueKind != JsonValueKind.False && Has(JsonValueKind.True, "true or false");
 
-    /// <summary>Of an object; the last one, where several have the name.</summary>
+    /// <summary>Gets a member of an object. If several members have the name, the last one wins.</summary>
     public PayloadPart this[string name]
     {
         get
@@ -42,7 +42,7 @@ internal readonly struct PayloadPart(JsonElement value, string path)
         }
     }
 
-    /// <summary>Of an array.</summary>
+    /// <summary>The elements of an array.</summary>
     public IEnumerable<PayloadPart> Elements
     {
         get
@@ -53,7 +53,8 @@ internal readonly struct PayloadPart(JsonElement value, string path)
         }
     }
 
-    /// <summary>Of an object whose names the sender chooses. Errors do not repeat these names.</summary>
+    /// <summary>The members of an object with sender-defined names. Error messages do not include these
+    /// names.</summary>
     public IEnumerable<(string Name, PayloadPart Value)> Members
     {
         get

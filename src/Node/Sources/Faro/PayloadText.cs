@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace Weir.Node.Sources.Faro;
 
-/// <summary>Texts of a request that need more than a reader of JSON.</summary>
+/// <summary>Converts the timestamps of a request to Go's format.</summary>
 internal static class PayloadText
 {
     private const int SecondsLength = 19; // 2024-01-02T03:04:05
     private const int FractionDigitsMax = 9;
 
     /// <summary>Writes a time of RFC 3339 as Go prints it: <c>2021-09-30 10:46:17.68 +0000 UTC</c>.</summary>
-    /// <returns>Null: it is no such time.</returns>
+    /// <returns>Null if the text is not an RFC 3339 timestamp.</returns>
     public static string? ToGoTime(string time)
     {
         var zoneLength = time.EndsWith('Z') ? 1 : "+00:00".Length;

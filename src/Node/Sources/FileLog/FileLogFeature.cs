@@ -2,7 +2,7 @@ using Weir.Node.Features;
 
 namespace Weir.Node.Sources.FileLog;
 
-/// <summary>The components of OpenTelemetry that have to do with files.</summary>
+/// <summary>Registers <c>otelcol.receiver.filelog</c> and <c>otelcol.storage.file</c>.</summary>
 internal sealed class FileLogFeature(AlloyStorage alloy) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -130,10 +130,11 @@ internal sealed record FileLogOptions : IValidated
     [Block("debug_metrics")]
     public DebugMetricsOptions? DebugMetrics { get; init; }
 
-    /// <summary>Null: nothing is sent because of its age.</summary>
+    /// <summary>The idle time before a flush, or null if flushing is disabled.</summary>
     internal TimeSpan? FlushAfter => FlushPeriod > TimeSpan.Zero ? FlushPeriod : null;
 
-    /// <summary>As <see cref="TextFormat.Find"/> takes it. OTLP has no text but UTF-8, so none is raw.</summary>
+    /// <summary>The encoding's name for <see cref="TextFormat.Find"/>. OTLP strings must be UTF-8, so the raw encodings
+    /// map to UTF-8.</summary>
     internal string EncodingName => Encoding.ToLowerInvariant() switch
     {
         "utf8" or "utf8-raw" or "utf-8-raw" => "utf-8",

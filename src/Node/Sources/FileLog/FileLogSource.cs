@@ -15,7 +15,7 @@ namespace Weir.Node.Sources.FileLog;
 /// <see cref="RecordReceiver"/> makes log records of their lines.</summary>
 internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, IProgressSource
 {
-    /// <summary>Of the text of a record: a fragment holds no more.</summary>
+    /// <summary>Maximum size of a record's text, which is the capacity of a fragment.</summary>
     public const int RecordBytesMax = 1024 * 1024;
 
     private readonly ISourcePositions _positions;
@@ -59,7 +59,7 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
         if (operators.Container is { } container) return () => new ContainerJoiner(container);
         var joiner = options.Multiline is not { } multiline ? new LineJoiner() : new MultilineJoiner(
             GoRegex.Compile(multiline.Pattern), multiline.Start.Length > 0, multiline.OmitsPattern, options.FlushAfter);
-        return () => joiner; // these two keep nothing of a file
+        return () => joiner; // both joiners are stateless, so files can share them
     }
 
     private FileSourceOptions Translate(FileLogOptions options)

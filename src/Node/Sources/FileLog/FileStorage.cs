@@ -4,7 +4,8 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.Sources.FileLog;
 
-/// <summary><c>otelcol.storage.file</c>: exports a handler, and tells of what Alloy has left in its folder.</summary>
+/// <summary><c>otelcol.storage.file</c>: exports a handler, and warns about files that Alloy left in the storage
+/// folder.</summary>
 internal sealed class FileStorage(IComponentHost host, AlloyStorage alloy)
     : Component<FileStorageOptions>(host), IStorageHandler
 {
@@ -22,7 +23,7 @@ internal sealed class FileStorage(IComponentHost host, AlloyStorage alloy)
         return ValueTask.CompletedTask;
     }
 
-    /// <param name="names">As the collector names the file of each component.</param>
+    /// <param name="names">A glob for the file names that the OpenTelemetry Collector gives to components.</param>
     private void WarnOf(string folder, string names, string message)
     {
         if (!Directory.Exists(folder)) return;
@@ -33,7 +34,7 @@ internal sealed class FileStorage(IComponentHost host, AlloyStorage alloy)
         }
         catch (IOException)
         {
-            // The folder went meanwhile. Weir needs nothing of it.
+            // The folder was deleted meanwhile. Weir does not need its files.
         }
     }
 }

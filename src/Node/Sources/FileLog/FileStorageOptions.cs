@@ -36,7 +36,7 @@ internal sealed record FileStorageOptions : IValidated
 
     public void Validate(OptionProblems problems)
     {
-        // People name a folder because it is on a volume that outlasts the container.
+        // Users usually set a directory because it is on a volume that outlives the container.
         if (Directory.Length > 0)
             problems.Warn("directory", "Weir keeps queues and positions in its spool, not in this folder",
                 "put --storage.path on a persistent disk");

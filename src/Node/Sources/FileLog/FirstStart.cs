@@ -5,22 +5,23 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.FileLog;
 
-/// <summary>Remembers when a component first looked for its files, over restarts. For <c>start_at = "end"</c> only
-/// files from before then are old: a pod that began while the node was down loses no line.</summary>
+/// <summary>Stores when a component first scanned for its files, across restarts. With <c>start_at = "end"</c>, only
+/// files from before that time are skipped, so a pod that started while the node was down loses no lines.</summary>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed class FirstStart
 {
     private const string Key = "first start";
 
-    // What is found later is read whole, however old: it was moved here, or written to after a long rest.
+    // Files found after this period are read from the start, however old: they were moved here, or written to after a
+    // long idle time.
     private static readonly TimeSpan Starting = TimeSpan.FromMinutes(1);
 
     private readonly TimeProvider _time;
     private readonly long _createdAt;
     private readonly long _ageAtCreation;
 
-    /// <param name="patterns">Which files are looked for. With others it is another first start: the past of files that
-    /// were left out until now is not wanted either.</param>
+    /// <param name="patterns">The include and exclude globs. A change counts as a new first start, so that the old
+    /// lines of newly selected files are skipped too.</param>
     public FirstStart(string component, string patterns, ISourcePositions positions, TimeProvider time)
     {
         (Patterns, _time) = (patterns, time);
@@ -38,7 +39,8 @@ internal sealed class FirstStart
 
     public StartAt FindStart()
     {
-        // Monotonic, and over if the first start lies in the future: a clock step must not make new files look old.
+        // Uses the monotonic clock, and treats a first start in the future as over: a clock step must not make new
+        // files look old.
         var age = _ageAtCreation + UnixNanoseconds.Of(_time.GetElapsedTime(_createdAt));
         return _ageAtCreation >= 0 && age < UnixNanoseconds.Of(Starting)
             ? new StartAt(Offset: null, Now - age, IsStarting: true) : default;

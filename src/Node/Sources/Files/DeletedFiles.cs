@@ -10,13 +10,13 @@ namespace Weir.Node.Sources.Files;
 
 /// <summary>Removes the positions of missing files when there are too many. Pods and dated logs never reuse a path, so
 /// their positions would accumulate. Age alone removes none, because a disk may return after any time.</summary>
-/// <param name="isTarget">Whether the component reads a path now. Any thread calls it.</param>
+/// <param name="isTarget">Returns whether the component currently reads a path. Must be thread-safe.</param>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed class DeletedFiles(
     string component, ISourcePositions positions, LogFileSystem fileSystem, TimeProvider time,
     Predicate<string> isTarget)
 {
-    /// <summary>Paths for each commit. Lines wait for that commit, and this many rows take about 20 ms.</summary>
+    /// <summary>Paths removed per commit. Lines wait for that commit, and this many rows take about 20 ms.</summary>
     private const int PathsAtOnce = 5000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -25,15 +25,15 @@ internal sealed class DeletedFiles(
 
     private long? _checkedAt;
     private long? _countedAt;
-    private int _left; // positions, after the last check
-    private int _forgotten; // paths, by the last check
+    private int _left; // positions that remained after the last check
+    private int _forgotten; // paths that the last check removed
     private int _unreturned; // paths that were forgotten since memory was last returned
 
     public Action ReturnMemory { get; init; } = MemoryRelease.CompactHeap;
 
     public PositionLimit Limit { get; init; } = new(component, positions);
 
-    /// <summary>Runs in the background, because a former target may be on a mount that hangs.</summary>
+    /// <summary>The latest check. It runs in the background, because a former target may be on a hung mount.</summary>
     public Task Check { get; private set; } = Task.CompletedTask;
 
     /// <summary>Starts a check at the first call, and then once an hour, or sooner if the positions have grown by a
@@ -44,7 +44,8 @@ internal sealed class DeletedFiles(
     {
         Limit.NoteFollowed(tailed.Count);
         if (!Check.IsCompleted) return;
-        // Only now is the check's own list garbage. A busy node has no calm period that would return it.
+        // The check's list is garbage only now that it has ended. A busy node is never idle enough to release that
+        // memory by itself.
         _unreturned += _forgotten;
         if (_unreturned >= PathsAtOnce)
         {
@@ -84,7 +85,7 @@ internal sealed class DeletedFiles(
             if (!populated.TryGetValue(root, out var isMounted))
                 populated[root] = isMounted = TryList(root)?.Length > 0;
             Array.Sort(present, StringComparer.Ordinal);
-            // A name that starts with the path, such as that of a rotated file, keeps the positions.
+            // Keep the positions while any file name starts with the path, such as that of a rotated file.
             missing.AddRange(folder
                 .Where(path => !FolderNames.Find(present, path.Key.Path).Any() && path.All(one => one.Held is null))
                 .Select(path => new MissingPath(path, isMounted, path.Max(GetModified))));
@@ -102,7 +103,8 @@ internal sealed class DeletedFiles(
             if (i % PathsAtOnce == PathsAtOnce - 1) await Task.Delay(Pause, time, cancel);
             var known = excess[i].Positions;
             var (path, slot) = known.Key;
-            if (isTarget(path) || known.Any(one => positions.Find(one.Source) != one)) continue; // it has returned
+            // the path is in use again
+            if (isTarget(path) || known.Any(one => positions.Find(one.Source) != one)) continue;
             foreach (var position in known) positions.Forget(position.Source);
             _forgotten++;
             var record = PathRecord.GetKey(component, path, slot);

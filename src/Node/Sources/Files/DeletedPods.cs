@@ -5,8 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary>Finds the logs that are no targets any more because their pod has left the Kubernetes API. After a forced
-/// deletion, that happens before the containers write their last lines.</summary>
+/// <summary>Finds logs that lost their target because their pod left the Kubernetes API. After a forced deletion, that
+/// happens before the containers write their last lines.</summary>
 internal sealed class DeletedPods(IComponentHost host, ISourcePositions positions, LogFileSystem fileSystem)
 {
     private bool _isDowntimeChecked;

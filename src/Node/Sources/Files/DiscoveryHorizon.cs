@@ -12,8 +12,8 @@ namespace Weir.Node.Sources.Files;
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed class DiscoveryHorizon(string component, ISourcePositions positions, TimeProvider time)
 {
-    // A file is found at most so long after it was made. The slowest discovery by default, discovery.file, looks every
-    // 5 minutes.
+    // Longest delay between a file's creation and its discovery. By default, the slowest discovery is discovery.file,
+    // which scans every 5 minutes.
     private static readonly TimeSpan DiscoveryDelayMax = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan FirstTargetsDelayMax = TimeSpan.FromMinutes(1);
@@ -24,16 +24,17 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
     private readonly long _startedAt = time.GetTimestamp();
     private long _earlierRuns = long.MaxValue;
 
-    /// <summary>The first targets may still be on their way.</summary>
+    /// <summary>True shortly after the start, when discovery may not have delivered its first targets yet.</summary>
     public bool IsStarting => Uptime < FirstTargetsDelayMax;
 
-    /// <summary>Even a <c>local.file_match</c> may not have finished its first scan.</summary>
+    /// <summary>True right after the start, when even <c>local.file_match</c> may not have finished its first
+    /// scan.</summary>
     public bool AwaitsTargets => Uptime < FirstScanDelayMax;
 
     /// <summary>Files created from this time on are new in this run.</summary>
     public long ThisRun => UnixNanoseconds.Of(time.GetUtcNow() - (IsSettled ? DiscoveryDelayMax : Uptime));
 
-    /// <summary>The same, including the downtime before this run.</summary>
+    /// <summary>Like <see cref="ThisRun"/>, but files created during the preceding downtime count as new too.</summary>
     public long AllRuns => IsSettled ? ThisRun : Math.Min(ThisRun, _earlierRuns);
 
     private TimeSpan Uptime => time.GetElapsedTime(_startedAt);

@@ -2,7 +2,7 @@ using Weir.Node.Sources.Files.Globbing;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary>The exclusions of some targets, each with the glob that it belongs to. Safe from any thread.</summary>
+/// <summary>The exclusions of a set of targets, each paired with its target's glob. Thread-safe.</summary>
 internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns)
 {
     private readonly Lazy<List<(GlobPattern Glob, GlobPattern Excluded)>> _parsed = new(() => Parse(patterns));
@@ -32,7 +32,7 @@ internal sealed class Exclusions(IReadOnlyList<IReadOnlyDictionary<string, strin
             }
             catch (GlobException)
             {
-                // Its scan reports the error, and finds no files.
+                // The glob's scan reports the error, and finds no files.
             }
         }
 

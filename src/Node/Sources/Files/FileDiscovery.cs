@@ -6,8 +6,7 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary>Looks for files again and again: at each period, and as soon as a name appears in a folder that was looked
-/// into.</summary>
+/// <summary>Scans globs periodically, and as soon as a new name appears in a scanned folder.</summary>
 internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, WakeSignal wake) : IDisposable
 {
     private readonly GlobScanner _scanner = new(time, wake);
@@ -20,10 +19,10 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     /// <inheritdoc cref="GlobScanner.Stalled"/>
     public int Stalled => _scanner.Stalled;
 
-    /// <summary>The component's paths, if it can have others than those of the last scan.</summary>
+    /// <summary>The paths that the component follows, if they can differ from the last scan's results.</summary>
     public IEnumerable<string>? Followed { private get; set; }
 
-    /// <summary>Names the globs that hang. Any thread.</summary>
+    /// <summary>Returns a fault for each glob whose scan hangs. Thread-safe.</summary>
     public IReadOnlyList<Fault> FindFaults() => [.. _wanted.SelectMany(glob => glob.FindFaults())];
 
     /// <summary>A glob that hangs keeps the files of its last scan. Until its first scan returns, a new glob keeps
@@ -59,7 +58,7 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
         return matches;
     }
 
-    /// <summary>Until the next look is due, or the caller's signal.</summary>
+    /// <summary>Waits until the next scan is due, or the wake signal is pulsed.</summary>
     public async ValueTask WaitAsync(TimeSpan period, CancellationToken cancel)
     {
         var retry = _scanner.NextRetry;

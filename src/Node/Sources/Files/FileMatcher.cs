@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary>Turns targets with globs into a target a file: what <c>local.file_match</c> and the block
-/// <c>file_match</c> share.</summary>
+/// <summary>Expands targets with globs into one target per file, for <c>local.file_match</c> and the <c>file_match</c>
+/// block.</summary>
 internal static class FileMatcher
 {
     public const string PathLabel = "__path__";
@@ -13,7 +13,7 @@ internal static class FileMatcher
 
     public static readonly Fault NoPath = FileFaults.TargetInvalid.Create().With("label", PathLabel);
 
-    /// <param name="youngerThan">Files last written before are left out; ns since the epoch.</param>
+    /// <param name="youngerThan">Files last modified before this time are skipped. In Unix nanoseconds.</param>
     public static FileMatches Match(
         IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, long youngerThan, LogFileSystem? fileSystem = null)
     {
@@ -23,7 +23,7 @@ internal static class FileMatcher
         return matches;
     }
 
-    /// <summary>The labels of a pattern, with the path of one file of it.</summary>
+    /// <summary>Creates the target for one matched file: the pattern's labels with the file's path.</summary>
     public static IReadOnlyDictionary<string, string> TargetOf(IReadOnlyDictionary<string, string> pattern, string file)
     {
         var target = new Dictionary<string, string>(pattern, StringComparer.Ordinal) { [PathLabel] = file };
@@ -41,10 +41,10 @@ internal sealed class FileMatches
     /// <summary>The first scan of a glob has not returned yet.</summary>
     public bool IsIncomplete { get; set; }
 
-    /// <summary>The globs need not find any readable file.</summary>
+    /// <summary>Whether it is acceptable that the globs find no readable file.</summary>
     public bool IsOptional { get; set; }
 
-    /// <summary>Wrong patterns and folders that may not be read.</summary>
+    /// <summary>Faults for invalid patterns and unreadable folders.</summary>
     public List<Fault> Faults { get; } = [];
 
     /// <summary>The <see cref="Faults"/> that would be notes if their glob matched a file.</summary>
@@ -53,7 +53,7 @@ internal sealed class FileMatches
     /// <summary>The valid patterns, with their labels.</summary>
     public List<(GlobPattern Glob, IReadOnlyDictionary<string, string> Labels)> Globs { get; } = [];
 
-    /// <summary>A matching symbolic link whose target does not exist; null: there is none.</summary>
+    /// <summary>A matching symbolic link whose target does not exist, or null if there is none.</summary>
     public string? BrokenLink { get; set; }
 
     /// <summary>Folders that could not be listed.</summary>

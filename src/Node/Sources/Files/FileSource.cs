@@ -11,13 +11,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary><c>loki.source.file</c>: follows files, each exactly, through rotations and restarts.</summary>
+/// <summary><c>loki.source.file</c>: tails files, and keeps their exact positions across rotations and
+/// restarts.</summary>
 public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IProgressSource
 {
-    // Each takes a window of 1 MiB and a decoder while it is read.
+    // Each archive needs a 1 MiB window and a decoder while it is read.
     private const int ArchivesAtOnceMax = 4;
 
-    // Without file_match there is nothing to look for: tails that ended are swept.
+    // Without file_match there are no scans. Finished tails are then removed at this interval.
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(10);
 
     private readonly ISourcePositions _positions;
@@ -65,7 +66,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         _exclusions = new SourceExclusions(host);
     }
 
-    /// <summary>Where an Alloy before this node kept its positions.</summary>
+    /// <summary>The folder in which a previous Alloy installation kept its positions.</summary>
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
     /// <summary>The files, as a list of <see cref="FileTailState"/>.</summary>
@@ -231,7 +232,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var setting = Setting(options);
         var paths = missing.Select(one => one.Key.Path);
         var known = FileKeys.Group(_positions.List(Id), paths);
-        // Every job of a Promtail configuration has this argument. In Alloy, a new label is a new component.
+        // A converted Promtail configuration sets this argument for every job. Otherwise, as in Alloy, a renamed
+        // component inherits no positions.
         if (options.LegacyPositionsFile.Length > 0)
         {
             await _renamed.InheritAsync([.. missing.Select(one => one.Key).Where(key => !known.Contains(key))], cancel);
@@ -250,7 +252,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             added.Add((tail, positions));
         }
 
-        // All claim what they have read before anyone opens what another's file is named now.
+        // All tails claim their files before any starts, so that none opens a file that was renamed from another tail's
+        // path.
         foreach (var (tail, positions) in added) tail.Recover(positions);
         _shown = [.. _tails.Values]; // a file is listed before its first line arrives
         foreach (var (tail, _) in added) tail.Start();
@@ -262,7 +265,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var written = _closed.Review();
         foreach (var file in written.Where(file => !_tails.ContainsKey(file.Path.Reader)))
         {
-            // A path that exists and is no target was left out on purpose.
+            // A path that exists but is not a target was excluded on purpose.
             if (FileSystem.TryStat(file.Path.Name, out _, out _)) file.Settle();
             else former.Add(new FormerTarget(file.Path.Reader, file.Path.Labels.Labels.ToArray()));
         }
@@ -282,7 +285,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
     private string FindLegacyFile(FileSourceOptions options) => Alloy.PositionsOf(Id, options.LegacyPositionsFile);
 
-    /// <summary>Where a path begins that has no position here; null: it is left alone, as its user asked.</summary>
+    /// <summary>Chooses where to start reading a path that has no stored position. Returns null if
+    /// <c>on_positions_file_error</c> says to skip it.</summary>
     private StartAt? StartOf(string path, FileSourceOptions options)
     {
         if (options.FindStart is { } find) return find();
@@ -297,7 +301,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var fromEnd = (options.TailFromEnd && options.Decompression is not { Enabled: true })
             || (damaged && options.OnPositionsFileError == PositionsFileError.RestartFromEnd);
         if (!fromEnd) return default(StartAt);
-        // The file's age decides, not when its target comes: a new file loses no line, an old one sends no past.
+        // Decide by the file's age, not by when its target appeared: a new file is read completely, and an old file's
+        // history is skipped.
         return new StartAt(Offset: null, _horizon.ThisRun, _horizon.IsStarting);
     }
 
@@ -346,7 +351,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         Host.Report(faults, Amount.Of(_tails.Count, "file"));
     }
 
-    /// <summary>The results of the globs that may have found the targets. They are listed on demand.</summary>
+    /// <summary>Lazily lists the scan results from which the targets may have come.</summary>
     private IEnumerable<FileMatches> ListOrigins(FileMatches own, FileSourceOptions options)
     {
         if (options.FileMatch.Enabled) yield return own;

@@ -47,12 +47,12 @@ public sealed record FileSourceOptions : IValidated
     [Block("file_match")]
     public FileMatchOptions FileMatch { get; init; } = new();
 
-    // What otelcol.receiver.filelog asks of the source that it reads with.
+    // The following settings are set only by otelcol.receiver.filelog, which reads through this source.
 
     /// <summary>Whether a path is left out though a pattern matches it.</summary>
     internal Predicate<string>? IsExcluded { get; init; }
 
-    /// <summary>Where a path without a position begins; null: as the arguments say.</summary>
+    /// <summary>Chooses where to start a path that has no position. If null, the arguments decide.</summary>
     internal Func<StartAt>? FindStart { get; init; }
 
     /// <inheritdoc cref="FileTailSetting.FlushAfter"/>

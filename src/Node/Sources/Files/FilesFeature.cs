@@ -3,7 +3,7 @@ using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary>Finds files and reads them.</summary>
+/// <summary>Registers <c>local.file_match</c> and <c>loki.source.file</c>.</summary>
 internal sealed class FilesFeature(AlloyStorage alloy, LogFileSystem files) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()

@@ -12,7 +12,7 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
     private bool _hasMatched;
     private long? _emptySince;
 
-    /// <summary>Call it with the result of each scan.</summary>
+    /// <summary>Returns the faults of a scan. Must be called for every scan.</summary>
     /// <inheritdoc cref="FindFaults" path="/param"/>
     public List<Fault> Review(
         FileMatches matches, IEnumerable<IReadOnlyDictionary<string, string>> patterns, PrivateTmp tmp,
@@ -26,7 +26,7 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
             .ConvertAll(fault => matches.Suspected.Contains(fault) ? FileFaults.Skipped.Create(fault.Subject) : fault);
     }
 
-    /// <param name="expectsFiles">False if old files are left out on purpose, or nothing was looked for.</param>
+    /// <param name="expectsFiles">False if old files are skipped on purpose, or if no scan was made.</param>
     public static List<Fault> FindFaults(
         FileMatches matches, IEnumerable<IReadOnlyDictionary<string, string>> patterns, PrivateTmp tmp,
         bool expectsFiles)

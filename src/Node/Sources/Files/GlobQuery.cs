@@ -10,7 +10,7 @@ internal sealed record GlobQuery(string Path, string Exclude)
     public static GlobQuery Of(IReadOnlyDictionary<string, string> pattern) => new(
         pattern.GetValueOrDefault(FileMatcher.PathLabel, ""), pattern.GetValueOrDefault(FileMatcher.ExcludeLabel, ""));
 
-    /// <param name="youngerThan">Files last written before are left out; ns since the epoch.</param>
+    /// <param name="youngerThan">Files last modified before this time are skipped. In Unix nanoseconds.</param>
     public GlobResult Find(long youngerThan, LogFileSystem fileSystem)
     {
         if (Path.Length == 0) return new GlobResult { Faults = [FileMatcher.NoPath] };
@@ -52,7 +52,7 @@ internal sealed record GlobQuery(string Path, string Exclude)
         }
         catch (GlobException)
         {
-            return new GlobResult(); // its scan reports the error
+            return new GlobResult(); // the glob's scan reports the error
         }
     }
 }

@@ -4,18 +4,19 @@ namespace Weir.Node.Sources.Files;
 
 /// <summary>Scans globs in turn on one thread. A system call on a hung mount cannot be cancelled, so a scan that stalls
 /// keeps its thread, and another thread takes the remaining globs.</summary>
-/// <remarks>For one loop.</remarks>
+/// <remarks>Not thread-safe: only one loop may call it.</remarks>
 /// <param name="wake">Pulsed when a stalled scan returns.</param>
 internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
 {
     public const int ThreadsMax = 16;
 
-    /// <summary>The other threads are reserved for globs that are probably on another mount.</summary>
+    /// <summary>Thread limit for globs that resemble a hung one. The other threads are reserved for globs that are
+    /// probably on another mount.</summary>
     public const int SimilarThreadsMax = 8;
 
     public static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Scans that have not returned, or whose gap has not passed since.</summary>
+    /// <summary>Stalled scans that are still running, or whose pause after returning has not ended.</summary>
     private readonly Dictionary<WatchedGlob, Stall> _stalls = [];
 
     /// <summary>The number of globs that scans leave out because they hang or were slow.</summary>
@@ -28,7 +29,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
     /// <summary>Completes when no thread uses the glob.</summary>
     public Task GetScan(WatchedGlob glob) => _stalls.GetValueOrDefault(glob)?.Scan ?? Task.CompletedTask;
 
-    /// <returns>The gap to leave before the next call.</returns>
+    /// <returns>The minimum pause before the next call.</returns>
     public async Task<TimeSpan> ScanAsync(
         IReadOnlyList<WatchedGlob> globs, Action<WatchedGlob> scan, CancellationToken cancel)
     {
@@ -46,7 +47,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
             cancel.ThrowIfCancellationRequested();
         }
 
-        // A stalled glob has a gap of its own.
+        // A stalled glob has its own pause.
         var ticks = globs.Where(glob => !_stalls.ContainsKey(glob)).Sum(glob => glob.Pause.Ticks);
         return ScanPause.Limit(TimeSpan.FromTicks(ticks));
     }
@@ -57,7 +58,8 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
         return rest > TimeSpan.Zero ? rest : TimeSpan.Zero;
     }
 
-    /// <summary>Asking for the mount of a path would hang too, so similar paths stand for the same mount.</summary>
+    /// <summary>Chooses the globs that may be scanned while others hang. Looking up a path's mount would hang too, so
+    /// similar paths are assumed to share a mount.</summary>
     private List<WatchedGlob> Choose(List<WatchedGlob> globs)
     {
         var hung = _stalls.Values.Where(stall => !stall.Scan.IsCompleted).ToList();
@@ -77,7 +79,7 @@ internal sealed class GlobScanner(TimeProvider time, WakeSignal wake)
         static int Compare(WatchedGlob a, WatchedGlob b) => a.Path.AsSpan().CommonPrefixLength(b.Path);
     }
 
-    /// <returns>The globs that were not begun.</returns>
+    /// <returns>The globs whose scans were not started.</returns>
     private async Task<List<WatchedGlob>> ScanUntilStallAsync(
         List<WatchedGlob> globs, Action<WatchedGlob> scan, CancellationToken cancel)
     {

@@ -61,7 +61,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
         _health = new GlobHealth(Time, new FileTimings().MissingPatience);
     }
 
-    /// <summary>The targets.</summary>
+    /// <summary>The exported targets.</summary>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
 
     internal LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
@@ -98,7 +98,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
     {
         _exclusions = new Exclusions(options.PathTargets);
         Volatile.Write(ref _options, options);
-        // Until the first scan there is nothing: what refers to the targets can be evaluated at once.
+        // Export an empty list until the first scan, so that dependent components can be evaluated at once.
         if (Volatile.Read(ref _exported) is null) Host.Export(new LocalFileMatchExports());
         _wake.Pulse();
         return ValueTask.CompletedTask;

@@ -23,7 +23,7 @@ internal static class ScanPause
     private static readonly TimeSpan HangMin = TimeSpan.FromSeconds(1);
 
     /// <param name="elapsed">The wall time of the scan of one glob.</param>
-    /// <param name="usage">What its thread used meanwhile.</param>
+    /// <param name="usage">The scanning thread's resource usage during that time.</param>
     public static TimeSpan Calculate(TimeSpan elapsed, ThreadUsage usage)
     {
         var forCpu = usage.Cpu * CostFactor;

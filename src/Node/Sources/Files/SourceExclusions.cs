@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Files;
 
 /// <summary>The exclusions that apply to a file source: its own, and those of <c>local.file_match</c>, whose targets do
-/// not carry them. Safe from any thread.</summary>
+/// not carry them. Thread-safe.</summary>
 internal sealed class SourceExclusions(IComponentHost host)
 {
     private volatile Own _own = new(Exclusions.None, null);

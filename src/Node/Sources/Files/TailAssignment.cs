@@ -7,7 +7,8 @@ namespace Weir.Node.Sources.Files;
 /// </summary>
 internal sealed class TailAssignment
 {
-    /// <param name="running">If the labels of a path have changed, its tail continues with the new ones.</param>
+    /// <param name="running">The running tails. If the labels of a path have changed, its tail continues with the new
+    /// labels.</param>
     public TailAssignment(FileMatches matches, Dictionary<(string Path, int Slot), FileTail> running, LabelSets labels)
     {
         Matches = matches;

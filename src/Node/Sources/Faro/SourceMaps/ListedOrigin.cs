@@ -3,16 +3,16 @@ using System.IO.Enumeration;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>An entry of <c>download_from_origins</c>. Scheme, host, port and path are compared each by itself: as the
-/// beginning of a text, <c>https://example.com</c> would fit <c>https://example.com.other.org</c>.</summary>
-/// <param name="Scheme">May have wildcards, as host and path.</param>
-/// <param name="Port">Null: that of the scheme; <see cref="AnyPort"/>.</param>
-/// <param name="Path">What paths begin with.</param>
+/// <summary>An entry of <c>download_from_origins</c>. Scheme, host, port and path are compared separately, because as a
+/// string prefix <c>https://example.com</c> would match <c>https://example.com.other.org</c>.</summary>
+/// <param name="Scheme">May contain wildcards, as may the host and the path.</param>
+/// <param name="Port">Null for the scheme's default port, or <see cref="AnyPort"/> for all ports.</param>
+/// <param name="Path">The prefix that a URL's path must have.</param>
 internal sealed record ListedOrigin(string Scheme, string Host, int? Port, string Path)
 {
     private const int AnyPort = -1;
 
-    /// <returns>Null: it leaves the choice of the host to the sender, or is no origin.</returns>
+    /// <returns>Null if the text is not an origin, or would let the sender choose any host.</returns>
     public static ListedOrigin? Parse(string text)
     {
         var (scheme, rest) = text.TrimEnd('*').Split("://", 2) switch
@@ -44,8 +44,8 @@ internal sealed record ListedOrigin(string Scheme, string Host, int? Port, strin
         && (Port is null ? url.IsDefaultPort : Port == AnyPort || Port == url.Port)
         && (Path == "/" || IsBelowPath(url.AbsolutePath));
 
-    /// <summary>Behind a wildcard a domain must follow: <c>*.example.com</c>, not <c>*.com</c> or
-    /// <c>10.*.0.1</c>.</summary>
+    /// <summary>A wildcard must be followed by a domain: <c>*.example.com</c> is valid, but <c>*.com</c> and
+    /// <c>10.*.0.1</c> are not.</summary>
     private static bool IsNamed(string host)
     {
         if (host is "" or [.., '.' or '-'] || host.Contains('@', StringComparison.Ordinal)) return false;
@@ -53,7 +53,8 @@ internal sealed record ListedOrigin(string Scheme, string Host, int? Port, strin
         return wildcard < 0 || (host.AsSpan(wildcard).Count('.') >= 2 && char.IsAsciiLetter(host[^1]));
     }
 
-    /// <summary>A server may take an escaped slash or <c>..;</c> for a way up.</summary>
+    /// <summary>Checks the path prefix, and rejects traversal with an escaped slash or <c>..;</c>, which some servers
+    /// resolve.</summary>
     private bool IsBelowPath(string path) =>
         FileSystemName.MatchesSimpleExpression($"{Path}*", path, ignoreCase: false)
         && !Uri.UnescapeDataString(path).Split('/', '\\', ';').Contains("..");

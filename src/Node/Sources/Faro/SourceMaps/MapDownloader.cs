@@ -8,11 +8,11 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>Downloads scripts and maps. Each address is checked right before it is asked, also that of a
-/// redirect.</summary>
+/// <summary>Downloads scripts and source maps. Each URL, including a redirect's, is checked just before it is
+/// requested.</summary>
 internal sealed class MapDownloader(TimeSpan timeout, SourceMapEvents events, TimeProvider time) : IDisposable
 {
-    /// <summary>Of a script or a map, unpacked.</summary>
+    /// <summary>Maximum size of a script or source map after decompression.</summary>
     public const int FileBytesMax = 32 * 1024 * 1024;
 
     private const int RedirectsMax = 5;
@@ -26,8 +26,9 @@ internal sealed class MapDownloader(TimeSpan timeout, SourceMapEvents events, Ti
     public static SourceMapException TooLarge() =>
         new("size", $"the script or its map is larger than {FileBytesMax} bytes; build the map without sourcesContent");
 
-    /// <param name="mayAsk">Whether an address may be asked.</param>
-    /// <exception cref="SourceMapException">There is no answer, or not the file.</exception>
+    /// <param name="mayAsk">Returns whether a URL may be requested.</param>
+    /// <exception cref="SourceMapException">The URL is not allowed, the download failed, or the file is too
+    /// large.</exception>
     public async Task<ReadOnlyMemory<byte>> GetAsync(Uri url, Func<Uri, bool> mayAsk, CancellationToken cancel)
     {
         using var late = new CancellationTokenSource(
@@ -85,7 +86,7 @@ internal sealed class MapDownloader(TimeSpan timeout, SourceMapEvents events, Ti
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, UserInfo.Without(url));
         request.Headers.AcceptEncoding.ParseAdd("gzip");
-        if (UserInfo.Of(url) is { } user) // of a location: a listed origin has none
+        if (UserInfo.Of(url) is { } user) // only a location's URL can have credentials
         {
             request.Headers.Authorization = new AuthenticationHeaderValue(
                 "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user.UserName}:{user.Password}")));

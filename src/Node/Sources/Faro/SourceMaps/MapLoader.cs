@@ -2,7 +2,8 @@ using System.Text;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>Looks for the map of a script: in folders, on servers with maps, then where the script says.</summary>
+/// <summary>Finds a script's source map: in local folders, then on map servers, then at the script's
+/// <c>sourceMappingURL</c>.</summary>
 internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events, TimeProvider time) : IDisposable
 {
     private readonly MapLocation[] _locations =
@@ -11,7 +12,8 @@ internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events
     private readonly ListedOrigin[] _origins = [.. options.Origins.Select(ListedOrigin.Parse).OfType<ListedOrigin>()];
     private readonly MapDownloader _downloader = new(options.DownloadTimeout, events, time);
 
-    /// <summary>Whether there is a place to look. A script that lacks only the listing is counted.</summary>
+    /// <summary>Whether a location or a listed origin covers the script. Counts scripts that fail only because their
+    /// origin is not listed.</summary>
     public bool HasPlaceFor(string script)
     {
         if (_locations.Any(location => location.IsFor(script))) return true;
@@ -21,7 +23,7 @@ internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events
         return false;
     }
 
-    /// <returns>Null: there is none that can be read. What failed is counted.</returns>
+    /// <returns>Null if no readable source map was found. Failures are counted in the metrics.</returns>
     public async Task<SourceMap?> LoadAsync(string script, string release, CancellationToken cancel)
     {
         foreach (var location in _locations.Where(location => location.IsFor(script)))
@@ -38,7 +40,7 @@ internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events
     public void Dispose() => _downloader.Dispose();
 
     /// <summary>Reads the last line of a script: <c>//# sourceMappingURL=app.js.map</c>.</summary>
-    /// <returns>Null: it names no map.</returns>
+    /// <returns>Null if the script does not refer to a source map.</returns>
     private static string? MapNamedBy(ReadOnlySpan<byte> script)
     {
         var name = " sourceMappingURL="u8;

@@ -4,8 +4,8 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>A block <c>location</c>: it makes the place of a map from a script's URL and a release. The sender chooses
-/// both, and neither leads out of the location.</summary>
+/// <summary>A <c>location</c> block, which builds a source map's path or URL from a script's URL and a release. The
+/// sender controls both, so neither may escape from the location.</summary>
 internal sealed class MapLocation
 {
     private readonly string _prefix;
@@ -15,7 +15,7 @@ internal sealed class MapLocation
     {
         _prefix = options.Prefix;
         _path = GoTemplate.TryCompile(options.Path, out var path, out var error)
-            ? path : throw new ArgumentException(error, nameof(options)); // checked when the options were
+            ? path : throw new ArgumentException(error, nameof(options)); // already checked with the options
         IsRemote = options.Path.StartsWith("http://", StringComparison.Ordinal)
             || options.Path.StartsWith("https://", StringComparison.Ordinal);
         if (IsRemote && RootOf("1") is { } one && RootOf("2") is { } other && IsSameServer(one, other)) Server = one;
@@ -23,7 +23,8 @@ internal sealed class MapLocation
 
     public bool IsRemote { get; }
 
-    /// <summary>Null: it is a folder, or the release is part of the server's name.</summary>
+    /// <summary>The server of a remote location. Null for a folder, or if the release is part of the host
+    /// name.</summary>
     public Uri? Server { get; }
 
     public static bool IsSameServer(Uri one, Uri other) =>
@@ -32,7 +33,7 @@ internal sealed class MapLocation
     public bool IsFor(string script) =>
         script.Length > 0 && script.StartsWith(_prefix, StringComparison.Ordinal) && !script.EndsWith('/');
 
-    /// <returns>Null: the script's name leads out of the folder.</returns>
+    /// <returns>Null if the script's path would escape from the folder.</returns>
     public string? FileOf(string script, string release)
     {
         if (PartsOf(script) is not { } parts || Render(Clean(release)) is not { } folder) return null;
@@ -40,7 +41,7 @@ internal sealed class MapLocation
         return parts.Contains("..") || file.Contains('\0', StringComparison.Ordinal) ? null : file;
     }
 
-    /// <returns>Null: the script's name leads out of the location.</returns>
+    /// <returns>Null if the script's path would escape from the location.</returns>
     public Uri? UrlOf(string script, string release)
     {
         if (PartsOf(script) is not { } escaped || RootOf(release) is not { } root) return null;
@@ -52,11 +53,12 @@ internal sealed class MapLocation
             ? url : null;
     }
 
-    /// <summary>As Alloy does, so that the same folders are found.</summary>
+    /// <summary>Sanitizes a release name as Alloy does, so that the same folders are found.</summary>
     private static string Clean(string release) =>
         string.Concat(release.Where(letter => letter is not ('/' or '\\'))).TrimStart('.');
 
-    /// <returns>Null: there is none, and the map would lie beside the location.</returns>
+    /// <returns>The path segments after the prefix. Null if there are none, because the map would then be outside the
+    /// location.</returns>
     private string[]? PartsOf(string script)
     {
         var path = script.Split('?')[0];

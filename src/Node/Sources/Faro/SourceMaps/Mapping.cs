@@ -1,8 +1,9 @@
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>A place in a script, and that in a source which it was made of. Lines count from 1, columns from
+/// <summary>Maps a position in a generated script to a position in its source. Lines count from 1, columns from
 /// 0.</summary>
-/// <param name="Source">An index, as <paramref name="Name"/>, which is -1 for none.</param>
+/// <param name="Source">An index into the map's sources. <paramref name="Name"/> is an index into its names, or -1 for
+/// none.</param>
 internal readonly record struct Mapping(int Line, int Column, int Source, int SourceLine, int SourceColumn, int Name)
 {
     public const int Bytes = 6 * sizeof(int);
@@ -21,10 +22,10 @@ internal readonly record struct Mapping(int Line, int Column, int Source, int So
         return count;
     }
 
-    /// <summary>Semicolons part lines, and commas the places of a line. Each number is added to that of the place
-    /// before.</summary>
-    /// <param name="count">What <see cref="CountIn"/> says.</param>
-    /// <param name="sources">How many the map has.</param>
+    /// <summary>Decodes <c>mappings</c>. Semicolons separate lines, and commas separate segments. Each number is a
+    /// delta from the previous segment.</summary>
+    /// <param name="count">The result of <see cref="CountIn"/>.</param>
+    /// <param name="sources">The number of sources in the map.</param>
     /// <exception cref="FormatException">The text is malformed.</exception>
     public static Mapping[] ReadAll(ReadOnlySpan<char> text, int count, int sources)
     {
@@ -48,7 +49,8 @@ internal readonly record struct Mapping(int Line, int Column, int Source, int So
         return places;
     }
 
-    /// <returns>The place, or the last one before it; null before the first place and below the last line.</returns>
+    /// <returns>The last mapping at or before the position. Null before the first mapping and after the last
+    /// line.</returns>
     public static Mapping? Find(Mapping[] places, long line, long column)
     {
         var before = CountWhile(places, place => place.Line < line || (place.Line == line && place.Column < column));
@@ -57,7 +59,7 @@ internal readonly record struct Mapping(int Line, int Column, int Source, int So
         return before == 0 || (before == places.Length && places[^1].Line != line) ? null : places[before - 1];
     }
 
-    /// <param name="sorted">Those for which it holds come first.</param>
+    /// <param name="sorted">A list in which all elements that satisfy <paramref name="holds"/> come first.</param>
     public static int CountWhile<T>(IReadOnlyList<T> sorted, Func<T, bool> holds)
     {
         var (low, high) = (0, sorted.Count);
@@ -71,7 +73,8 @@ internal readonly record struct Mapping(int Line, int Column, int Source, int So
         return low;
     }
 
-    /// <summary>Five bits a digit, the lowest first; the lowest bit of all is the sign.</summary>
+    /// <summary>Reads a Base64 VLQ number: five bits per digit, least significant first. The lowest bit is the
+    /// sign.</summary>
     private static int ReadNumber(ref ReadOnlySpan<char> text)
     {
         var bits = 0L;

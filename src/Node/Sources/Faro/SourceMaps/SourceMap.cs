@@ -4,19 +4,19 @@ using System.Text.Json;
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
 /// <summary>A frame of a stack trace.</summary>
-/// <param name="Line">From 1.</param>
+/// <param name="Line">The line number, counted from 1.</param>
 internal sealed record ScriptFrame(string Function, string Module, string File, long Line, long Column)
 {
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture, $"{Function} ({Module}{(Module.Length > 0 ? "|" : "")}{File}:{Line}:{Column})");
 }
 
-/// <summary>A source map of version 3, plain or of sections. It keeps places and names, not the sources'
+/// <summary>A version 3 source map, plain or with sections. It keeps mappings and names, but not the sources'
 /// text.</summary>
 /// <seealso href="https://tc39.es/ecma426/"/>
 internal sealed class SourceMap
 {
-    /// <summary>Memory of one map: some four million places.</summary>
+    /// <summary>Memory limit of one map, enough for about four million mappings.</summary>
     private const long BytesMax = 96 * 1024 * 1024;
 
     private const int ObjectBytes = 32;
@@ -26,11 +26,11 @@ internal sealed class SourceMap
 
     private SourceMap(string url) => (_url, Bytes) = (url, url.Length * sizeof(char));
 
-    /// <summary>Memory that it takes, roughly.</summary>
+    /// <summary>The approximate memory usage of the map.</summary>
     public long Bytes { get; private set; }
 
-    /// <param name="url">What the names of its sources are relative to.</param>
-    /// <exception cref="SourceMapException">It is none, or too large.</exception>
+    /// <param name="url">The URL that source names are resolved against.</param>
+    /// <exception cref="SourceMapException">The content is not a valid source map, or is too large.</exception>
     public static SourceMap Parse(ReadOnlyMemory<byte> content, string url)
     {
         try
@@ -54,8 +54,8 @@ internal sealed class SourceMap
         }
     }
 
-    /// <summary>Finds the last place at or before a frame's, as Alloy does.</summary>
-    /// <returns>Null: the map has none.</returns>
+    /// <summary>Resolves a stack frame with the last mapping at or before its position, as Alloy does.</summary>
+    /// <returns>Null if the map has no such mapping.</returns>
     public ScriptFrame? Find(long line, long column)
     {
         var after = Mapping.CountWhile(
@@ -101,7 +101,8 @@ internal sealed class SourceMap
             throw new SourceMapException("size", $"the map needs more than {BytesMax} bytes; split the script");
     }
 
-    /// <param name="Line">Where its part of the script begins, from 0, as <paramref name="Column"/>.</param>
+    /// <param name="Line">The line at which the section starts in the script. Line and <paramref name="Column"/> count
+    /// from 0.</param>
     private sealed record Section(
         int Line, int Column, Mapping[] Places, string[] Sources, string[] Names, string Root);
 }

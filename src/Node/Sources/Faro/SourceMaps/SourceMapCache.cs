@@ -2,23 +2,24 @@ using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>The maps of scripts, each loaded once. Senders name the scripts, so all that they cause is bounded. Any
-/// thread.</summary>
+/// <summary>Caches the source maps of scripts. Senders choose the scripts, so entries, memory and loads are all
+/// bounded. Thread-safe.</summary>
 internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents events, TimeProvider time) : IDisposable
 {
-    /// <summary>Maps and failures together.</summary>
+    /// <summary>Maximum number of entries, counting both maps and failed lookups.</summary>
     public const int EntriesMax = 1024;
 
-    /// <summary>Of one request; the frames of further ones stay as they are.</summary>
+    /// <summary>Maximum number of scripts resolved for one request. Frames of further scripts stay minified.</summary>
     public const int ScriptsMax = 64;
 
-    /// <summary>Of a script's URL and the release together.</summary>
+    /// <summary>Maximum combined length of a script's URL and the release.</summary>
     private const int NameLengthMax = 4096;
 
     private const int LoadsAtOnceMax = 2;
     private const int LoadsWaitingMax = 128;
 
-    /// <summary>A request waits so long for its maps. They go on loading for the next one.</summary>
+    /// <summary>How long a request waits for its source maps. Slower loads continue, and serve later
+    /// requests.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
@@ -30,10 +31,10 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
     private ITimer? _sweep; // only while there are maps
     private int _waiting;
 
-    /// <summary>Memory of all maps. The last one stays in any case.</summary>
+    /// <summary>Memory limit for all maps. The newest map is kept even if it exceeds the limit.</summary>
     public long BytesMax { get; init; } = 128 * 1024 * 1024;
 
-    /// <returns>The maps that there are in time, by their scripts.</returns>
+    /// <returns>The source maps that were available within <see cref="WaitMax"/>, by script URL.</returns>
     public async Task<IReadOnlyDictionary<string, SourceMap>> FindAsync(
         IEnumerable<string> scripts, string release, CancellationToken cancel)
     {
@@ -45,14 +46,14 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         var maps = new Dictionary<string, SourceMap>(StringComparer.Ordinal);
         foreach (var (script, loading) in loads)
         {
-            // Only a stop ends a load with an exception that is no bug.
+            // A load throws only after a stop, or because of a bug.
             if (loading.IsCompleted && !_stop.IsCancellationRequested && await loading is { } map) maps[script] = map;
         }
 
         return maps;
     }
 
-    /// <remarks>The source of the token is not disposed: requests may still ask.</remarks>
+    /// <remarks>The cancellation source is not disposed, because requests in flight may still use it.</remarks>
     public void Dispose()
     {
         _stop.Cancel();
@@ -82,7 +83,7 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         return Task.FromResult<SourceMap?>(null);
     }
 
-    /// <summary>Whether it is a failure, and old enough for another try.</summary>
+    /// <summary>Whether the entry is a failed lookup that is old enough to be retried.</summary>
     private bool IsDue(Entry entry) => entry is { Map: null, UsedAt: { } failedAt }
         && options.Cache.RetryDelay > TimeSpan.Zero && time.GetElapsedTime(failedAt) >= options.Cache.RetryDelay;
 
@@ -118,7 +119,8 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         }
     }
 
-    /// <summary>For the count, failures go first: names that a sender makes up push no map out.</summary>
+    /// <summary>Evicts entries until both limits are met. For the entry limit, failures are evicted first, so that
+    /// made-up script names cannot evict real maps.</summary>
     private void MakeRoom(Entry newest)
     {
         while (_entries.Count > EntriesMax)
@@ -154,15 +156,15 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
         if (_entries.Remove(key, out var entry) && entry.Map is not null) events.Cached(key.Script, -1);
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>A cached lookup. Accessed only under <c>_gate</c>.</summary>
     private sealed class Entry
     {
         public Task<SourceMap?> Loading { get; set; } = Task.FromResult<SourceMap?>(null);
 
-        /// <summary>Null: it loads, or has failed.</summary>
+        /// <summary>Null while the map is loading, or if loading failed.</summary>
         public SourceMap? Map { get; set; }
 
-        /// <summary>When it was last used, or has failed; null while it loads.</summary>
+        /// <summary>When the map was last used, or when loading failed. Null while the map is loading.</summary>
         public long? UsedAt { get; set; }
     }
 }

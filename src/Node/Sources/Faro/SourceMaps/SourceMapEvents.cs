@@ -6,19 +6,19 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>A map cannot be had.</summary>
-/// <param name="reason">As it is counted.</param>
-/// <param name="message">Cause and remedy. It has no URL: that of a location may hold a secret.</param>
+/// <summary>A source map could not be loaded.</summary>
+/// <param name="reason">The <c>reason</c> label of the failure metric.</param>
+/// <param name="message">Cause and remedy. It contains no URL, because a location's URL may hold a secret.</param>
 internal sealed class SourceMapException(string reason, string message) : Exception(message)
 {
     public string Reason => reason;
 }
 
-/// <summary>Counts and logs what becomes of source maps. Senders cause all of it, so series and lines are
+/// <summary>Counts and logs source map lookups. Senders trigger the lookups, so the number of series and log lines is
 /// bounded.</summary>
 internal sealed class SourceMapEvents(IComponentHost host)
 {
-    /// <summary>Further ones are counted as <c>other</c>.</summary>
+    /// <summary>Maximum number of <c>origin</c> label values. Further origins are counted as <c>other</c>.</summary>
     public const int OriginsMax = 100;
 
     private const string Id = "component_id";
@@ -41,7 +41,7 @@ internal sealed class SourceMapEvents(IComponentHost host)
 
     public void Cached(string script, long change) => _cached.With(host.Id, OriginOf(script)).Add(change);
 
-    /// <param name="status">"?" where there was no answer.</param>
+    /// <param name="status">The HTTP status, or "?" if there was no response.</param>
     public void Downloaded(Uri url, string status) =>
         _downloads.With(host.Id, OriginOf(url.AbsoluteUri), status).Increment();
 
@@ -56,7 +56,8 @@ internal sealed class SourceMapEvents(IComponentHost host)
             LogSeverity.Warn, host.Id, $"frames stay minified: {why}", new LogField("script", Shown(script)));
     }
 
-    /// <summary>Is said once: most pages have scripts of others.</summary>
+    /// <summary>Counts a script whose origin is not listed. Logs only once, because most pages load third-party
+    /// scripts.</summary>
     public void Unlisted(string script)
     {
         _failures.With(host.Id, "origin").Increment();
@@ -66,7 +67,7 @@ internal sealed class SourceMapEvents(IComponentHost host)
             new LogField("script", Shown(script)));
     }
 
-    /// <summary>Without password and query.</summary>
+    /// <summary>Formats a script's URL for the log, without password and query.</summary>
     private static string Shown(string script)
     {
         var url = ParseHttp(script);

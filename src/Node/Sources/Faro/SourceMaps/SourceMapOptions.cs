@@ -60,7 +60,7 @@ public sealed record SourceMapCacheOptions
     public TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(30);
 }
 
-/// <summary><c>location</c> names a folder or a server with maps. That of <c>PREFIX/a/b.js</c> is
+/// <summary><c>location</c> names a folder or a server with source maps. The map of <c>PREFIX/a/b.js</c> is
 /// <c>PATH/a/b.js.map</c>.</summary>
 public sealed record SourceMapLocationOptions : IValidated
 {

@@ -3,12 +3,12 @@ using System.Text;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary>Makes the name that a frame shows of a map's source, as Alloy does. <see cref="Uri"/> would escape other
-/// characters, and refuses roots such as <c>webpack://</c>.</summary>
+/// <summary>Resolves a source name of a source map for display in a stack frame, as Alloy does. <see cref="Uri"/> would
+/// escape different characters, and rejects roots such as <c>webpack://</c>.</summary>
 internal static class SourceName
 {
     /// <param name="root">The map's <c>sourceRoot</c>.</param>
-    /// <param name="mapUrl">Counts where there is no root.</param>
+    /// <param name="mapUrl">The base URL if <paramref name="root"/> is empty.</param>
     public static string Resolve(string source, string root, string mapUrl)
     {
         if (source.StartsWith('/') || HasScheme(source)) return source;
@@ -28,7 +28,7 @@ internal static class SourceName
     private static bool HasScheme(string text) =>
         text.IndexOf(':', StringComparison.Ordinal) is > 0 and var colon && Uri.CheckSchemeName(text[..colon]);
 
-    /// <summary>Without <c>.</c>, <c>..</c> and double slashes, as far as that goes.</summary>
+    /// <summary>Removes <c>.</c>, <c>..</c> and double slashes from a path where possible.</summary>
     private static string Clean(string path)
     {
         var (parts, isRooted) = (new List<string>(), path.StartsWith('/'));

@@ -32,7 +32,8 @@ internal static class FieldOperators
         return record => field.TryRemove(record, out _) ? null : field.Missing;
     }
 
-    /// <summary>Later operators change maps in place. No field leads into a list, so lists can be shared.</summary>
+    /// <summary>Copies nested maps, because later operators change them in place. Fields cannot refer into lists, so
+    /// lists are shared.</summary>
     public static object? Clone(object? value) => value is Dictionary<string, object?> map
         ? map.ToDictionary(pair => pair.Key, pair => Clone(pair.Value), StringComparer.Ordinal) : value;
 }

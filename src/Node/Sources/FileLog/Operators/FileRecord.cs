@@ -2,8 +2,8 @@ using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Sources.FileLog.Operators;
 
-/// <summary>A log record while operators change it. Its values are those of <see cref="OtlpValue"/>, and its
-/// own.</summary>
+/// <summary>A mutable log record for operators. It owns its values, which have the types that <see cref="OtlpValue"/>
+/// uses.</summary>
 internal sealed class FileRecord
 {
     public object? Body { get; set; }
@@ -15,10 +15,10 @@ internal sealed class FileRecord
     /// <summary>When its line was read, nanoseconds since the Unix epoch.</summary>
     public long Observed { get; init; }
 
-    /// <summary>Likewise; 0: unknown.</summary>
+    /// <summary>The event's time in nanoseconds since the Unix epoch, or 0 if unknown.</summary>
     public long Time { get; set; }
 
-    /// <summary>0: unknown.</summary>
+    /// <summary>The OpenTelemetry severity number, or 0 if unknown.</summary>
     public int Severity { get; set; }
 
     public string SeverityText { get; set; } = "";
@@ -31,6 +31,5 @@ internal sealed class FileRecord
 }
 
 /// <summary>Changes a record.</summary>
-/// <returns>Why it could not; null when it could. The text goes to the log, so it quotes nothing of the
-/// record.</returns>
+/// <returns>An error message, or null on success. The message is logged, so it must not quote the record.</returns>
 internal delegate string? RecordStep(FileRecord record);

@@ -3,13 +3,13 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Sources.FileLog.Operators;
 
-/// <summary>What becomes of a record that an operator cannot be applied to.</summary>
-/// <param name="Operator">Its <c>id</c>, or its type.</param>
-/// <param name="IsQuiet">It is counted, and not logged.</param>
+/// <summary>An operator's <c>on_error</c> setting: how to handle a record on which the operator fails.</summary>
+/// <param name="Operator">The operator's <c>id</c>, or its type if it has no id.</param>
+/// <param name="IsQuiet">Whether failures are only counted, and not logged.</param>
 internal sealed record ErrorRule(string Operator, bool Drops, bool IsQuiet);
 
 /// <summary>The operator <c>container</c>. It works on lines, before there are records.</summary>
-/// <param name="BytesMax">Parts are joined until a record is so long.</param>
+/// <param name="BytesMax">Partial lines are joined until the record reaches this size.</param>
 internal sealed record ContainerOperator(
     bool ReadsCri, bool ReadsDocker, bool ReadsPath, long BytesMax, ErrorRule OnError);
 
@@ -23,8 +23,8 @@ internal sealed class OperatorList
 
     private readonly List<(RecordStep Step, ErrorRule OnError)> _steps = [];
 
-    /// <param name="time">Tells the local zone, and the year of a time without one.</param>
-    /// <exception cref="OperatorException">One cannot work.</exception>
+    /// <param name="time">Provides the local time zone, and the year for timestamps that have none.</param>
+    /// <exception cref="OperatorException">An operator is invalid or not supported.</exception>
     public OperatorList(IReadOnlyList<Value> operators, TimeProvider time)
     {
         var output = "";
@@ -52,10 +52,10 @@ internal sealed class OperatorList
                 "Weir runs operators in the order listed: reorder them and remove output");
     }
 
-    /// <summary>Null: there is none.</summary>
+    /// <summary>The <c>container</c> operator, or null if there is none.</summary>
     public ContainerOperator? Container { get; }
 
-    /// <summary>All others, in their order.</summary>
+    /// <summary>All operators except <c>container</c>, in order.</summary>
     public IReadOnlyList<(RecordStep Step, ErrorRule OnError)> Steps => _steps;
 
     private static ErrorRule ReadErrorRule(OperatorSettings settings)

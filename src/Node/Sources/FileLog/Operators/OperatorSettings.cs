@@ -3,16 +3,16 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Sources.FileLog.Operators;
 
-/// <summary>An operator cannot work as it is written.</summary>
+/// <summary>An operator's configuration is invalid or not supported.</summary>
 internal sealed class OperatorException(string message, string? hint = null) : Exception(message)
 {
     /// <summary>The remedy.</summary>
     public string? Hint => hint;
 }
 
-/// <summary>The keys of one operator, or of an object in it. Each method throws <see cref="OperatorException"/> at a
-/// value that does not fit.</summary>
-/// <param name="place">What errors call it.</param>
+/// <summary>The keys of one operator, or of an object nested in it. The methods throw <see cref="OperatorException"/>
+/// for an invalid value.</summary>
+/// <param name="place">The operator's name in error messages.</param>
 internal sealed class OperatorSettings(string place, ObjectValue fields)
 {
     /// <summary>The remedy wherever the collector would evaluate an expression.</summary>
@@ -26,14 +26,14 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
 
     public OperatorException Refuse(string message, string? hint = null) => new($"{place}: {message}", hint);
 
-    /// <returns>Null: it is not given.</returns>
+    /// <returns>Null if the key is not set.</returns>
     public Value? Find(string key)
     {
         _asked.Add(key);
         return fields.TryGet(key, out var value) && value is not NullValue ? value : null;
     }
 
-    /// <param name="unsaid">The default; null: the key is required.</param>
+    /// <param name="unsaid">The default value, or null if the key is required.</param>
     public string GetText(string key, string? unsaid = null) => Find(key) switch
     {
         null => unsaid ?? throw Refuse($"{key} is missing"),
@@ -42,7 +42,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
         var other => throw Refuse($"{key} must be a string, not {other.TypeName}"),
     };
 
-    /// <param name="words">The first is the default.</param>
+    /// <param name="words">The allowed values. The first is the default.</param>
     public string GetWord(string key, params string[] words)
     {
         var word = GetText(key, "") is { Length: > 0 } given ? given : words[0];
@@ -61,12 +61,13 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
     public RecordField GetField(string key, string? unsaid = null) => RecordField.Parse(GetText(key, unsaid))
         ?? throw Refuse($"{key} is not a field", "write body, attributes.name or resource[\"a.name\"]");
 
-    /// <summary>A field that holds one value.</summary>
+    /// <summary>Reads a field reference, which must not be the whole <c>attributes</c> or <c>resource</c>
+    /// map.</summary>
     public RecordField GetSingleField(string key) => GetField(key) is { IsAllAttributes: false } field ? field
         : throw Refuse($"{key} must refer to a single attribute", "write attributes.name or resource[\"a.name\"]");
 
-    /// <summary>Reads an object in it.</summary>
-    /// <returns>Null: it is not given.</returns>
+    /// <summary>Reads a nested object, and rejects its unknown keys.</summary>
+    /// <returns>Null if the key is not set.</returns>
     public T? ReadObject<T>(string key, Func<OperatorSettings, T> read)
         where T : class
     {
@@ -78,7 +79,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
         return result;
     }
 
-    /// <summary>After all keys were asked for.</summary>
+    /// <summary>Throws if the object has a key that was never read. Call it after reading all known keys.</summary>
     public void RefuseUnknown()
     {
         if (fields.Names.FirstOrDefault(name => !_asked.Contains(name)) is not { } unknown) return;

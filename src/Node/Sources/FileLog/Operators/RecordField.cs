@@ -2,7 +2,8 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Node.Sources.FileLog.Operators;
 
-/// <summary>A place in a record: <c>body</c>, <c>attributes.level</c>, <c>resource["service.name"]</c>.</summary>
+/// <summary>A reference to a field of a record, such as <c>body</c>, <c>attributes.level</c> or
+/// <c>resource["service.name"]</c>.</summary>
 internal sealed class RecordField
 {
     private const string Body = "body";
@@ -19,13 +20,13 @@ internal sealed class RecordField
         Missing = $"the record has no {text}";
     }
 
-    /// <summary>The fault of a record without it.</summary>
+    /// <summary>The error message for a record that lacks this field.</summary>
     public string Missing { get; }
 
-    /// <summary>It is all attributes, of the record or of its resource.</summary>
+    /// <summary>Whether the field is the whole <c>attributes</c> or <c>resource</c> map.</summary>
     public bool IsAllAttributes => _root != Body && _keys.Length == 0;
 
-    /// <returns>Null: the text is no field.</returns>
+    /// <returns>Null if the text is not a valid field reference.</returns>
     public static RecordField? Parse(string text)
     {
         var rest = text.AsSpan();
@@ -59,8 +60,9 @@ internal sealed class RecordField
         return true;
     }
 
-    /// <summary>A map is merged into the map that is there. What stands in the way becomes a map.</summary>
-    /// <returns>The fault, or null.</returns>
+    /// <summary>Sets the field. A map value is merged into the existing map. Non-map values along the path are replaced
+    /// by maps.</summary>
+    /// <returns>An error message, or null on success.</returns>
     public string? Set(FileRecord record, object? value)
     {
         if (value is Dictionary<string, object?> pairs)

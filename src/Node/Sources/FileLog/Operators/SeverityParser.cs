@@ -49,7 +49,7 @@ internal sealed class SeverityParser
 
     private bool TryAdd(Value value, int severity)
     {
-        if (value is StringValue { Text: [>= '2' and <= '5' and var digit, 'x', 'x'] }) // statuses of HTTP
+        if (value is StringValue { Text: [>= '2' and <= '5' and var digit, 'x', 'x'] }) // a class of HTTP status codes
             _ranges.Add(((digit - '0') * 100, (digit - '0') * 100 + 99, severity));
         else if (value is StringValue text) _words[text.Text] = severity;
         else if (value is NumberValue number) _words[number.ToText()] = severity;
@@ -73,7 +73,7 @@ internal sealed class SeverityParser
         return null;
     }
 
-    /// <returns>0: it is not mapped, which is no fault.</returns>
+    /// <returns>The severity number, or 0 if the text has no mapping, which is not an error.</returns>
     private int Find(string text)
     {
         if (_words.TryGetValue(text, out var severity)) return severity;

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Node.Sources.FileLog.Operators;
 
-/// <summary>The operators that make a map of a text: <c>regex_parser</c> and <c>json_parser</c>.</summary>
+/// <summary>The operators that parse text into a map: <c>regex_parser</c> and <c>json_parser</c>.</summary>
 internal static class TextParsers
 {
     public static RecordStep CreateRegex(OperatorSettings settings, TimeProvider time)
@@ -13,7 +13,7 @@ internal static class TextParsers
             throw settings.Refuse($"regex: {error}");
         if (regex.GroupNames.All(string.IsNullOrEmpty))
             throw settings.Refuse("regex has no named group", "use a named group for each field: (?P<name>…)");
-        settings.Find("cache"); // it only saves the collector time
+        settings.Find("cache"); // accepted and ignored: it is only an optimization
         return Create(settings, time, "the text does not match regex", text => Match(regex, text));
     }
 
@@ -24,7 +24,7 @@ internal static class TextParsers
             text => OttlJson.Parse(text, keepsIntegers) as Dictionary<string, object?>);
     }
 
-    /// <param name="parse">Gives null for a text of another form.</param>
+    /// <param name="parse">Returns null if the text does not have the expected format.</param>
     private static RecordStep Create(
         OperatorSettings settings, TimeProvider time, string mismatch, Func<string, Dictionary<string, object?>?> parse)
     {
@@ -44,7 +44,7 @@ internal static class TextParsers
             if (parse(text) is not { } parsed) return mismatch;
             var fault = to.Set(record, parsed);
             if (body is not null && body.TryGet(record, out var chosen)) record.Body = FieldOperators.Clone(chosen);
-            // Each has its turn: a record with a bad time still gets its severity.
+            // Run all embedded parsers, so that a record with a bad timestamp still gets its severity.
             foreach (var step in embedded)
                 if (step?.Invoke(record) is { } own) fault ??= own;
             return fault;

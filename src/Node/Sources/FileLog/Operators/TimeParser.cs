@@ -25,7 +25,7 @@ internal static class TimeParser
         return record =>
         {
             if (!from.TryGet(record, out var value)) return from.Missing;
-            // OTLP has no time before 1970.
+            // OTLP cannot represent times before 1970.
             if (value is not (string or long or double) || parse(OttlText.Of(value)) is not (>= 0 and { } parsed))
                 return mismatch;
             record.Time = parsed;
@@ -33,7 +33,7 @@ internal static class TimeParser
         };
     }
 
-    /// <returns>As <see cref="OttlTimeFormat.Parse"/> takes it.</returns>
+    /// <returns>The location argument for <see cref="OttlTimeFormat.Parse"/>: a name or a time zone.</returns>
     private static object ReadLocation(OperatorSettings settings)
     {
         var name = settings.GetText("location", "");

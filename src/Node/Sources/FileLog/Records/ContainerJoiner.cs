@@ -5,8 +5,9 @@ using Weir.Routing.Expressions.Json;
 namespace Weir.Node.Sources.FileLog.Records;
 
 /// <summary>Reads the lines of a container, and joins those that its runtime has cut into parts.</summary>
-/// <remarks>The parts of <c>stdout</c> and <c>stderr</c> can alternate. While a line of one is unfinished, whole lines
-/// of the other wait too: a file has one position, and they would be read again after a kill.</remarks>
+/// <remarks>Partial lines of <c>stdout</c> and <c>stderr</c> can interleave. While either stream has an unfinished
+/// line, complete lines of the other stream wait too. A file has only one position, so they would be duplicated after a
+/// crash.</remarks>
 internal sealed class ContainerJoiner(ContainerOperator container) : LineJoiner
 {
     /// <summary>How long an unfinished line waits for its end. The collector waits as long.</summary>
@@ -38,7 +39,7 @@ internal sealed class ContainerJoiner(ContainerOperator container) : LineJoiner
         for (var i = 0; i < count; i++)
         {
             var entry = lines[i];
-            if (entry.LineLength == 0) continue; // or a part that is taken
+            if (entry.LineLength == 0) continue; // empty, or already joined to an earlier part
             if (!ContainerLine.TryRead(lines.Line(entry), container, out var first))
             {
                 if (records.Fail(container.OnError, OtherForm)) records.AddText(lines.Line(entry), entry.Timestamp);
@@ -62,13 +63,13 @@ internal sealed class ContainerJoiner(ContainerOperator container) : LineJoiner
 
     private static void Append(LogBatch lines, int index, in ContainerLine part)
     {
-        var room = lines.Reserve(lines[index].LineLength).Span; // first: the arena may move
+        var room = lines.Reserve(lines[index].LineLength).Span; // reserve first: the buffer may be reallocated
         var content = lines.Line(lines[index])[part.Content];
         if (!part.IsJson) content.CopyTo(room);
         lines.Advance(part.IsJson ? JsonLiteral.Unescape(content, room) : content.Length);
     }
 
-    /// <summary>Puts a line and its further parts together, behind all that the arena has.</summary>
+    /// <summary>Joins a line and its remaining parts at the end of the batch's buffer.</summary>
     private ReadOnlySpan<byte> Gather(LogBatch lines, int index, int count, ContainerLine first, RecordMaker records)
     {
         var (start, isOpen) = (lines.BytesUsed, first.IsPartial);
@@ -83,7 +84,8 @@ internal sealed class ContainerJoiner(ContainerOperator container) : LineJoiner
         }
 
         if (isOpen) records.NoteCut();
-        // Spaces at the end of a part are in the middle of the line. Docker's line feed stays, as in the collector.
+        // Trailing spaces of an unfinished line are kept. Docker's line feed is kept too, as in the OpenTelemetry
+        // Collector.
         return isOpen || first.IsJson ? lines.Bytes[start..] : records.TrimEnd(lines.Bytes[start..]);
     }
 }

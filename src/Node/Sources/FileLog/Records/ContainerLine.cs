@@ -5,15 +5,15 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Node.Sources.FileLog.Records;
 
-/// <summary>The parts of a line that CRI-O, containerd or Docker wrote, by their places in it.</summary>
+/// <summary>A parsed log line of CRI-O, containerd or Docker. The ranges are offsets into the line.</summary>
 /// <param name="Time">Nanoseconds since the Unix epoch.</param>
-/// <param name="IsError">Of <c>stderr</c>, not <c>stdout</c>.</param>
-/// <param name="IsPartial">The next line of its stream goes on with it.</param>
-/// <param name="IsJson">Its content is a string of JSON, with escapes.</param>
+/// <param name="IsError">True for <c>stderr</c>, false for <c>stdout</c>.</param>
+/// <param name="IsPartial">Whether the next line of the same stream continues this line.</param>
+/// <param name="IsJson">Whether the content is a JSON string that still contains escapes.</param>
 internal readonly record struct ContainerLine(
     long Time, bool IsError, bool IsPartial, bool IsJson, Range Content, Range Tag, Range DockerAttributes)
 {
-    /// <summary>Docker cuts longer lines. It marks no part: only the last has a line feed.</summary>
+    /// <summary>Docker splits longer lines. The parts have no flag: only the last one ends in a line feed.</summary>
     private const int DockerPartBytes = 16 * 1024;
 
     private static readonly JsonPaths Paths = JsonPaths.Build([["log"], ["stream"], ["time"], ["attrs"]]);
@@ -57,7 +57,8 @@ internal readonly record struct ContainerLine(
 
     private static Range RangeOf(JsonToken token) => token.Start..(token.Start + token.Length);
 
-    /// <summary>Behind an even number of backslashes, <c>n</c> is a letter.</summary>
+    /// <summary>Whether a JSON string ends in <c>\n</c>. After an even number of backslashes, <c>n</c> is a plain
+    /// letter.</summary>
     private static bool EndsInLineFeed(ReadOnlySpan<byte> escaped) =>
         escaped is [.. var before, (byte)'n'] && (before.Length - before.TrimEnd((byte)'\\').Length) % 2 == 1;
 }

@@ -2,20 +2,22 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.FileLog.Records;
 
-/// <summary>Says which lines of one file belong to one record. By default each line is one.</summary>
+/// <summary>Groups the lines of one file into records. By default, each line is one record.</summary>
 internal class LineJoiner
 {
-    /// <summary>Finds the last place that no record reaches over. Only there can a file be resumed.</summary>
-    /// <param name="seen">Lines at the front that the call before has left over.</param>
-    /// <returns>The number of lines before that place.</returns>
+    /// <summary>Finds the last boundary between records. Reading can only resume at such a boundary.</summary>
+    /// <param name="seen">The number of leading lines that the previous call has already examined.</param>
+    /// <returns>The number of lines before the boundary.</returns>
     public virtual int FindEnd(LogBatch lines, int seen) => lines.Count;
 
-    /// <summary>Whether the lines that are left over have waited long enough for those that end their record.</summary>
-    /// <param name="sinceFirst">Since the first of them came.</param>
-    /// <param name="sinceLast">Since the last came.</param>
+    /// <summary>Whether the held lines have waited long enough for the end of their record, and should be
+    /// flushed.</summary>
+    /// <param name="sinceFirst">Time since the first held line arrived.</param>
+    /// <param name="sinceLast">Time since the last held line arrived.</param>
     public virtual bool IsDue(TimeSpan sinceFirst, TimeSpan sinceLast) => true;
 
-    /// <summary>Makes records of the first lines, which it may change. A record without an end goes as it is.</summary>
+    /// <summary>Turns the first <paramref name="count"/> lines into records, including an incomplete record. May modify
+    /// the lines.</summary>
     public virtual void Join(LogBatch lines, int count, RecordMaker records)
     {
         foreach (ref var entry in lines.Entries[..count]) records.AddText(lines.Line(entry), entry.Timestamp);

@@ -5,8 +5,8 @@ namespace Weir.Node.Sources.FileLog.Records;
 
 /// <summary>Joins lines into blocks, such as a stack trace.</summary>
 /// <param name="pattern">Matches the first line of a block, or its last.</param>
-/// <param name="omits">What it matches is left out.</param>
-/// <param name="quiet">A block ends when no line came for so long. Null: it waits.</param>
+/// <param name="omits">Whether the matched text is removed.</param>
+/// <param name="quiet">The idle time after which an incomplete block is flushed. Null disables flushing.</param>
 internal sealed class MultilineJoiner(GoRegex pattern, bool marksStart, bool omits, TimeSpan? quiet) : LineJoiner
 {
     public override int FindEnd(LogBatch lines, int seen)
@@ -21,7 +21,7 @@ internal sealed class MultilineJoiner(GoRegex pattern, bool marksStart, bool omi
     public override void Join(LogBatch lines, int count, RecordMaker records)
     {
         Span<int> match = stackalloc int[2];
-        // A block is put together behind all that the arena has.
+        // Each block is assembled at the end of the batch's buffer.
         var (first, start) = (0, lines.BytesUsed);
         for (var i = 0; i < count; i++)
         {

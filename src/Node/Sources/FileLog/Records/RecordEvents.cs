@@ -7,10 +7,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.FileLog.Records;
 
-/// <summary>Counts what becomes of the records of one component, and logs each cause of trouble once.</summary>
+/// <summary>The record metrics of one component. Also logs each distinct operator error once.</summary>
 internal sealed class RecordEvents(IComponentHost host)
 {
-    // Causes quote nothing of records, so there are only a few for each operator.
+    // Error messages never quote records, so each operator has only a few distinct ones.
     private readonly ConcurrentDictionary<(string Operator, string Cause), Metric> _causes = new();
 
     private readonly MetricFamily _errors = host.Events.Metrics.Counter("weir_receiver_filelog_errors_total",
@@ -36,7 +36,7 @@ internal sealed class RecordEvents(IComponentHost host)
         count.Increment();
     }
 
-    /// <param name="kept">The others, with the checkpoint of all.</param>
+    /// <param name="kept">The batch of remaining records, whose checkpoint also covers the dropped ones.</param>
     public void Dropped(TelemetryBatch kept, int count) =>
         host.Events.Ledger.Dropped(kept, host.Id, "", "operator", count, 0);
 }

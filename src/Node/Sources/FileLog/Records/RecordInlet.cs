@@ -6,16 +6,17 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.Sources.FileLog.Records;
 
-/// <summary>Takes the lines that a file source reads, and sends log records on. Stays the same over reloads.</summary>
+/// <summary>Converts the lines of a file source to log records, and forwards them. The instance survives
+/// reloads.</summary>
 internal sealed class RecordReceiver(IComponentHost host) : ILogsReceiver
 {
-    // As many as files are converted at one time. A file that rests holds no buffer.
+    // A pool with one writer for each concurrent conversion, so that an idle file holds no buffer.
     private readonly ConcurrentQueue<RecordWriter> _writers = new();
     private volatile RecordSetting? _setting;
 
     public RecordEvents Events { get; } = new(host);
 
-    /// <summary>Set before the first lines come. Inlets follow it at their next batch.</summary>
+    /// <summary>Must be set before the first lines arrive. Inlets pick up a change at their next batch.</summary>
     public RecordSetting Setting
     {
         get => _setting!;
@@ -29,15 +30,15 @@ internal sealed class RecordReceiver(IComponentHost host) : ILogsReceiver
     public void Return(RecordWriter writer) => _writers.Enqueue(writer);
 }
 
-/// <summary>All that the arguments of a component say about its records.</summary>
+/// <summary>The component's current settings for building and forwarding records.</summary>
 internal sealed record RecordSetting(RecordPlan Plan, Func<LineJoiner> CreateJoiner, TelemetryOutputOptions Output);
 
-/// <summary>The way of one file from lines to records, on the loop that reads it.</summary>
-/// <remarks>Lines whose record is unfinished are kept as they are, and the position stays before them. All before them
-/// is sent, and nothing after them. So a kill loses no record and doubles none.</remarks>
+/// <summary>Converts the lines of one file to records. Runs on the loop that reads the file.</summary>
+/// <remarks>The lines of an unfinished record are held, and the position stays before them. All earlier lines are sent,
+/// and no later ones, so a crash neither loses nor duplicates a record.</remarks>
 internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILogsInlet
 {
-    /// <summary>Memory of the lines that are kept. Beyond it their records go as they are.</summary>
+    /// <summary>Memory limit for held lines. Above it, incomplete records are flushed.</summary>
     public const int HeldBytesMax = 4 * 1024 * 1024;
 
     private const int HeldBytesFirst = 4096;
@@ -49,7 +50,7 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
     private LineJoiner _joiner = owner.Setting.CreateJoiner();
     private RecordOrigin? _file;
     private LogBatch? _held;
-    private Checkpoint? _heldBack; // of the last batch, while lines are kept
+    private Checkpoint? _heldBack; // the last batch's checkpoint, while lines are held
     private long _firstHeldAt;
     private long _lastHeldAt;
 
@@ -72,7 +73,7 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
         _heldBack = _held is null ? null : batch.Checkpoint?.HeldBackTo(_held[0].Resume);
         ((IBatch)batch).HandOver(records);
         await SendOnAsync(records, dropped, cancel);
-        // Only now: while what follows is full, the rest of a record cannot be read.
+        // Start the timeout after sending, because under backpressure the rest of a record cannot be read.
         _lastHeldAt = time.GetTimestamp();
         if (_held != before) _firstHeldAt = _lastHeldAt;
     }
@@ -107,7 +108,7 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
         return target;
     }
 
-    /// <summary>Makes the records that are whole with these lines, and keeps the lines after them.</summary>
+    /// <summary>Returns the records that these lines complete, and holds the remaining lines.</summary>
     private TelemetryBatch Take(LogBatch batch, out int dropped)
     {
         var (before, seen) = (_held, _held?.Count ?? 0);
@@ -145,7 +146,7 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
     {
         owner.Events.Dropped(records, dropped);
         var count = records.Count;
-        // A stage that keeps lines has to see each checkpoint, to hold it back.
+        // A stage that holds lines must see every checkpoint, so that it can hold the checkpoint back.
         if (count == 0 && !_next.HoldsLines) records.Dispose();
         else await _next.SendAsync(records, cancel);
         owner.Events.Accepted.Add(count);

@@ -4,8 +4,8 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Node.Sources.FileLog.Records;
 
-/// <summary>How the lines of a component become records, as long as its arguments stay the same.</summary>
-/// <param name="BytesMax">Of the text of a record.</param>
+/// <summary>The compiled settings for turning a component's lines into records.</summary>
+/// <param name="BytesMax">Maximum size of a record's text.</param>
 internal sealed record RecordPlan(
     OperatorList Operators, FileAttributeOptions Attributes, bool TrimsStart, bool TrimsEnd, int BytesMax);
 
@@ -25,13 +25,14 @@ internal sealed class RecordMaker(RecordPlan plan, RecordOrigin file, RecordWrit
 
     public ReadOnlySpan<byte> TrimEnd(ReadOnlySpan<byte> text) => plan.TrimsEnd ? text.TrimEnd(Spaces) : text;
 
-    /// <summary>Adds a line, or the lines of a block. An empty text makes no record, a long one several.</summary>
+    /// <summary>Adds a line or a multiline block. Empty text produces no record, and overlong text produces
+    /// several.</summary>
     public void AddText(ReadOnlySpan<byte> text, long observed)
     {
         for (text = TrimEnd(plan.TrimsStart ? text.TrimStart(Spaces) : text); !text.IsEmpty; observed++)
         {
             var length = Math.Min(text.Length, plan.BytesMax);
-            while (length < text.Length && (text[length] & 0xc0) == 0x80) length--; // within a character
+            while (length < text.Length && (text[length] & 0xc0) == 0x80) length--; // do not split a UTF-8 character
             if (length < text.Length) NoteCut();
             Add(new JoinedLine { Body = text[..length], Observed = observed }, file.OfResource);
             text = text[length..];
@@ -47,7 +48,7 @@ internal sealed class RecordMaker(RecordPlan plan, RecordOrigin file, RecordWrit
 
     public void NoteCut() => events.Cut.Increment();
 
-    /// <returns>Whether the record goes on.</returns>
+    /// <returns>False if <c>on_error</c> drops the record.</returns>
     public bool Fail(ErrorRule rule, string cause)
     {
         events.Failed(rule, cause, file.FilePath);

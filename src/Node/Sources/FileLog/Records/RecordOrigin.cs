@@ -13,7 +13,7 @@ internal sealed record FileAttributeOptions
     [Argument("attributes")]
     public IReadOnlyDictionary<string, string> Attributes { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Attributes of its resource.</summary>
+    /// <summary>Resource attributes of each record.</summary>
     [Argument("resource")]
     public IReadOnlyDictionary<string, string> Resource { get; init; } = new Dictionary<string, string>();
 
@@ -46,10 +46,11 @@ internal sealed record FileAttributeOptions
     public bool HasPermissions { get; init; }
 }
 
-/// <summary>The attributes that records get from their file, as it is when its first lines are read.</summary>
+/// <summary>The attributes that records get from their file. They are determined once, when its first lines are
+/// read.</summary>
 internal sealed class RecordOrigin
 {
-    // As the kubelet names the files, also those that it has rotated.
+    // Matches the kubelet's log paths, including rotated files.
     private static readonly GoRegex PodPath =
         GoRegex.Compile(@"/([^_/]+)_([^_/]+)_([0-9a-f-]+)/([^/._]+)/(\d+)\.log(?:\.\d{8}-\d{6})?$");
 
@@ -74,7 +75,8 @@ internal sealed class RecordOrigin
 
     public AttributeSet OfResource { get; }
 
-    /// <summary>The resource, with what the path says of the container; null: it is no path of a kubelet.</summary>
+    /// <summary>The resource plus the pod and container attributes from the path. Null if the path is not a kubelet log
+    /// path.</summary>
     public AttributeSet? OfPod { get; }
 
     private static Dictionary<string, object?> Describe(string path, FileAttributeOptions options)
@@ -92,7 +94,8 @@ internal sealed class RecordOrigin
         return attributes;
     }
 
-    /// <param name="table">Both have the name in the first field, and the number in the third.</param>
+    /// <param name="table"><c>/etc/passwd</c> or <c>/etc/group</c>. Both have the name in the first field, and the id
+    /// in the third.</param>
     private static string NameOf(long id, string table)
     {
         var names = new UserNames(table);

@@ -8,15 +8,16 @@ using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Node.Sources.FileLog.Records;
 
-/// <summary>Encodes log records into one export request after the other. Records that follow each other share their
-/// resource where it is the same.</summary>
-/// <remarks>Keeps its memory from request to request. Not for two threads at once.</remarks>
+/// <summary>Encodes log records as OTLP export requests. Consecutive records with equal resources share one resource
+/// entry.</summary>
+/// <remarks>Reuses its buffers between requests. Not thread-safe.</remarks>
 internal sealed class RecordWriter
 {
-    /// <summary>Of a resource.</summary>
+    /// <summary>The protobuf field number of a resource's attributes.</summary>
     public const int ResourceAttributesField = 1;
 
-    /// <summary>Of a log record, as the next ones.</summary>
+    /// <summary>The protobuf field number of a log record's attributes. The numbers below belong to the log record
+    /// too.</summary>
     public const int AttributesField = 6;
 
     private const int TimeField = 1;
@@ -27,10 +28,10 @@ internal sealed class RecordWriter
     private const int TraceIdField = 9;
     private const int SpanIdField = 10;
     private const int ObservedField = 11;
-    private const int OwnerField = 1; // the resource, beside its scopes
+    private const int OwnerField = 1; // the field ResourceLogs.resource
 
     private readonly FieldBuffer _request = new();
-    private readonly FieldBuffer _resource = new(); // of the records in _scope
+    private readonly FieldBuffer _resource = new(); // the resource of the records in _scope
     private readonly FieldBuffer _scope = new();
     private readonly FieldBuffer _record = new();
     private readonly FieldBuffer _pair = new();
@@ -44,7 +45,7 @@ internal sealed class RecordWriter
         return BytesOf(owner);
     }
 
-    /// <summary>Adds a record that no operator has to see. Allocates nothing.</summary>
+    /// <summary>Adds a record that needs no operators. Does not allocate.</summary>
     public void Add(in JoinedLine line, AttributeSet attributes, AttributeSet resource)
     {
         BeginRecord(line.Time, line.Observed);
@@ -69,7 +70,7 @@ internal sealed class RecordWriter
         EndRecord(Encode(ResourceAttributesField, record.Resource));
     }
 
-    /// <summary>Takes all that was added. The next request begins empty.</summary>
+    /// <summary>Returns the added records as one batch, and resets the writer.</summary>
     public TelemetryBatch Finish()
     {
         EndResource();
@@ -82,7 +83,7 @@ internal sealed class RecordWriter
         return new TelemetryBatch(OtlpSignal.Logs, bytes, request.Length, facts);
     }
 
-    /// <summary>What is nested more deeply than a reader of OTLP allows goes as JSON.</summary>
+    /// <summary>Converts a value to JSON text if it is nested more deeply than OTLP readers allow.</summary>
     private static object? Fit(object? value) =>
         OttlValues.ToStored(value) is OttlFault ? OttlJson.AsText(value) : value;
 
@@ -139,10 +140,10 @@ internal sealed class RecordWriter
     }
 }
 
-/// <summary>The text of one record, and what a container's runtime says of it.</summary>
+/// <summary>The text of one record, with the metadata that a container runtime added.</summary>
 internal readonly ref struct JoinedLine
 {
-    /// <summary>UTF-8, as the other texts.</summary>
+    /// <summary>The text in UTF-8, like all other spans of this type.</summary>
     public ReadOnlySpan<byte> Body { get; init; }
 
     /// <inheritdoc cref="FileRecord.Observed"/>
@@ -151,17 +152,17 @@ internal readonly ref struct JoinedLine
     /// <inheritdoc cref="FileRecord.Time"/>
     public long Time { get; init; }
 
-    /// <summary>Empty: it is no line of a container.</summary>
+    /// <summary><c>stdout</c> or <c>stderr</c>. Empty if the line is not from a container.</summary>
     public ReadOnlySpan<byte> Stream { get; init; }
 
-    /// <summary>The flags of CRI.</summary>
+    /// <summary>The flags field of a CRI line.</summary>
     public ReadOnlySpan<byte> Tag { get; init; }
 
-    /// <summary>What Docker's <c>labels</c> and <c>env</c> add, as JSON.</summary>
+    /// <summary>The attributes from Docker's <c>labels</c> and <c>env</c> log options, as JSON.</summary>
     public ReadOnlySpan<byte> DockerAttributes { get; init; }
 }
 
-/// <summary>Attributes that many records have. Nobody changes them.</summary>
+/// <summary>An immutable set of attributes that many records share.</summary>
 internal sealed class AttributeSet(int field, Dictionary<string, object?> pairs)
 {
     public byte[] Encoded { get; } = RecordWriter.Encode(field, pairs);

@@ -1,5 +1,5 @@
 namespace Weir.Node.Sources.Files.Globbing;
 
-/// <summary>A pattern that cannot be understood.</summary>
+/// <summary>A glob is invalid.</summary>
 public sealed class GlobException(string pattern, string reason)
     : Exception($"invalid glob \"{pattern}\": {reason}");

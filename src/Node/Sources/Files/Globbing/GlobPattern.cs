@@ -2,13 +2,13 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Globbing;
 
-/// <summary>A glob over absolute paths as doublestar writes them: <c>* ? [a-z] [^a-z] {one,two} **</c> and <c>\</c>
-/// before a literal.</summary>
-/// <remarks><c>*</c> and <c>?</c> match no slash, but a leading dot; <c>**</c> between slashes matches any number of
-/// folders. A glob without a leading slash is taken from the working directory.</remarks>
+/// <summary>A glob over absolute paths, in the syntax of Go's doublestar: <c>* ? [a-z] [^a-z] {one,two} **</c>, with
+/// <c>\</c> as the escape.</summary>
+/// <remarks><c>*</c> and <c>?</c> match a leading dot, but never a slash. <c>**</c> between slashes matches any number
+/// of folders. A glob without a leading slash is relative to the working directory.</remarks>
 public sealed class GlobPattern
 {
-    /// <summary>Patterns that the braces of one pattern may stand for.</summary>
+    /// <summary>Maximum number of patterns that the braces of one glob may expand to.</summary>
     public const int AlternativesMax = 1024;
 
     private const string AnyDepth = "**";
@@ -17,7 +17,7 @@ public sealed class GlobPattern
 
     private GlobPattern(GlobSegment[][] alternatives) => _alternatives = alternatives;
 
-    /// <summary>Each pattern without braces, as its segments.</summary>
+    /// <summary>The segments of each pattern that results from brace expansion.</summary>
     internal IReadOnlyList<GlobSegment[]> Alternatives => _alternatives;
 
     internal bool IsRecursive => _alternatives.Any(segments => segments.Any(segment => segment.IsAnyDepth));
@@ -26,16 +26,16 @@ public sealed class GlobPattern
     internal IEnumerable<string> FixedFolders => _alternatives.Select(segments =>
         "/" + string.Join('/', segments.SkipLast(1).Select(one => one.Literal).TakeWhile(name => name is not null)));
 
-    /// <summary>Whether it spells out this path without a wildcard.</summary>
+    /// <summary>Whether the glob names this path literally, without a wildcard.</summary>
     internal bool Names(string path) => _alternatives.Any(segments =>
         segments.Select(segment => segment.Literal).SequenceEqual(AbsolutePath.NamesOf(path)));
 
-    /// <exception cref="GlobException">It is malformed, or stands for too many patterns.</exception>
+    /// <exception cref="GlobException">The glob is malformed, or expands to too many patterns.</exception>
     public static GlobPattern Parse(string text) => Parse(text, FromWorkingDirectory);
 
-    /// <summary>What is left out of the files that another glob finds: <c>**/*.gz</c> is a name in any
+    /// <summary>Parses an exclusion glob. A leading <c>**</c> starts at the root, so <c>**/*.gz</c> matches in any
     /// folder.</summary>
-    /// <exception cref="GlobException">It is malformed, or stands for too many patterns.</exception>
+    /// <exception cref="GlobException">The glob is malformed, or expands to too many patterns.</exception>
     public static GlobPattern ParseExclusion(string text) => Parse(text, one =>
         one == AnyDepth || one.StartsWith(AnyDepth + "/", StringComparison.Ordinal)
             ? $"/{one}" : FromWorkingDirectory(one));
@@ -46,7 +46,7 @@ public sealed class GlobPattern
         return Array.Exists(_alternatives, segments => Matches(segments, names));
     }
 
-    /// <summary>It ends in <c>**</c> at or above this folder, so it matches whatever is there.</summary>
+    /// <summary>Whether the glob ends in <c>**</c> at or above this folder, and so matches everything in it.</summary>
     internal bool MatchesAllBelow(string folder)
     {
         var names = AbsolutePath.NamesOf(folder).ToArray();
@@ -70,8 +70,7 @@ public sealed class GlobPattern
         return $"{string.Concat(literal)}/{glob}";
     }
 
-    /// <summary>Like a star over folders: only the last <c>**</c> is taken back, so the cost stays
-    /// polynomial.</summary>
+    /// <summary>Matches path segments. Backtracks only to the last <c>**</c>, so the cost stays polynomial.</summary>
     private static bool Matches(GlobSegment[] segments, string[] names)
     {
         int segment = 0, name = 0, any = -1, anyName = 0;
@@ -99,8 +98,8 @@ public sealed class GlobPattern
         return true;
     }
 
-    /// <summary>Replaces the first group of braces by each of its alternatives, and goes on with what
-    /// results.</summary>
+    /// <summary>Replaces the first brace group with each of its alternatives, and expands the results
+    /// recursively.</summary>
     private static void Expand(string text, string pattern, List<string> expanded)
     {
         int open = 0, start = 0, depth = 0;
@@ -125,7 +124,8 @@ public sealed class GlobPattern
         expanded.Add(text);
     }
 
-    /// <summary>Where the braces and commas are that neither a backslash nor a class makes literal.</summary>
+    /// <summary>Finds the indexes of the braces and commas that are neither escaped nor inside a character
+    /// class.</summary>
     private static IEnumerable<int> FindMarks(string text, string pattern)
     {
         for (var i = 0; i < text.Length; i++)

@@ -9,10 +9,10 @@ internal sealed class GlobSegment
 
     private GlobSegment(bool anyDepth) => IsAnyDepth = anyDepth;
 
-    /// <summary>The segment is <c>**</c>: any number of folders, none too.</summary>
+    /// <summary>Whether the segment is <c>**</c>, which matches zero or more folders.</summary>
     public bool IsAnyDepth { get; }
 
-    /// <summary>The one name it matches; null where it matches by pattern.</summary>
+    /// <summary>The only name that the segment matches, or null if it has wildcards.</summary>
     public string? Literal { get; private set; }
 
     /// <exception cref="GlobException"/>
@@ -49,7 +49,7 @@ internal sealed class GlobSegment
         return segment;
     }
 
-    /// <summary>Linear in the name for each star: the last star alone is taken back.</summary>
+    /// <summary>Matches a file name. Backtracks only to the last star, so the cost stays polynomial.</summary>
     public bool Matches(ReadOnlySpan<char> name)
     {
         if (IsAnyDepth) return true;
@@ -97,13 +97,13 @@ internal sealed class GlobSegment
     }
 }
 
-/// <summary>A class of characters, <c>[a-z_]</c>, or all others, <c>[^a-z]</c> or <c>[!a-z]</c>.</summary>
+/// <summary>A character class such as <c>[a-z_]</c>, or a negated one such as <c>[^a-z]</c> or <c>[!a-z]</c>.</summary>
 internal sealed class GlobClass
 {
     private readonly List<(Rune Low, Rune High)> _ranges = [];
     private bool _negated;
 
-    /// <param name="at">Of the opening bracket; moved behind the closing one.</param>
+    /// <param name="at">The index of the opening bracket. It is advanced past the closing bracket.</param>
     public static GlobClass Parse(string text, ref int at, string pattern)
     {
         var parsed = new GlobClass();
@@ -137,7 +137,7 @@ internal sealed class GlobClass
         return _negated;
     }
 
-    /// <summary>One character, perhaps behind a backslash.</summary>
+    /// <summary>Reads one character, which may be escaped with a backslash.</summary>
     public static Rune NextRune(string text, ref int at, string pattern)
     {
         if (text[at] == '\\' && ++at == text.Length) throw new GlobException(pattern, "trailing backslash");

@@ -5,8 +5,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Globbing;
 
-/// <summary>Finds the regular files that a glob matches. Symbolic links are followed, each folder once on the way
-/// down.</summary>
+/// <summary>Finds the regular files that a glob matches. Follows symbolic links, but never into an ancestor
+/// folder.</summary>
 internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem)
 {
     /// <summary>Deeper folders are not entered: a chain of links may be endless without being a loop.</summary>
@@ -23,18 +23,19 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
     private readonly SortedSet<string> _found = new(StringComparer.Ordinal);
     private readonly List<FileIdentity> _above = [];
 
-    /// <summary>Folders that were looked into, to be watched for new names.</summary>
+    /// <summary>The scanned folders, which should be watched for new names.</summary>
     public HashSet<string> Folders { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Folders that cannot be read. Those that a wildcard found and that deny access have a note.</summary>
+    /// <summary>The unreadable folders. If a wildcard found the folder and access is denied, its fault is only a
+    /// note.</summary>
     public SortedDictionary<string, Fault> Unreadable { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The first matching symbolic link whose target does not exist; null: there is none.</summary>
+    /// <summary>The first matching symbolic link whose target does not exist, or null if there is none.</summary>
     public string? BrokenLink { get; private set; }
 
-    /// <param name="excluded">Files to leave out. A folder that can have no others is not entered, so it need not be
+    /// <param name="excluded">Files to skip. A folder that is excluded completely is not entered, so it need not be
     /// readable.</param>
-    /// <returns>The files, sorted; and what was met on the way.</returns>
+    /// <returns>The sorted files, and the walker with the folders and faults that it found.</returns>
     public static (IReadOnlyCollection<string> Files, GlobWalker Walk) Find(
         GlobPattern pattern, GlobPattern? excluded = null, LogFileSystem? fileSystem = null)
     {
@@ -70,7 +71,7 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
             var path = $"{folder}/{entry}";
             if (segments[0].IsAnyDepth)
             {
-                // "**" takes this folder and stays, or ends here; what follows it is tried below, once.
+                // "**" either consumes this folder or ends here. The segments after it are tried once, after the loop.
                 if (isFolder) Enter(path, segments);
                 else if (segments.Length == 1) TryAdd(path);
             }
@@ -111,7 +112,7 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
         var folder = path;
         while (Path.GetDirectoryName(folder) is { } parent && !fileSystem.TryStat(folder, out _, out _))
             folder = parent;
-        // A folder that can be entered: the path goes through a link, and access is denied behind it.
+        // If the folder can be entered, the path goes through a link, and access is denied at the link's target.
         NoteDenied(fileSystem.TryStat($"{folder}/.", out _, out _) ? path : folder, isNamed);
     }
 
@@ -137,7 +138,7 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
         }
         catch (DirectoryNotFoundException)
         {
-            // It went away while we looked.
+            // The folder was deleted during the scan.
         }
         catch (IOException failed)
         {

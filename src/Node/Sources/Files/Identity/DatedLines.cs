@@ -3,15 +3,15 @@ using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Sources.Files.Identity;
 
-/// <summary>Tells a log from a report that a job may print again. A log dates its lines as it writes them, so equal
-/// lines are the same events. Pure: no I/O, no clock.</summary>
+/// <summary>Distinguishes a log from a report that a job may print again. A log dates its lines as it writes them, so
+/// equal lines are the same events. Pure: no I/O, no clock.</summary>
 internal static class DatedLines
 {
     private const int AscendingLinesMin = 20;
 
     /// <param name="equal">A sample of the lines that would be skipped, including the first and last ones.</param>
     /// <param name="following">The next lines, among which the old content ends at an unknown place.</param>
-    /// <param name="lastWrite">Of the old content.</param>
+    /// <param name="lastWrite">The modification time of the old content.</param>
     public static SkipEvidence FindEvidence(
         IEnumerable<string> equal, IEnumerable<string> following, DateTimeOffset lastWrite)
     {
@@ -29,8 +29,8 @@ internal static class DatedLines
         return isLog ? SkipEvidence.AscendingDates : SkipEvidence.None;
     }
 
-    /// <summary>Apache logs the time at which a request began, so some lines step back. In a list that is sorted by
-    /// something else, every second one does.</summary>
+    /// <summary>Tolerates some steps back, because Apache logs the time at which a request began. In a list sorted by
+    /// something else, about half the lines step back.</summary>
     private static bool IsMostlyAscending(List<LineTime> times)
     {
         var stepsBack = times.Zip(times.Skip(1)).Count(pair => pair.Second.Seconds < pair.First.Seconds);

@@ -14,8 +14,8 @@ internal readonly record struct ExclusionEvidence(bool HasGenerationName, bool I
 /// <param name="SeenUntil">Every generation that was created before this time is known. In Unix nanoseconds.</param>
 internal readonly record struct FollowedFile(Sibling File, long SeenUntil);
 
-/// <summary>Tells the rotated files that an exclusion such as <c>*.gz</c> covers from the files that it is meant to
-/// keep private. Pure: no I/O, no clock.</summary>
+/// <summary>Distinguishes rotated files that an exclusion such as <c>*.gz</c> happens to cover from files that it is
+/// meant to keep private. Pure: no I/O, no clock.</summary>
 internal static class ExclusionRules
 {
     /// <param name="current">The file that the path names now; default if there is none.</param>

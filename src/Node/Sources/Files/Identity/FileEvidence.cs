@@ -13,13 +13,14 @@ internal enum ContentMatch : byte
     Different,
     Shredded,
 
-    /// <summary>The file has a beginning of known content, and nothing else.</summary>
+    /// <summary>The file contains only a prefix of the known content.</summary>
     Prefix,
 
     /// <summary>The file has everything up to the sought position, and possibly more.</summary>
     Complete,
 
-    /// <summary>The same, but it has replaced the sought file, and nothing shows that it is a copy.</summary>
+    /// <summary>Like <see cref="Complete"/>, but the file has replaced the sought file, and nothing shows that it is a
+    /// copy.</summary>
     Repeated,
 }
 

@@ -4,13 +4,13 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Identity;
 
-/// <summary>What a file is to a tailed path.</summary>
+/// <summary>How a file relates to a tailed path.</summary>
 internal enum FileVerdict : byte
 {
     /// <summary>Another log, or a rotated file that is too old. It is not read.</summary>
     Unrelated,
 
-    /// <summary>Name and times do not rule it out. Compare its bytes, and ask again.</summary>
+    /// <summary>The name and times are not conclusive. The caller must compare the content, and decide again.</summary>
     NeedsContent,
 
     /// <summary>The position's own file, under any name. Reading resumes in it.</summary>
@@ -31,14 +31,14 @@ internal enum FileVerdict : byte
     /// <summary>All of its lines are read from another file or by another target.</summary>
     Duplicate,
 
-    /// <summary>Written and rotated unnoticed. It is read from its start.</summary>
+    /// <summary>The file was written and rotated before Weir saw it. It is read from its start.</summary>
     Unseen,
 
     /// <summary>It may have unread lines of the path, or be another log. It is reported and not read.</summary>
     Doubtful,
 
-    /// <summary>It may have unread lines of the path, but the configuration excludes it, and too little shows that it
-    /// is a rotated file. It is noted and not read.</summary>
+    /// <summary>The file may have unread lines of the path, but the configuration excludes it, and there is too little
+    /// evidence that it is a rotated file. It gets a note, and is not read.</summary>
     Excluded,
 
     /// <summary>It probably has unread lines of the path, and cannot be read.</summary>
@@ -117,7 +117,7 @@ internal static class IdentityRules
     public static bool IsWrittenAsCopy(in FileFacts file, in FileFacts current) => file.Modified <= current.Modified
         && file.Modified - file.Born <= CopyDurationMin + (file.Size * CopyDurationPerByte);
 
-    /// <summary>Whether it is excluded, and its name does not show that it is a generation.</summary>
+    /// <summary>Whether the file is excluded, and its name does not identify it as a rotated file.</summary>
     private static bool IsExcludedByName(in FileEvidence evidence) =>
         evidence.Exclusion is { HasGenerationName: false };
 

@@ -24,7 +24,8 @@ internal readonly partial record struct LineTime(long Seconds, bool HasZone)
         -570, -210, -150, 210, 270, 330, 345, 390, 525, 570, 630, 765, 825,
     ];
 
-    /// <param name="near">Decides a missing year, and whether <c>03/04/2026</c> is in March or April.</param>
+    /// <param name="near">A reference time, which resolves a missing year, and whether <c>03/04/2026</c> is in March or
+    /// April.</param>
     /// <returns>Null unless the line has a date and a time with seconds.</returns>
     public static LineTime? Find(string line, DateTimeOffset near)
     {
@@ -45,7 +46,8 @@ internal readonly partial record struct LineTime(long Seconds, bool HasZone)
         return new LineTime(midnight + clock - offset, parts["zone"].Success);
     }
 
-    /// <summary>Whether it is within minutes of a moment: in its own zone if it states one, or else in any.</summary>
+    /// <summary>Whether this time is within minutes of <paramref name="moment"/>. A time without a zone is tried in
+    /// every zone.</summary>
     public bool IsNear(DateTimeOffset moment)
     {
         var ahead = Seconds - moment.ToUnixTimeSeconds();
@@ -55,7 +57,7 @@ internal readonly partial record struct LineTime(long Seconds, bool HasZone)
 
     public bool IsWithinDay(DateTimeOffset moment) => Math.Abs(Seconds - moment.ToUnixTimeSeconds()) <= Day;
 
-    /// <summary>The valid readings of a date, in days since the epoch.</summary>
+    /// <summary>Lists the valid interpretations of a date, in days since the epoch.</summary>
     private static List<long> ListDays(GroupCollection parts, int nearYear)
     {
         var days = new List<long>();

@@ -6,13 +6,13 @@ internal enum FileFate : byte
     /// <summary>It was emptied or overwritten in place.</summary>
     Truncated,
 
-    /// <summary>It is gone, and its path is still a target.</summary>
+    /// <summary>The file is gone, and its path is still a target.</summary>
     Replaced,
 
-    /// <summary>It is gone, and no other file is known to have taken its place.</summary>
+    /// <summary>The file is gone, and no other file is known to have replaced it.</summary>
     Removed,
 
-    /// <summary>It is gone together with its file system, which may return.</summary>
+    /// <summary>The file is gone together with its file system, which may be mounted again.</summary>
     Unmounted,
 
     /// <summary>It cannot be opened or decompressed.</summary>
@@ -27,27 +27,30 @@ internal enum FileRest : byte
     /// <summary>A copy that ends before the position, as copytruncate leaves of a busy file.</summary>
     ShortCopy,
 
-    /// <summary>Its successor starts with all that was read. If that is a copy, it has the rest too.</summary>
+    /// <summary>The next file at the path starts with all that was read. If that file is a copy, it has the rest
+    /// too.</summary>
     Repeated,
 
     /// <summary>The file or its archive is unreadable, but its time shows no write since the last read.</summary>
     Unchanged,
 
-    /// <summary>Another generation or another target reads it.</summary>
+    /// <summary>Another generation or another target reads the rest.</summary>
     Found,
 }
 
-/// <summary>A gap is a note, a doubt is a warning, and a loss is also counted in the ledger.</summary>
+/// <summary>How likely it is that lines are missing. A gap is reported as a note, and a doubt as a warning. A loss is
+/// also counted in the ledger.</summary>
 internal enum LossVerdict : byte { None, Gap, Doubt, Loss }
 
-/// <summary>What Weir knew of a file, and what it finds now.</summary>
-/// <param name="HadUnread">It had a backlog, or is known to have lines that cannot be read.</param>
-/// <param name="HasGrown">It was seen to grow in the short pause between two reads.</param>
-/// <param name="WasBusy">It was written to just before it went.</param>
-/// <param name="WasStopped">It went while Weir was not running.</param>
+/// <summary>The facts from which <see cref="LossRules"/> decides whether a vanished or truncated file lost
+/// lines.</summary>
+/// <param name="HadUnread">The file had a backlog, or is known to have lines that cannot be read.</param>
+/// <param name="HasGrown">The file was seen to grow in the short pause between two reads.</param>
+/// <param name="WasBusy">The file was written to just before it vanished or was truncated.</param>
+/// <param name="WasStopped">The file vanished or was truncated while Weir was not running.</param>
 /// <param name="HasBegunSuccessor">Weir had moved on to the next file, so it had reached the end of this one.</param>
 /// <param name="HasNewerRotation">An unknown rotated file of its path was written after the last read.</param>
-/// <param name="IsOfWeir">It is the log of one of Weir's own pods.</param>
+/// <param name="IsOfWeir">The file is the log of one of Weir's own pods.</param>
 internal readonly record struct LossEvidence(
     FileFate Fate, FileRest Rest = FileRest.None, bool HadUnread = false, bool HasGrown = false, bool WasBusy = false,
     bool WasStopped = false, bool HasBegunSuccessor = false, bool HasNewerRotation = false, bool IsOfWeir = false);

@@ -108,7 +108,8 @@ internal static class RotatedNames
         return IsBackup(added) ? Kinship.Backup : Kinship.Suffixed;
     }
 
-    /// <summary>The names of other logs differ in the stem too, so only a date is certain there.</summary>
+    /// <summary>Classifies text added before the extension. Other logs differ there too, so only a date proves a
+    /// rotation.</summary>
     private static Kinship ClassifyInfix(ReadOnlySpan<char> added)
     {
         if (!IsNumber(added)) return IsBackup(added) ? Kinship.Backup : Kinship.None;

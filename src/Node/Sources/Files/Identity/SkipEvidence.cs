@@ -6,7 +6,8 @@ internal enum SkipEvidence : byte
     /// <summary>A job may have printed them again, so they are read.</summary>
     None,
 
-    /// <summary>It is the earlier file under other numbers, as after a new mount or a move to another disk.</summary>
+    /// <summary>The file is the earlier file with other device or inode numbers, as after a remount or a move to
+    /// another disk.</summary>
     SameFile,
 
     /// <summary>Most lines have a date, and the newest is that of the last write.</summary>

@@ -7,12 +7,9 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>The bytes of a compressed file, decompressed as they are asked for; offsets count decompressed
-/// bytes.</summary>
-/// <remarks>
-/// Holds the last <see cref="WindowBytes"/>, so that a line is found again with the bytes before it, and the first
-/// bytes, by which a file is recognised. Memory is bounded whatever the file expands to.
-/// </remarks>
+/// <summary>The content of a compressed file, decompressed on demand. Offsets count decompressed bytes.</summary>
+/// <remarks>Keeps the last <see cref="WindowBytes"/>, so that a line can be read again with the bytes before it, and
+/// the first bytes, which identify the file. Memory is bounded however large the content is.</remarks>
 internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat format) : IFileContent
 {
     private const int WindowBytes = 1024 * 1024;
@@ -47,7 +44,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         var total = 0;
         for (;;)
         {
-            // What the window holds of what is wanted, then more of the stream into it.
+            // Copy the requested bytes that are in the window, then decompress more into it.
             while (total < destination.Length && offset + total < _end)
             {
                 var at = (int)((offset + total) % _window.Length);
@@ -64,7 +61,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
 
     public long Length(long fileSize) => HasEnded ? _end : LengthUnknown;
 
-    /// <summary>An estimate from the compression ratio so far.</summary>
+    /// <summary>Estimates the unread compressed bytes from the compression ratio so far.</summary>
     public long MeasureRest(long fileSize, long offset) =>
         fileSize - (long)((_source?.Position ?? fileSize) * (_end == 0 ? 0 : (double)offset / _end));
 
@@ -106,7 +103,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     private void Decompress()
     {
         var at = (int)(_end % _window.Length);
-        // A quarter at the most: what is read in one go, 256 KiB and a little, stays in the window.
+        // Overwrite at most a quarter of the window, so that one whole read (just over 256 KiB) stays in it.
         var length = Math.Min(_window.Length - at, WindowBytes / 4);
         try
         {
@@ -117,13 +114,13 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         }
         catch (InvalidDataException)
         {
-            // Tried again when the file changes.
+            // Decompression is retried when the file changes.
             Damage = _source!.PaddingReads > 0 ? FileFaults.ArchiveTruncated : FileFaults.ArchiveCorrupt;
         }
     }
 
-    /// <remarks>The framework's streams end in silence where their input does. So they get one zero byte after the
-    /// file's last. One that is whole leaves it alone; one that is not makes text of it, or asks for more.</remarks>
+    /// <remarks>.NET's decompression streams do not report truncated input. To detect it, one zero byte is appended to
+    /// the file. A complete stream ignores that byte. A truncated stream decodes it, or asks for more.</remarks>
     private int ReadStream(Span<byte> destination)
     {
         var read = _stream!.Read(destination);
@@ -133,13 +130,14 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         return 0;
     }
 
-    /// <summary>A file from its start, by offset: the descriptor is the generation's.</summary>
-    /// <param name="isPadded">One zero byte follows the file's last.</param>
+    /// <summary>Reads a file sequentially from its start. It uses positional reads, because the generation owns the
+    /// descriptor.</summary>
+    /// <param name="isPadded">Whether one zero byte is appended to the file's content.</param>
     private sealed class HandleStream(SafeFileHandle file, bool isPadded) : SequentialStream
     {
         private long _offset;
 
-        /// <summary>Reads behind the file's end.</summary>
+        /// <summary>The number of reads past the end of the file.</summary>
         public int PaddingReads { get; private set; }
 
         public override long Position

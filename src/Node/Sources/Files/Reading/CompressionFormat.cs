@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>Of files that are read once, from their start to their end.</summary>
+/// <summary>The formats of compressed files. Such files are read once, from start to end.</summary>
 public enum CompressionFormat : byte
 {
     [Spelling("gz")] Gzip,

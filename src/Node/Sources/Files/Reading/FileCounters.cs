@@ -38,10 +38,10 @@ internal sealed class FileCounters(FileFamilies families, string[] labelValues)
 
     public Metric CutShort => families.CutShort.GetOrAdd(labelValues);
 
-    /// <summary>Removed by this tail. The series may also count other tails of the path.</summary>
+    /// <summary>The NUL bytes that this tail has removed. The metric may also count other tails of the path.</summary>
     public long ZeroBytes { get; private set; }
 
-    /// <summary>Replaced by this tail.</summary>
+    /// <summary>The invalid bytes that this tail has replaced.</summary>
     public long InvalidBytes { get; private set; }
 
     // A file can have such bytes in every line, so these two are looked up only once.

@@ -6,14 +6,14 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>A checksum of a stretch of a file.</summary>
-/// <param name="Length">Bytes it covers.</param>
+/// <summary>A checksum of a range of bytes in a file.</summary>
+/// <param name="Length">The length of the range.</param>
 /// <param name="Crc">CRC-32C.</param>
 internal readonly record struct Fingerprint(int Length, uint Crc)
 {
     public static Fingerprint Of(ReadOnlySpan<byte> bytes) => default(Fingerprint).Append(bytes);
 
-    /// <summary>Of the stretch and what follows it.</summary>
+    /// <summary>Returns the fingerprint of the range extended by <paramref name="bytes"/>.</summary>
     public Fingerprint Append(ReadOnlySpan<byte> bytes)
     {
         var crc = ~Crc;
@@ -24,18 +24,19 @@ internal readonly record struct Fingerprint(int Length, uint Crc)
     }
 }
 
-/// <summary>How a file is recognised again: what a position says besides its offset.</summary>
-/// <param name="Born">When the inode was made, ns since the epoch; 0 where the file system does not tell.</param>
-/// <param name="Modified">When it had last been written as the position was taken, ns since the epoch.</param>
-/// <param name="Head">The file's first bytes, at most <see cref="HeadBytesMax"/> and none after the offset: a file
-/// that grew still matches.</param>
-/// <param name="Tail">The last bytes before the offset, at most <see cref="TailBytesMax"/>: a file that was rewritten
-/// under the same head does not match.</param>
-/// <param name="Started">When the path came to name it, at the latest: what the path named after it was written no
-/// earlier. Ns since the epoch.</param>
-/// <param name="IsDone">Read to its end, and let go.</param>
+/// <summary>The data that a position stores besides its offset, so that the file can be recognised again.</summary>
+/// <param name="Born">The inode's creation time in Unix nanoseconds, or 0 if the file system does not report
+/// it.</param>
+/// <param name="Modified">The file's modification time when the position was taken, in Unix nanoseconds.</param>
+/// <param name="Head">The checksum of the first bytes, at most <see cref="HeadBytesMax"/>. It covers nothing after the
+/// offset, so a file that grew still matches.</param>
+/// <param name="Tail">The checksum of up to <see cref="TailBytesMax"/> bytes before the offset. It detects a file that
+/// was rewritten with the same head.</param>
+/// <param name="Started">The latest time at which the file can have appeared at the path, in Unix nanoseconds. Its
+/// successors were written no earlier.</param>
+/// <param name="IsDone">Whether the file was read to its end and closed.</param>
 /// <param name="Marks">CRC-32C of the <see cref="MarkBytes"/> bytes before byte 64, 128, 256 and so on, up to the
-/// offset: what tells a file that lost its end from one that was emptied and written anew.</param>
+/// offset. The marks distinguish a file that lost its end from one that was truncated and rewritten.</param>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal readonly record struct FilePlace(
     FileIdentity Identity, long Born, long Modified, Fingerprint Head, Fingerprint Tail, long Started, bool IsDone,
@@ -45,14 +46,15 @@ internal readonly record struct FilePlace(
     public const int TailBytesMax = 64;
     public const int MarkBytes = 64;
 
-    /// <summary>Nanoseconds by which the times of files may be wrong. Of files that ended this long before the newest
-    /// one began, time tells that they were seen; of younger ones only their positions do.</summary>
+    /// <summary>The tolerance for file times, in nanoseconds. A file that ended this long before the newest one began
+    /// counts as read by its time alone. Younger files need a position for that.</summary>
     public const long TimesMargin = 60_000_000_000;
 
-    /// <summary>The last one is at 2 EiB.</summary>
+    /// <summary>Maximum number of marks. The last one is at 2 EiB.</summary>
     public const int MarksMax = 56;
 
-    /// <summary>How far the tail is looked for behind an offset: twice what <c>stage.multiline</c> keeps.</summary>
+    /// <summary>How far past an offset the tail checksum is searched for: twice as much as <c>stage.multiline</c>
+    /// holds.</summary>
     private const long HeldBytesMax = 16 * 1024 * 1024;
 
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
@@ -65,7 +67,7 @@ internal readonly record struct FilePlace(
     private const int Fields = 12;
     private const int CharsTypical = 128; // without the marks
 
-    /// <summary>The form that a position's context keeps.</summary>
+    /// <summary>Serializes this value for a position's context.</summary>
     public string Format()
     {
         // Not Convert.ToHexString: its vector code is emulated in the native build, and this runs for every batch.
@@ -80,13 +82,13 @@ internal readonly record struct FilePlace(
             + $" {MarksPrefix}{marks} {(IsDone ? Done : Open)}");
     }
 
-    /// <summary>Byte before which a mark was taken.</summary>
+    /// <summary>Returns the offset at which a mark's bytes end.</summary>
     public static long MarkEnd(int mark) => (long)MarkBytes << mark;
 
-    /// <summary>Whether a file has what was read up to a stored offset.</summary>
-    /// <remarks>While a stage keeps lines, the offset is that of the first of them, and the sums are those of all that
-    /// was read.</remarks>
-    /// <param name="size">The file's.</param>
+    /// <summary>Whether a file contains the bytes that were read up to a stored offset.</summary>
+    /// <remarks>While a stage holds lines, the offset is that of the first held line, but the checksums cover all bytes
+    /// that were read.</remarks>
+    /// <param name="size">The size of the file on disk.</param>
     public bool IsIn(IFileContent content, long size, long offset)
     {
         var length = content.Length(size);
@@ -94,12 +96,12 @@ internal readonly record struct FilePlace(
             && (HasTailAt(content, offset) || HasTailBehind(content, offset));
     }
 
-    /// <summary>The same, where the sums were taken at the offset.</summary>
+    /// <summary>Like <see cref="IsIn"/>, for checksums that were taken exactly at the offset.</summary>
     public bool EndsAt(IFileContent content, long size, long offset) =>
         content.Length(size) >= offset && HasStart(content, offset) && HasTailAt(content, offset);
 
-    /// <summary>Whether a file ends before the offset, and begins as what was read as far as the sums tell.</summary>
-    /// <param name="size">The file's.</param>
+    /// <summary>Whether a file ends before the offset, but matches the head and the marks up to its end.</summary>
+    /// <param name="size">The size of the file on disk.</param>
     public bool BeginsAs(IFileContent content, long size, long offset) =>
         size < offset && size >= MarkBytes && !Marks.IsEmpty && HasStart(content, size);
 
@@ -152,8 +154,8 @@ internal readonly record struct FilePlace(
     private bool HasTailAt(IFileContent content, long offset) =>
         Same(content, stackalloc byte[Tail.Length], offset - Tail.Length, Tail);
 
-    /// <summary>Looks for the tail behind a line's start. Where it was taken is not stored, but it is after the last
-    /// mark and before the next.</summary>
+    /// <summary>Searches for the tail checksum after the start of a line. Its exact offset is not stored, but lies
+    /// between the last mark and the next.</summary>
     private bool HasTailBehind(IFileContent content, long offset)
     {
         if (Head.Length < HeadBytesMax) return Head.Length > offset; // the head is all that was read

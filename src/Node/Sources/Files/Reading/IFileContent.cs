@@ -4,44 +4,45 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>The bytes of one file, as lines are cut from them.</summary>
+/// <summary>The content of one file, plain or decompressed, from which lines are read.</summary>
 internal interface IFileContent : IDisposable
 {
     /// <summary>Fills the destination from <paramref name="offset"/> on.</summary>
-    /// <returns>Bytes read; fewer than asked for only at the end of what there is now.</returns>
+    /// <returns>The number of bytes read. It is short only at the current end of the content.</returns>
     int Read(Span<byte> destination, long offset);
 
-    /// <summary>How many bytes there are as far as known, given the file's size.</summary>
+    /// <summary>Returns the content's length as far as it is known, given the file's size on disk.</summary>
     long Length(long fileSize);
 
     /// <summary>How many of the file's bytes on disk come after an offset in its content.</summary>
     long MeasureRest(long fileSize, long offset) => fileSize - offset;
 
-    /// <summary>Read to its end, and no more will come unless the file changes: a last line needs no line
-    /// feed.</summary>
+    /// <summary>Whether the end was reached and no more data can follow unless the file changes. A last line then needs
+    /// no line feed.</summary>
     bool IsComplete { get; }
 
-    /// <summary>Why the bytes end before their end; null: they do not, as far as they were read.</summary>
+    /// <summary>Why the content ends prematurely, or null if no damage has been found so far.</summary>
     FaultKind? Damage { get; }
 
-    /// <summary>All there is was read, and <see cref="Rest"/> was called: until the file changes, there is nothing to
-    /// look for.</summary>
+    /// <summary>Whether all content was read and <see cref="Rest"/> was called. There is nothing to read until the file
+    /// changes.</summary>
     bool IsResting { get; }
 
-    /// <summary>All lines were read: gives back the memory that reading took, if no more can come.</summary>
+    /// <summary>Called after all lines were read. Releases the read buffers if no more data can follow.</summary>
     void Rest();
 
-    /// <summary>Any byte is as near as the next one.</summary>
+    /// <summary>Whether the content supports cheap random access.</summary>
     bool IsSeekable { get; }
 
-    /// <summary>The file system says so.</summary>
+    /// <summary>Called when the file system reports that the file has changed.</summary>
     void FileChanged();
 
-    /// <summary>Where the next byte that is no hole lies, at or after the offset; -1: there is none.</summary>
+    /// <summary>Returns the first offset at or after <paramref name="offset"/> that is not in a sparse hole, or -1 if
+    /// there is none.</summary>
     long NextData(long offset);
 }
 
-/// <summary>A file as it is.</summary>
+/// <summary>The content of an uncompressed file.</summary>
 internal sealed class PlainContent(SafeFileHandle handle) : IFileContent
 {
     public int Read(Span<byte> destination, long offset)
@@ -67,20 +68,20 @@ internal sealed class PlainContent(SafeFileHandle handle) : IFileContent
 
     public void Rest()
     {
-        // It holds no memory.
+        // There are no buffers to release.
     }
 
     public long Length(long fileSize) => fileSize;
 
     public void FileChanged()
     {
-        // It is read anew each time.
+        // Nothing is cached.
     }
 
     public long NextData(long offset) => NativeFile.NextData(handle, offset);
 
     public void Dispose()
     {
-        // The generation owns the descriptor: facts are read from it as well.
+        // The generation owns the descriptor, and also uses it for stat calls.
     }
 }

@@ -4,8 +4,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>Logs that are held open before they become targets. If such a log is deleted, globs and tails still find
-/// it at its path, so relabeling rules decide as usual whether it is read. Any thread.</summary>
+/// <summary>Logs that are held open before they become targets. If such a log is deleted, globs and tails still find it
+/// at its path, so relabeling rules decide as usual whether it is read. Thread-safe.</summary>
 internal sealed class KeptLogs
 {
     /// <summary>Twice as long as a discovery waits for a pod's address.</summary>
@@ -72,13 +72,13 @@ internal sealed class KeptLogs
         {
             if (FindDeleted(path) is { } handle) facts = FileFacts.Of(handle);
             else if (List(path).Count == 0) return false;
-            // A glob takes equal identities along a path for a loop of links.
+            // Each folder needs its own identity, or the glob walker would suspect a symlink loop.
             else facts = facts with { Kind = FileKind.Directory, Identity = new(0, (ulong)path.Length) };
             return true;
         }
     }
 
-    /// <returns>A descriptor of its own for a deleted log; null if the path has none.</returns>
+    /// <returns>A new descriptor for the deleted log, or null if no deleted log is kept for the path.</returns>
     public SafeFileHandle? TryOpen(string path)
     {
         if (_isEmpty) return null;
@@ -89,7 +89,8 @@ internal sealed class KeptLogs
         }
     }
 
-    /// <summary>A file that was only renamed is found as a rotated file.</summary>
+    /// <summary>Returns a kept file only if it was deleted. A renamed file is found as a rotated file
+    /// instead.</summary>
     private SafeFileHandle? FindDeleted(string path) =>
         _files.TryGetValue(path, out var kept) && FileFacts.Of(kept.Handle).Links == 0 ? kept.Handle : null;
 

@@ -5,15 +5,14 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>Leaves NUL bytes out of lines and replaces what is no UTF-8, in the few batches that hold such
-/// bytes.</summary>
+/// <summary>Removes NUL bytes from lines, and replaces invalid UTF-8. Few batches need this.</summary>
 internal sealed class LineCleaner(FileCounters counters)
 {
     // U+FFFD takes three bytes, and may replace a single one.
     private const int GrowthMax = 3;
 
-    /// <param name="bytes">The bytes that the batch's lines lie in: checked as a whole, which is fast, before any line
-    /// is.</param>
+    /// <param name="bytes">The buffer that contains the batch's lines. It is checked as a whole first, which is
+    /// fast.</param>
     public void Clean(LogBatch batch, ReadOnlySpan<byte> bytes)
     {
         if (TextScan.IsPlainAscii(bytes) || (!bytes.Contains((byte)0) && Utf8.IsValid(bytes))) return;
@@ -25,7 +24,7 @@ internal sealed class LineCleaner(FileCounters counters)
             if (line.Contains((byte)0) || !Utf8.IsValid(line))
             {
                 Rewrite(batch, i, line);
-                if (batch[i].LineLength == 0) continue; // nothing but zero bytes: no line
+                if (batch[i].LineLength == 0) continue; // drop a line that had only NUL bytes
             }
 
             kept[count++] = i;

@@ -12,7 +12,7 @@ internal sealed class LineDecoder(FileCounters counters)
 
     private Encoding? _skipping;
 
-    /// <summary>Stops before a line that is too long.</summary>
+    /// <summary>Adds the complete lines to the batch. Stops before a line that is too long.</summary>
     /// <returns>Bytes up to and including the last line feed.</returns>
     public int Split(
         LogBatch batch, ReadOnlySpan<byte> bytes, TextFormat format, LabelSet labels, long timestamp, long offset,

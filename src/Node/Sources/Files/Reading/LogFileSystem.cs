@@ -43,8 +43,9 @@ internal class LogFileSystem
     /// <inheritdoc cref="MountTable.FindRoot"/>
     public virtual string? FindMountRoot(string path) => MountTable.FindRoot(path);
 
-    /// <param name="isRotation">The path is being read already, so it may use half of the reserve.</param>
-    /// <returns>Null with the error number.</returns>
+    /// <param name="isRotation">Whether the path is already being read. It may then use half of the reserved
+    /// descriptors.</param>
+    /// <returns>Null if the file cannot be opened. <c>error</c> then has the errno.</returns>
     public virtual SafeFileHandle? TryOpen(string path, bool isRotation, out int error)
     {
         var handle = NativeFile.TryOpen(path, out error);

@@ -2,8 +2,8 @@ using System.Text.Unicode;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>Recognises a file that shred(1) has overwritten. Inode, name and times cannot tell that from the next copy
-/// of a log, which cp also writes in place.</summary>
+/// <summary>Recognises a file that shred(1) has overwritten. By inode, name and times, such a file looks like the next
+/// copy of a log, which cp also writes in place.</summary>
 internal static class Shredding
 {
     private const int SectorBytes = 512;
@@ -35,7 +35,8 @@ internal static class Shredding
         return high >= bytes.Length / 4 && control > bytes.Length / 48 && !Utf8.IsValid(bytes);
     }
 
-    /// <summary>With more than three passes, some repeat three or four bits. The first bit may be flipped.</summary>
+    /// <summary>Detects shred's pattern passes. With more than three passes, some repeat a pattern of three or four
+    /// bits. The first bit may be flipped.</summary>
     public static bool IsPattern(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= PatternBytesMin && bytes[4..].SequenceEqual(bytes[1..^3])
         && bytes[1] != 0 && (bytes[1] % 0x11 == 0 || bytes.ContainsAny((byte)0x92, (byte)0xb6));

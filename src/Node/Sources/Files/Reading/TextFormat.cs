@@ -4,28 +4,28 @@ using System.Text;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>How a file's bytes are text.</summary>
-/// <param name="Encoding">Null: UTF-8, which needs no decoding.</param>
-/// <param name="UnitBytes">Bytes of the unit that a line feed takes: 1, 2 or 4.</param>
-/// <param name="BigEndian">Of units of 2 or 4 bytes.</param>
-/// <param name="MarkBytes">Length of the byte order mark at the start of the file; no part of the first line.</param>
+/// <summary>The text encoding of a file.</summary>
+/// <param name="Encoding">Null for UTF-8, which needs no decoding.</param>
+/// <param name="UnitBytes">The size of a code unit, and thus of a line feed: 1, 2 or 4 bytes.</param>
+/// <param name="BigEndian">The byte order of code units with 2 or 4 bytes.</param>
+/// <param name="MarkBytes">The length of the byte order mark, which is not part of the first line.</param>
 internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEndian, int MarkBytes)
 {
     /// <summary>Bytes at the start of a file that decide whether there is a byte order mark.</summary>
     public const int MarkBytesMax = 4;
 
-    /// <summary>A longer line is sent in pieces: by default Loki refuses lines over 256 KiB.</summary>
+    /// <summary>Longer lines are split, because Loki rejects lines over 256 KiB by default.</summary>
     public const int LineBytesMax = 256 * 1024;
 
     public static TextFormat Utf8 { get; } = new(null, 1, false, 0);
 
-    /// <summary>The most that a line within the limit takes in the file, with its CR LF.</summary>
+    /// <summary>The maximum size in the file of a line that is within the limit, including CR LF.</summary>
     public int EncodedLineBytesMax => (LineBytesMax + 2) * UnitBytes;
 
     static TextFormat() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
     /// <param name="name">An IANA name; "" is UTF-8.</param>
-    /// <returns>Null: there is no such encoding.</returns>
+    /// <returns>Null if the encoding is unknown.</returns>
     public static TextFormat? Find(string name)
     {
         if (name.Length == 0) return Utf8;
@@ -49,8 +49,8 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         }
     }
 
-    /// <summary>The format of a file that begins so: a byte order mark goes before what the configuration
-    /// says.</summary>
+    /// <summary>Returns the format of a file that starts with these bytes. A byte order mark overrides the configured
+    /// encoding.</summary>
     public TextFormat For(ReadOnlySpan<byte> head)
     {
         if (head.StartsWith("\ufeff"u8)) return new TextFormat(null, 1, false, 3);
@@ -70,13 +70,13 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         return For(head[..content.Read(head, 0)]);
     }
 
-    /// <returns>Bytes before the line feed, or -1.</returns>
+    /// <returns>The offset of the first line feed, or -1.</returns>
     public int IndexOfLineFeed(ReadOnlySpan<byte> bytes)
     {
         if (UnitBytes == 1) return bytes.IndexOf((byte)'\n');
         for (var from = 0; ;)
         {
-            // Found by its one byte that is not zero, then checked: in its unit's place, the others zero.
+            // Search for the line feed's non-zero byte, then check the whole code unit around it.
             var at = bytes[from..].IndexOf((byte)'\n');
             if (at < 0) return -1;
             at += from;
@@ -92,7 +92,7 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         line.Length >= UnitBytes && UnitAt(line[^UnitBytes..]) == '\r' ? line[..^UnitBytes] : line;
 
     /// <summary>Removes the zero units at the end. The zero bytes within a character stay.</summary>
-    /// <param name="bytes">Whole units.</param>
+    /// <param name="bytes">A whole number of code units.</param>
     public ReadOnlySpan<byte> TrimZeros(ReadOnlySpan<byte> bytes) =>
         bytes[..RoundDown(bytes.LastIndexOfAnyExcept((byte)0) + UnitBytes)];
 
@@ -139,8 +139,8 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         return (line[cut] & 0xc0) == 0x80 ? length : cut;
     }
 
-    /// <returns>Where the last line without a line feed begins; the end of the file where there is none near
-    /// it.</returns>
+    /// <returns>The offset of the last, unterminated line. If no line feed is within <see cref="LineBytesMax"/> of the
+    /// end, the end of the file.</returns>
     public long LastLineStart(IFileContent content, long size)
     {
         var end = size / UnitBytes * UnitBytes;

@@ -5,13 +5,13 @@ using System.Runtime.Intrinsics;
 
 namespace Weir.Node.Sources.Files.Reading;
 
-/// <summary>The two passes over every byte of a file, 64 bytes a step. The library's take 16 in a native
-/// build.</summary>
+/// <summary>The two scans that touch every byte of a file, 64 bytes per step. In a native build, .NET's own routines
+/// handle only 16.</summary>
 internal static class TextScan
 {
     private const int Step = 64;
 
-    /// <returns>The place of the first line feed, or -1.</returns>
+    /// <returns>The index of the first line feed, or -1.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int FindLineFeed(ReadOnlySpan<byte> text)
     {
@@ -28,10 +28,10 @@ internal static class TextScan
         return text[at..].IndexOf((byte)'\n') is >= 0 and var rest ? at + rest : -1;
     }
 
-    /// <summary>Whether it is all ASCII, without a zero byte.</summary>
+    /// <summary>Whether the text is all ASCII, without NUL bytes.</summary>
     public static bool IsPlainAscii(ReadOnlySpan<byte> text)
     {
-        // With a sign, just those bytes are above zero.
+        // As signed bytes, exactly the non-NUL ASCII characters are positive.
         var least = Vector128<sbyte>.One;
         var at = 0;
         for (; text.Length - at >= Step; at += Step)

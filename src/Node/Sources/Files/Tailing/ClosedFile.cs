@@ -2,8 +2,8 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>A rotated or deleted file that was read to its end and closed. Only an inotify watch is left of it, which
-/// keeps no disk space: the kernel removes the watch when a deleted file is closed by its last user.</summary>
+/// <summary>A rotated or deleted file that was read to its end and closed. Only an inotify watch remains. The watch
+/// holds no disk space: the kernel removes it when the last process closes the deleted file.</summary>
 internal sealed class ClosedFile(TailedPath path, ReadPart read, long sequence, bool wasDeleted)
 {
     /// <summary>inotify's events come up to 110 ms late, whatever the component's clock says. Until then, an event may
@@ -21,13 +21,13 @@ internal sealed class ClosedFile(TailedPath path, ReadPart read, long sequence, 
 
     public long Sequence => sequence;
 
-    /// <summary>It had no name left when it was closed.</summary>
+    /// <summary>Whether the file was already unlinked when it was closed.</summary>
     public bool WasDeleted => wasDeleted;
 
-    /// <summary>A tail has opened it again, or has found that it holds something else now.</summary>
+    /// <summary>Whether a tail has reopened the file, or has found that it now has other content.</summary>
     public bool IsSettled => _isSettled;
 
-    /// <summary>How often its tail has looked for it in vain.</summary>
+    /// <summary>How often the tail has searched for the file without finding it.</summary>
     public int Misses => Volatile.Read(ref _misses);
 
     public void Settle() => _isSettled = true;

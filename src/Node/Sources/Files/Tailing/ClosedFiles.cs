@@ -4,26 +4,29 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Notices applications that write to a rotated or deleted file after Weir has closed it. A file that can be
-/// found is read on. Any other is a loss, and a problem until the application closes it.</summary>
+/// <summary>Detects applications that write to a rotated or deleted file after Weir has closed it. If the file can be
+/// found, reading continues. Otherwise its lines are lost, which is a problem until the application closes the
+/// file.</summary>
 /// <remarks>Tails add files, and the component's loop reviews them.</remarks>
 /// <param name="wake">Pulsed when a review is due.</param>
 internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimeProvider time, WakeSignal wake)
     : IDisposable
 {
-    /// <summary>An eighth of the smallest default of <c>fs.inotify.max_user_watches</c>. The oldest go first.</summary>
+    /// <summary>Maximum number of watches: an eighth of the smallest default of <c>fs.inotify.max_user_watches</c>. The
+    /// oldest are removed first.</summary>
     public const int FilesMax = 1024;
 
-    /// <summary>A rename can overtake one search, and the end of a watch is reported late.</summary>
+    /// <summary>The interval between searches for a file. One search can race with a rename, and inotify reports the
+    /// end of a watch late.</summary>
     public static readonly TimeSpan SearchPeriod = TimeSpan.FromSeconds(1);
 
     private const int MissesMin = 2;
 
-    /// <summary>A loss is shown for an hour, so one that goes on is counted again before that.</summary>
+    /// <summary>A loss is shown for an hour, so an ongoing loss is counted again at this shorter interval.</summary>
     private static readonly TimeSpan LossInterval = TimeSpan.FromMinutes(30);
 
-    /// <summary>The watch of a file that has a name elsewhere outlasts its writer, so only silence ends its problem.
-    /// </summary>
+    /// <summary>How long a lost file must go without writes before its problem ends. If the file still has a name
+    /// elsewhere, its watch outlives the writer.</summary>
     private static readonly TimeSpan QuietMin = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
@@ -33,7 +36,7 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
     /// </summary>
     public bool IsSearching { get; private set; }
 
-    /// <summary>Call it before the generation's descriptor is closed.</summary>
+    /// <summary>Starts watching a finished file. Must be called before the generation's descriptor is closed.</summary>
     public void Add(TailedPath path, Generation file, in ReadPart read)
     {
         var entry = new Entry(new ClosedFile(path, read, file.Sequence, wasDeleted: file.File.Facts.Links == 0));
@@ -53,7 +56,7 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
         if (file.MeasureEnd(file.File.Size) > read.Offset && entry.File.TryNoteWrite(FileChange.Content)) wake.Pulse();
     }
 
-    /// <returns>The written files that their tails have to look for.</returns>
+    /// <returns>The files that were written to, and that their tails must search for.</returns>
     public List<ClosedFile> Review()
     {
         var sought = new List<ClosedFile>();
@@ -99,14 +102,15 @@ internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimePr
         if (entry.WrittenAt is not { } writtenAt) return exists;
         if (entry.IsLost)
         {
-            if (owners.IsOpen(file.Read.Place.Identity)) return false; // it has come back
+            if (owners.IsOpen(file.Read.Place.Identity)) return false; // a tail has reopened it
             if (isWritten && time.GetElapsedTime(entry.LostAt) >= LossInterval) Lose(entry);
             if (file.WasDeleted || time.GetElapsedTime(writtenAt) < QuietMin) return exists;
             entry.IsLost = false;
             entry.WrittenAt = null;
         }
         else if (file.WasDeleted) Lose(entry);
-        else if (!exists) file.Path.Review(new(FileFate.Removed, WasBusy: true), file.Read); // a line, or shred
+        // the write was a line, or shred(1)
+        else if (!exists) file.Path.Review(new(FileFate.Removed, WasBusy: true), file.Read);
         else if (file.Misses >= MissesMin && time.GetElapsedTime(writtenAt) >= SearchPeriod)
         {
             if (owners.IsOpen(file.Read.Place.Identity, except: file.Path.Name)) return false;

@@ -4,10 +4,10 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// still writes to the original, which then becomes a generation of its own.</summary>
 internal sealed class CopiedOriginal(TailedPath path, Generations files) : IDisposable
 {
-    private Generation? _rest; // it has no position yet, so a restart does not miss it
+    private Generation? _rest; // has no stored position yet, so a restart will not report it as lost
 
     /// <summary>Takes ownership of the file, unless it throws.</summary>
-    /// <param name="copiedBytes">So many of its bytes are read from the copy.</param>
+    /// <param name="copiedBytes">The number of leading bytes that are read from the copy instead.</param>
     public void Watch(OpenedFile file, long copiedBytes)
     {
         Review();

@@ -7,7 +7,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Looks for evidence that the equal beginning of a file has been read already.</summary>
+/// <summary>Looks for evidence that the part of a new file that equals an old file has already been read.</summary>
 /// <seealso href="docs/reference/files.md"/>
 internal static class EqualBeginning
 {
@@ -15,8 +15,8 @@ internal static class EqualBeginning
     /// for entries with stack traces of 20 KiB.</summary>
     private const int SampleBytes = 256 * 1024;
 
-    /// <param name="file">It has replaced the old file, and starts with the same bytes.</param>
-    /// <param name="length">Of the equal part.</param>
+    /// <param name="file">The file that replaced the old file, and starts with the same bytes.</param>
+    /// <param name="length">The length of the equal part in bytes.</param>
     public static SkipEvidence FindEvidence(OpenedFile file, long length, in FilePlace old, TextFormat configured)
     {
         var facts = file.Facts;
@@ -26,9 +26,9 @@ internal static class EqualBeginning
         return facts.Modified < facts.Born ? SkipEvidence.PreservedTime : SkipEvidence.None;
     }
 
-    /// <param name="length">So many bytes are known to be equal.</param>
-    /// <param name="lengthMax">So many may be.</param>
-    /// <param name="lastWrite">Of the old content, in Unix nanoseconds.</param>
+    /// <param name="length">The number of bytes that are known to be equal.</param>
+    /// <param name="lengthMax">The maximum number of bytes that may be equal.</param>
+    /// <param name="lastWrite">The modification time of the old content, in Unix nanoseconds.</param>
     public static SkipEvidence FindDates(
         IFileContent content, long length, long lengthMax, long lastWrite, TextFormat configured)
     {
@@ -49,7 +49,7 @@ internal static class EqualBeginning
         return file.Born == old.Born && (isSameInode || file.Identity.Device != old.Identity.Device);
     }
 
-    /// <summary>Leaves out an incomplete last line.</summary>
+    /// <summary>Reads the complete lines in a range of bytes.</summary>
     private static string[] ReadLines(IFileContent content, TextFormat format, long from, long to)
     {
         from = Math.Max(from, format.MarkBytes);

@@ -5,12 +5,14 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>How far a file is read, and what is remembered of its bytes to recognise them.</summary>
+/// <summary>The read offset in a file, with checksums of the bytes read so far, by which the file is
+/// recognised.</summary>
 internal sealed class FileCursor(OpenedFile file)
 {
     private const int ZerosBytes = 64 * 1024;
 
-    /// <summary>Nanoseconds without a write after which a program may have begun its log anew.</summary>
+    /// <summary>Nanoseconds without a write after which a program may have started its log again from the
+    /// beginning.</summary>
     private const long PauseMin = 5 * UnixNanoseconds.PerSecond;
 
     private readonly byte[] _tail = new byte[FilePlace.TailBytesMax];
@@ -18,7 +20,7 @@ internal sealed class FileCursor(OpenedFile file)
     private uint[] _marks = [];
     private int _markCount;
     private long _modified = file.Facts.Modified;
-    private long _zerosEnd; // from the offset up to here are zero bytes: no need to look at them again
+    private long _zerosEnd; // the bytes from Offset to here are zero, and need no second scan
     private Fingerprint _head;
     private FilePlace? _beforeCut;
 
@@ -27,41 +29,42 @@ internal sealed class FileCursor(OpenedFile file)
     /// <summary>Null until enough of the file is there to look for a byte order mark.</summary>
     public TextFormat? Format { get; private set; }
 
-    /// <summary>After the last line that was read.</summary>
+    /// <summary>The offset just after the last line that was read.</summary>
     public long Offset { get; private set; }
 
     /// <summary>As in <see cref="Checkpoint.ResumeBase"/>.</summary>
     public long ResumeBase { get; set; }
 
-    /// <summary>What stages know the next line by.</summary>
+    /// <summary>The resume offset by which stages identify the next line.</summary>
     public long Resume => ResumeBase + Offset;
 
-    /// <summary>Bytes that are not read yet; negative: the file is shorter than what was read.</summary>
+    /// <summary>The number of unread bytes. Negative if the file is now shorter than the offset.</summary>
     public long Available => Content.Length(File.Facts.Size) - Offset;
 
-    /// <summary>The bytes before <see cref="Offset"/>, to be found there again at the next read.</summary>
+    /// <summary>The last bytes before <see cref="Offset"/>. The next read verifies that they are unchanged.</summary>
     public ReadOnlySpan<byte> Tail => _tail.AsSpan(0, _tailLength);
 
-    /// <summary>A start has found that the file has lost the bytes before the offset.</summary>
+    /// <summary>Whether Weir found at startup that the file has lost bytes before the offset.</summary>
     public bool IsCut => _beforeCut is not null;
 
     private IFileContent Content => File.Content;
 
     public int Read(Span<byte> destination, long offset) => Content.Read(destination, offset);
 
-    /// <summary>An archive has no length to compare with.</summary>
+    /// <summary>Whether content follows the offset. Tries a read, because an archive's length is unknown.</summary>
     public bool HasMore() => Content.Read(stackalloc byte[1], Offset) > 0;
 
-    /// <summary>How the file is recognised after a restart.</summary>
+    /// <summary>Returns the identity and checksums by which the file is recognised after a restart.</summary>
     public FilePlace GetPlace(long started, bool isDone) => _beforeCut is not null
         ? _beforeCut.Value with { Started = started, IsDone = isDone }
         : new(File.Identity, File.Facts.Born, _modified, _head, Fingerprint.Of(Tail), started, isDone,
             _marks.AsMemory(0, _markCount));
 
-    /// <summary>Keeps the stored checksums and time. Those of the file would make its new lines look read.</summary>
+    /// <summary>Marks the file as cut, and keeps the stored checksums and time. The file's current ones would make its
+    /// new lines look read.</summary>
     public void NoteCut(in FilePlace stored) => _beforeCut = stored;
 
-    /// <summary>Goes on at <paramref name="offset"/>, whose surroundings are read from the file.</summary>
+    /// <summary>Moves to <paramref name="offset"/>, and recomputes the checksums from the file.</summary>
     public void Seek(long offset)
     {
         _beforeCut = null;
@@ -76,8 +79,8 @@ internal sealed class FileCursor(OpenedFile file)
         (Offset, _modified) = (offset, File.Facts.Modified);
     }
 
-    /// <summary>Goes on at the position, if the file has what was read up to there.</summary>
-    /// <returns>False when it has not: the caller decides where it goes on.</returns>
+    /// <summary>Moves to a stored position, if the file still contains the bytes that were read up to it.</summary>
+    /// <returns>False if the content differs. The caller then decides where to continue.</returns>
     public bool TrySeek(in ReadPart read)
     {
         File.Refresh();
@@ -85,10 +88,10 @@ internal sealed class FileCursor(OpenedFile file)
         if (File.IsCompressed && Offset == read.Offset) return true; // each further check decompresses it again
         Seek(read.Offset);
         File.Refresh();
-        return read.IsIn(File); // not emptied in between
+        return read.IsIn(File); // check that it was not truncated meanwhile
     }
 
-    /// <summary>Goes on in a copy of the file, if the copy has what was read.</summary>
+    /// <summary>Switches to a copy of the file, if the copy contains the bytes that were read.</summary>
     public bool TryMoveTo(OpenedFile copy, in ReadPart read)
     {
         copy.Refresh();
@@ -117,11 +120,11 @@ internal sealed class FileCursor(OpenedFile file)
         _modified = copy.Facts.Modified;
     }
 
-    /// <summary>Goes on at <paramref name="offset"/>; <paramref name="before"/> are the bytes that lead up to
-    /// it.</summary>
+    /// <summary>Advances to <paramref name="offset"/>, and updates the checksums from <paramref name="before"/>, the
+    /// bytes that end there.</summary>
     public void Advance(long offset, ReadOnlySpan<byte> before)
     {
-        // Of the bytes that were read: another look at the file may find it emptied.
+        // Use the bytes that were read, because the file may have been truncated since.
         var more = before[^(int)(offset - Offset)..];
         _head = _head.Append(more[..Math.Min(more.Length, FilePlace.HeadBytesMax - _head.Length)]);
         var kept = before.Length > FilePlace.TailBytesMax ? before[^FilePlace.TailBytesMax..] : before;
@@ -136,7 +139,7 @@ internal sealed class FileCursor(OpenedFile file)
         (Offset, _modified) = (offset, File.Facts.Modified);
     }
 
-    /// <summary>The file is gone, and with it what was not read up to here.</summary>
+    /// <summary>Sets the final offset of a file whose content is gone. The checksums are not updated.</summary>
     public void StopAt(long offset) => Offset = offset;
 
     /// <summary>The file is read again from its start.</summary>
@@ -151,10 +154,11 @@ internal sealed class FileCursor(OpenedFile file)
         Format = null;
     }
 
-    /// <summary>Whether the file still has what was read.</summary>
+    /// <summary>Whether the file still contains the bytes that were read.</summary>
     public bool IsIntact() => GetPlace(0, isDone: false).EndsAt(Content, File.Refresh().Size, Offset);
 
-    /// <summary>The same, of a file that is as long as it was read: looked at only if it was written since.</summary>
+    /// <summary>Like <see cref="IsIntact"/>, for a file without unread bytes. Compares only if the modification time
+    /// has changed.</summary>
     public bool IsStillIntact()
     {
         if (File.Facts.Modified == _modified) return true;
@@ -163,13 +167,13 @@ internal sealed class FileCursor(OpenedFile file)
         return true;
     }
 
-    /// <summary>Whether the file begins differently after a pause. The bytes before the offset, which each read
-    /// compares, may be the same in every run of a job.</summary>
+    /// <summary>Whether the file's first bytes have changed after a pause in writing. Each read compares only the bytes
+    /// before the offset, which may be the same in every run of a job.</summary>
     public bool IsBegunAnew() => Math.Abs(File.Facts.Modified - _modified) >= PauseMin && !HasSameHead();
 
-    /// <summary>Looks for a byte order mark, and goes on after it.</summary>
+    /// <summary>Determines the encoding, and skips a byte order mark.</summary>
     /// <param name="flush">No more bytes will come.</param>
-    /// <returns>False: too little of the file is there to tell.</returns>
+    /// <returns>False if the file is still too short to decide.</returns>
     public bool TryFindFormat(TextFormat configured, bool flush)
     {
         Span<byte> head = stackalloc byte[TextFormat.MarkBytesMax];
@@ -180,7 +184,8 @@ internal sealed class FileCursor(OpenedFile file)
         return true;
     }
 
-    /// <returns>Where bytes that are not zero follow, from <paramref name="from"/> on; -1: nowhere.</returns>
+    /// <returns>The offset of the first non-zero byte at or after <paramref name="from"/>, or -1 if there is
+    /// none.</returns>
     public long FindText(long from)
     {
         from = Math.Max(from, _zerosEnd);

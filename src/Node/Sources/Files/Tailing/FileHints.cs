@@ -3,7 +3,8 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Tells what is odd about the bytes of a path, when all that can be read of them is.</summary>
+/// <summary>Reports hints about a path's content, such as a wrong encoding or a missing line feed, once the tail has
+/// caught up.</summary>
 internal sealed class FileHints(TailedPath path, Generations files)
 {
     private readonly FileTimings _timings = path.Setting.Timings;
@@ -25,8 +26,8 @@ internal sealed class FileHints(TailedPath path, Generations files)
         path.ShowHint(_mount.FindFault(file) ?? path.Doubt ?? encoding ?? lineEnd);
     }
 
-    /// <summary>An archive that does not end as it should may still be written: it is an error when it stays
-    /// so.</summary>
+    /// <summary>Reports a damaged archive only after it has stopped changing, because it may still be being
+    /// written.</summary>
     private void ReportDamage()
     {
         foreach (var file in files)
@@ -64,7 +65,7 @@ internal sealed class FileHints(TailedPath path, Generations files)
             _waiting = (file, file.Cursor.Offset, Now);
         else if (path.IsOver(_timings.LineEndPatience, since))
         {
-            // Zero bytes are room that the writer has reserved.
+            // Zero bytes are space that the writer has preallocated.
             Span<byte> next = stackalloc byte[sizeof(uint)];
             return next[..file.Cursor.Read(next, offset)].ContainsAnyExcept((byte)0);
         }

@@ -4,18 +4,17 @@ using Weir.Protocol.Batches;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Keys of positions: <c>path@slot@sequence</c>.</summary>
-/// <remarks>
-/// Each content that a path has had keeps a position of its own, so that an old one can be read on while the new one
-/// is; the sequence is their order. Labels are no part of it: another label does not read a file again.
-/// </remarks>
+/// <remarks>Each generation of a path has its own position, so that an old file can be finished while the new one is
+/// read. The sequence orders the generations. Labels are not part of the key, so changing a label does not cause a file
+/// to be read again.</remarks>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal static class FileKeys
 {
-    /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
+    /// <param name="slot">Distinguishes several tails of one path that have different labels. Usually 0.</param>
     public static SourceKey Of(string component, string path, int slot, long sequence) =>
         new(component, string.Create(CultureInfo.InvariantCulture, $"{ReaderOf(path, slot)}@{sequence}"));
 
-    /// <summary>What the keys of all contents of a path begin with.</summary>
+    /// <summary>Returns the key prefix that all generations of a path share.</summary>
     public static string ReaderOf(string path, int slot) =>
         string.Create(CultureInfo.InvariantCulture, $"{path}@{slot}");
 
@@ -39,7 +38,7 @@ internal static class FileKeys
         }
     }
 
-    /// <summary>Taken apart from the end: a path may hold any character.</summary>
+    /// <summary>Parses a key from its end, because a path may contain any character.</summary>
     public static bool TryParse(string key, out string path, out int slot, out long sequence)
     {
         path = "";

@@ -5,9 +5,9 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Which path's tail reads which file, in one component: a file that was renamed from one target to another
-/// is not read twice.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>Tracks which tail of a component reads which file, so that a file that is renamed from one target to
+/// another is not read twice.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class FileOwners
 {
     private readonly Lock _lock = new();
@@ -15,7 +15,7 @@ internal sealed class FileOwners
     private readonly Dictionary<FileIdentity, IFileSuccessor> _successors = [];
     private long _releases;
 
-    /// <summary>Grows when a tail closes a file.</summary>
+    /// <summary>A counter that increases whenever a tail closes a file.</summary>
     public long Releases => Volatile.Read(ref _releases);
 
     /// <summary>Notes that the path's tail reads the file, until the result is disposed.</summary>
@@ -42,9 +42,10 @@ internal sealed class FileOwners
         lock (_lock) return _readers.TryGetValue(file, out var paths) && paths.Exists(path => path != except);
     }
 
-    /// <summary>Another path's tail that still reads the file though its path names another by now.</summary>
-    /// <remarks>Where its path still names the file, both are names of one file (links), and both are read.</remarks>
-    /// <returns>Null: nobody; the caller may read it.</returns>
+    /// <summary>Finds another path whose tail still reads this file, although that path now refers to a different file
+    /// or none.</summary>
+    /// <remarks>If the other path still refers to the file, the two paths are links, and both are read.</remarks>
+    /// <returns>The other path, or null if the caller may read the file.</returns>
     public string? FindRotatedFrom(FileIdentity file, string path, LogFileSystem fileSystem)
     {
         string[] readers;
@@ -63,7 +64,7 @@ internal sealed class FileOwners
         return null;
     }
 
-    /// <summary>Notes the tail that wants the file as soon as nobody else reads it.</summary>
+    /// <summary>Registers a tail to take over the file when its current reader has finished.</summary>
     public void Await(FileIdentity file, IFileSuccessor tail)
     {
         lock (_lock) _successors[file] = tail;
@@ -91,13 +92,13 @@ internal sealed class FileOwners
     }
 }
 
-/// <summary>A tail that goes on with a file when the one that reads it has finished.</summary>
+/// <summary>A tail that takes over a file when its current reader has finished.</summary>
 /// <remarks>Called from the other tail's loop.</remarks>
 internal interface IFileSuccessor
 {
-    /// <summary>Creates the key of the position that the file will have there.</summary>
+    /// <summary>Creates the position key that the file will have in the successor.</summary>
     SourceKey CreateKey();
 
-    /// <summary>The position is durable, and nobody else reads the file any more.</summary>
+    /// <summary>Called when the handed-over position is durable, and the previous reader has closed the file.</summary>
     void TakeOver(SourcePosition position);
 }

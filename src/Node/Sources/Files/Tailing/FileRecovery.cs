@@ -6,19 +6,20 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Finds the files of known positions again after a restart.</summary>
-/// <param name="stored">Has what the last run knew to be unread.</param>
+/// <param name="stored">The previous run's record of unread data, if any.</param>
 internal sealed class FileRecovery(
     TailedPath path, Generations files, PathFolder folder, IReadOnlyList<SourcePosition> positions, PathRecord? stored)
 {
     private readonly TargetPaths _targets = path.Setting.Targets;
     private readonly long _startedAt = path.Setting.Time.GetTimestamp();
     private readonly List<Known> _known = [.. Parse(positions).OrderBy(known => known.Sequence)];
-    private readonly List<(Known Known, OpenedFile File)> _found = []; // with all that was read
+    private readonly List<(Known Known, OpenedFile File)> _found = []; // files that contain all that was read
     private readonly List<Missing> _missing = [];
     private bool _awaitsPath; // neither the file nor a rotated one was there
 
     /// <summary>Opens the files of the positions, oldest first.</summary>
-    /// <returns>False if a file cannot be examined yet. The path shows why, and its positions are unchanged.</returns>
+    /// <returns>False if a file cannot be examined yet. The path then reports the reason, and its positions are
+    /// unchanged.</returns>
     public bool TryRun()
     {
         try
@@ -92,7 +93,7 @@ internal sealed class FileRecovery(
     {
         foreach (var one in _known)
         {
-            // Emptied since, if a later one is in the same file.
+            // If a later position is in the same inode, the file has been truncated since.
             var isLatest = _known.FindLast(other => other.IsInSameFile(one)) == one;
             if (one.Read.Place.IsDone) files.Finished.Add(one.Read, one.Sequence, isGone: !isLatest);
             else if (one.Read.Offset == 0 && (!isLatest || files.IsOpen(one.Read.Place.Identity)))
@@ -107,7 +108,8 @@ internal sealed class FileRecovery(
         }
     }
 
-    /// <summary>Whether a file was written over after it was found: it may be the copy of a later one by now.</summary>
+    /// <summary>Whether a file was overwritten after it was found. It may now be the copy of a later
+    /// generation.</summary>
     private bool IsOvertaken() => _found.Exists(one =>
     {
         one.File.Refresh();
@@ -156,7 +158,7 @@ internal sealed class FileRecovery(
         return true;
     }
 
-    /// <summary>Whether a file is that of a position whose turn has not come.</summary>
+    /// <summary>Whether a file belongs to another position, which is recovered later.</summary>
     private bool IsAnothers(Sibling file, Known known) =>
         _known.FindLast(other => other.Read.IsFrom(file.Facts)) is { } last
         && (file.Path == path.Name || (last.Sequence > known.Sequence && last.Read.Offset > 0
@@ -170,7 +172,7 @@ internal sealed class FileRecovery(
             if (evidence.IsOtherTarget && wanted == FileVerdict.CutShort) continue;
             if (evidence.IsOtherTarget && (path.IsRetiring || _targets.Knows(evidence.File.Path, evidence.File.Facts)))
             {
-                files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target goes on with it
+                files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target continues the file
                 return true;
             }
 
@@ -203,7 +205,7 @@ internal sealed class FileRecovery(
         return file;
     }
 
-    /// <returns>Why the position is not given up yet; null: it is.</returns>
+    /// <returns>The reason to keep waiting for the position's file, or null to give the file up.</returns>
     private Fault? FindObstacle(Missing missing)
     {
         // The volume may not be mounted yet.

@@ -7,12 +7,10 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Reads what a path names, and what it named before until that is read to its end.</summary>
-/// <remarks>
-/// One loop; it sleeps until inotify, or a poll's time, wakes it. <see cref="PathFollower"/> notices rotations and
-/// opens files. <see cref="GenerationReader"/> reads them and sends the lines. <see cref="Generations"/> closes a file
-/// when all of it is durable.
-/// </remarks>
+/// <summary>Tails one path. After a rotation, finishes the old file first.</summary>
+/// <remarks>Runs one loop, which sleeps until an inotify event or the next poll. <see cref="PathFollower"/> detects
+/// rotations and opens files. <see cref="GenerationReader"/> reads them and sends the lines. <see cref="Generations"/>
+/// closes a file when all its lines are durable.</remarks>
 internal sealed class FileTail : IAsyncDisposable
 {
     private readonly FileTailSetting _setting;
@@ -32,7 +30,7 @@ internal sealed class FileTail : IAsyncDisposable
     private Task _run = Task.CompletedTask;
     private FileRecovery? _recovery; // set while the files of its positions cannot be examined
 
-    /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
+    /// <param name="slot">Distinguishes several tails of one path that have different labels. Usually 0.</param>
     public FileTail(FileTailSetting setting, string path, int slot, LabelSet labels, StartAt startAt)
     {
         _setting = setting;
@@ -51,12 +49,12 @@ internal sealed class FileTail : IAsyncDisposable
         _hints = new FileHints(_path, _files);
     }
 
-    /// <summary>For the admin endpoint.</summary>
+    /// <summary>The tail's state for the admin API.</summary>
     public FileTailState State => _path.State;
 
     public string Path => _path.Name;
 
-    /// <summary>Its problem, or else its hint.</summary>
+    /// <summary>The tail's problem, or its hint if it has no problem.</summary>
     public Fault? Fault => (_path.Problem ?? _path.Hint) is { } fault ? fault with { Subject = Path } : null;
 
     /// <summary>A file at this path has been read, in this run or before.</summary>
@@ -80,7 +78,7 @@ internal sealed class FileTail : IAsyncDisposable
         return skip is null ? faults : [.. faults, skip];
     }
 
-    /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
+    /// <summary>Whether the loop has ended, as it does after <see cref="Retire"/>.</summary>
     public bool IsDone => _run.IsCompleted;
 
     public LabelSet Labels
@@ -89,9 +87,9 @@ internal sealed class FileTail : IAsyncDisposable
         set => _path.Labels = value;
     }
 
-    /// <summary>Opens the files that the path has named, as its positions tell.</summary>
-    /// <remarks>Before <see cref="Start"/>, once: a run after a fault has its descriptors still. They are held from
-    /// here on, so a rotation from now on is one like any other.</remarks>
+    /// <summary>Finds and opens the files to which the path's stored positions belong.</summary>
+    /// <remarks>Call it once, before <see cref="Start"/>. The descriptors stay open across restarts of the loop, so
+    /// later rotations are handled normally.</remarks>
     public void Recover(IReadOnlyList<SourcePosition> positions)
     {
         var recovery = new FileRecovery(_path, _files, _folder, positions, _stored);
@@ -105,13 +103,14 @@ internal sealed class FileTail : IAsyncDisposable
             .RunAsync(RunOnceAsync, RestartPolicy.Forever, _stop.Token);
     }
 
-    /// <summary>The path is no target any more: read what is open to its end, and end.</summary>
+    /// <summary>Called when the path is no longer a target. The tail finishes its open files, and then ends.</summary>
     public void Retire() => SetRetiring(true);
 
-    /// <summary>It is still a target, or again before that end came.</summary>
+    /// <summary>Called when the path is still a target, or has become one again. Cancels
+    /// <see cref="Retire"/>.</summary>
     public void Revive() => SetRetiring(false);
 
-    /// <summary>Reads the file again, or leaves out what is not read yet. Begins before the next lines.</summary>
+    /// <summary>Asks the tail to reread the file, or to skip to its end. Takes effect before the next read.</summary>
     public void Restart(FileRestart where)
     {
         _path.AskRestart(where);
@@ -127,7 +126,7 @@ internal sealed class FileTail : IAsyncDisposable
 
     public void Cancel() => _stop.Cancel();
 
-    /// <summary>Stops where it is; the next start goes on there.</summary>
+    /// <summary>Stops the tail immediately. The next start resumes at the stored position.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -137,7 +136,7 @@ internal sealed class FileTail : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // What was asked for.
+            // This method requested the cancellation.
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
@@ -150,7 +149,7 @@ internal sealed class FileTail : IAsyncDisposable
         }
         catch (Exception failed) when (failed is IOException or PositionLostException)
         {
-            // The record of the last wait stays.
+            // The previously saved record remains.
         }
 
         _files.Dispose();
@@ -276,7 +275,8 @@ internal sealed class FileTail : IAsyncDisposable
         _setting.Metrics.Forget(_path.Name);
     }
 
-    /// <summary>Until the path is checked, held lines are released, or a quiet time ends.</summary>
+    /// <summary>Returns the time until the next check of the path, release of held lines, or end of a quiet
+    /// period.</summary>
     private TimeSpan GetWait()
     {
         var wait = _watch.GetNextPeriod(_files.AreWatched);

@@ -12,7 +12,7 @@ internal sealed record FileTailSetting
 {
     public required string Component { get; init; }
 
-    /// <summary>The component's: the parent of the tails.</summary>
+    /// <summary>The component's supervisor, which is the parent of the tails.</summary>
     public required Supervisor Supervisor { get; init; }
 
     public required ISourcePositions Positions { get; init; }
@@ -30,23 +30,23 @@ internal sealed record FileTailSetting
 
     public required TargetPaths Targets { get; init; }
 
-    /// <summary>Gets the path of a log, and returns a test for the files that the configuration excludes from its
-    /// globs. Any thread.</summary>
+    /// <summary>Given a log's path, returns a test for the files that the configuration excludes from its globs.
+    /// Thread-safe.</summary>
     public required Func<string, Predicate<string>> FindExclusion { get; init; }
 
-    /// <summary>Pulsed when a tail's problem came, changed or went.</summary>
+    /// <summary>Pulsed when a tail's problem appears, changes or ends.</summary>
     public required WakeSignal ProblemChanged { get; init; }
 
     public required TextFormat Format { get; init; }
     public required FileWatchOptions Polling { get; init; }
 
-    /// <summary>A last line without a line feed is sent when its file was not written for so long. Null: it waits until
-    /// the file is replaced.</summary>
+    /// <summary>The idle time after which a last line without a line feed is sent. If null, the line waits until the
+    /// file is replaced.</summary>
     public TimeSpan? FlushAfter { get; init; }
 
-    /// <summary>Null: files are read as they are.</summary>
+    /// <summary>Null if the files are not compressed.</summary>
     public required DecompressionOptions? Decompression { get; init; }
 
-    /// <summary>Taken while a compressed file is read.</summary>
+    /// <summary>Limits how many compressed files are read at the same time.</summary>
     public required SemaphoreSlim ArchiveTurns { get; init; }
 }

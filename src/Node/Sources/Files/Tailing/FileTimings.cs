@@ -1,26 +1,27 @@
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>How patient a file source is; only tests choose other times.</summary>
+/// <summary>The timeouts and intervals of a file source. Only tests change them.</summary>
 public sealed record FileTimings
 {
-    /// <summary>Names and sizes of watched files are looked at this often all the same: a notice may be
-    /// missed.</summary>
+    /// <summary>How often files are checked even though inotify watches them, in case an event is missed.</summary>
     public TimeSpan Recheck { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A renamed file stays open until nothing was written to it for so long: writers reopen late.</summary>
+    /// <summary>A renamed file stays open until it has been idle for this long, because writers may reopen their log
+    /// late.</summary>
     public TimeSpan RenamedQuiet { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>An unlinked file stays open for so long after the last write; it takes disk space meanwhile.</summary>
+    /// <summary>An unlinked file stays open for this long after the last write. It occupies disk space
+    /// meanwhile.</summary>
     public TimeSpan UnlinkedQuiet { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A last line without a line feed is sent when its file was replaced and not written for so long. A
-    /// compressed file is closed then, or counts as damaged.</summary>
+    /// <summary>The idle time after which a replaced file's last line is sent without a line feed. After the same time,
+    /// a compressed file is closed, or counts as damaged.</summary>
     public TimeSpan PartialQuiet { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Bytes that have waited so long for a line feed get a hint.</summary>
+    /// <summary>A hint is shown when an incomplete line has waited this long for its line feed.</summary>
     public TimeSpan LineEndPatience { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The hint that a file is no UTF-8 stays so long after the last such byte.</summary>
+    /// <summary>How long an encoding hint is shown after the last invalid byte.</summary>
     public TimeSpan EncodingHint { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>A file that disappears is reported as missing after this long, and so is the last match of a glob.

@@ -4,35 +4,35 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Remembers files that were read to their end, as long as they or their copies could be taken for new
-/// ones.</summary>
+/// <summary>Remembers files that were read to their end, for as long as they or their copies could be mistaken for new
+/// files.</summary>
 internal sealed class FinishedFiles(ISourcePositions positions, FormerFiles former)
 {
     private readonly List<Finished> _files = [];
 
     public bool IsEmpty => _files.Count == 0;
 
-    /// <summary>The one that was finished last; null: none, or its bytes are gone.</summary>
+    /// <summary>The most recently finished file. Null if there is none, or if its content is gone.</summary>
     public ReadPart? Last => _files is [.., { IsGone: false } last] ? last.Read : null;
 
-    /// <summary>All of them, with their order among the generations.</summary>
+    /// <summary>All finished files, with their generation's sequence number.</summary>
     public IEnumerable<(long Sequence, ReadPart Read)> All => _files.Select(one => (one.Sequence, one.Read));
 
-    /// <param name="isGone">Its file holds something else by now, or is no more.</param>
+    /// <param name="isGone">Whether the file has since been overwritten or has vanished.</param>
     public void Add(in ReadPart read, long sequence, bool isGone, bool isDeleted = false) =>
         _files.Add(new Finished(read, sequence, isGone, isDeleted));
 
-    /// <summary>The file is read on. Its position stays.</summary>
+    /// <summary>Removes a file that is being read again. Its stored position is kept.</summary>
     public void Remove(long sequence)
     {
         _files.RemoveAll(one => one.Sequence == sequence);
         former.Remove(sequence);
     }
 
-    /// <summary>Their positions stay.</summary>
+    /// <summary>Removes all files. Their stored positions are kept.</summary>
     public void Clear() => _files.Clear();
 
-    /// <summary>What was read of an inode, and may still be in it.</summary>
+    /// <summary>Lists the parts that were read from an inode, and that it may still contain.</summary>
     public IEnumerable<ReadPart> PartsOf(FileFacts file) =>
         _files.Where(one => !one.IsGone && one.Read.IsFrom(file)).Select(one => one.Read).Concat(former.PartsOf(file));
 
@@ -40,7 +40,7 @@ internal sealed class FinishedFiles(ISourcePositions positions, FormerFiles form
 
     public bool HasOriginalOf(OpenedFile copy) => _files.Exists(one => one.Read.IsCopiedTo(copy));
 
-    /// <summary>Forgets the files whose times alone tell that they were read.</summary>
+    /// <summary>Forgets files that are old enough to count as read by their times alone.</summary>
     /// <param name="newest">The newest generation that a restart would know of.</param>
     public void Prune(Generation newest)
     {

@@ -6,18 +6,18 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Lists folders for the tails of a component. A large one is listed once for all, as long as it does not
-/// change: otherwise ten times the files would take a hundred times as long.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <summary>Lists folders for the tails of a component. The listing of a large folder is shared until the folder
+/// changes. Otherwise the cost would grow quadratically with the number of files.</summary>
+/// <remarks>Thread-safe.</remarks>
 /// <param name="isTarget">Whether the component reads a path. Call <see cref="Clear"/> when that changes.</param>
 internal sealed class FolderNames(
     TimeProvider time, LogFileSystem? fileSystem = null, Predicate<string>? isTarget = null)
 {
-    /// <summary>A smaller folder is listed for each tail.</summary>
+    /// <summary>Listings with fewer names than this are not shared.</summary>
     public const int SharedNamesMin = 200;
 
-    // A change gives a folder another time only when the file system's clock has gone on: in steps of up to 10 ms, or
-    // of 2 s where it keeps no fractions.
+    // A change updates a folder's time only when the file system's clock has ticked. A tick is up to 10 ms, or 2 s on
+    // file systems without fractional seconds.
     private const long FineStep = 50 * UnixNanoseconds.PerMillisecond;
     private const long CoarseStep = 3 * UnixNanoseconds.PerSecond;
 
@@ -25,9 +25,9 @@ internal sealed class FolderNames(
 
     public LogFileSystem FileSystem { get; } = fileSystem ?? LogFileSystem.Default;
 
-    /// <returns>The paths in the folder whose names begin so.</returns>
-    /// <exception cref="IOException">It cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <returns>The paths in the folder whose names start with <paramref name="beginning"/>.</returns>
+    /// <exception cref="IOException">The folder cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Permission is denied.</exception>
     public IEnumerable<string> List(string folder, string beginning)
     {
         var (listing, prefix) = (GetListing(folder), Path.Join(folder, beginning));
@@ -72,7 +72,8 @@ internal sealed class FolderNames(
     [
         .. paths.Where(path => !IsClaimed(path))
             .Select(path => (Path: path, Facts: FileSystem.TryStat(path, out var facts, out _) ? facts : default))
-            .Where(one => one.Facts.Kind == FileKind.Directory || one.Facts == default) // its listing will tell
+            // if stat failed, try to list it
+            .Where(one => one.Facts.Kind == FileKind.Directory || one.Facts == default)
             .OrderByDescending(one => one.Facts.Modified).Select(one => one.Path),
     ];
 
@@ -89,7 +90,8 @@ internal sealed class FolderNames(
         return false;
     }
 
-    /// <returns>Null: the folder's times may not tell of a change since then.</returns>
+    /// <returns>The folder's metadata, or null if its times might not reveal a change after
+    /// <paramref name="since"/>.</returns>
     private FileFacts? FindSettled(string folder, long since)
     {
         using var handle = FileSystem.TryOpen(folder, isRotation: true, out _);

@@ -32,7 +32,7 @@ internal sealed class FormerFiles(TailedPath path)
         if (_files.ContainsKey(sequence) && !read.Place.IsDone) read.MarkDone(positions);
     }
 
-    /// <summary>The file is read on. Its position stays.</summary>
+    /// <summary>Removes a file that is being read again. Its stored position is kept.</summary>
     public void Remove(long sequence) => _files.Remove(sequence);
 
     private static bool HasLink(string? name) =>

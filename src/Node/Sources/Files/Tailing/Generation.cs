@@ -8,19 +8,19 @@ namespace Weir.Node.Sources.Files.Tailing;
 
 internal enum ReadPhase : byte
 {
-    /// <summary>What an earlier run sent may not be durable: the position is asked where to go on.</summary>
+    /// <summary>Lines from an earlier run may not be durable, so reading must resume at the stored position.</summary>
     Resuming,
 
-    /// <summary>No line was handed over: older files that go first may still be found.</summary>
+    /// <summary>No line has been sent yet. Older files that must be read first may still be found.</summary>
     Found,
 
-    /// <summary>Lines were handed over: no other file can go before this one any more.</summary>
+    /// <summary>Lines have been sent, so no other file can be ordered before this one.</summary>
     Reading,
 }
 
-/// <summary>One content that a path names or has named, with its position.</summary>
-/// <remarks>A file that is emptied begins another generation. The old one is read on from the copy that was made of
-/// it.</remarks>
+/// <summary>One version of the file at a path, current or rotated, with its read position.</summary>
+/// <remarks>Truncating a file starts a new generation. The old generation continues in the copy that was made of the
+/// file.</remarks>
 internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePositions positions, long now) : IDisposable
 {
     private readonly List<SourceKey> _superseded = []; // forgotten once this one's position is durable
@@ -30,8 +30,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     private long _keptAt = -1; // the offset of the last checkpoint that was made without lines
     private bool _isDone;
     private (IFileSuccessor Tail, SourcePosition Position)? _successor;
-    private Generation? _heir; // it has taken over the stages
-    private Generation? _before; // the stages were taken over from it, and may keep lines of it
+    private Generation? _heir; // the next generation, once it has taken over the stages
+    private Generation? _before; // the generation whose stages this one took over; they may hold its lines
 
     public FileCursor Cursor { get; } = new(file);
 
@@ -40,7 +40,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>The size of the file when it was opened.</summary>
     public long InitialSize { get; } = file.Facts.Size;
 
-    /// <summary>When its first file was created. A copy in which it continues is younger.</summary>
+    /// <summary>The creation time of the generation's original file. A copy in which reading continues is
+    /// younger.</summary>
     public long Born { get; } = file.Facts.Born;
 
     public FileIdentity Identity => File.Identity;
@@ -49,38 +50,41 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public ReadPhase Phase { get; private set; } = ReadPhase.Found;
 
-    /// <summary>Lines of it were handed over, in this run or before.</summary>
+    /// <summary>Whether lines of this generation have been sent, in this run or an earlier one.</summary>
     public bool IsBegun => Phase != ReadPhase.Found && Cursor.Offset > 0;
 
-    /// <summary>The file is as it was at the last search for files that go before it.</summary>
+    /// <summary>Whether the file is unchanged since the last search for older files.</summary>
     public bool IsSurveyed => File.Facts == _surveyed;
 
-    /// <summary>The path names another file now, or none.</summary>
+    /// <summary>Whether the path now refers to another file, or to none.</summary>
     public bool IsReplaced { get; private set; }
 
-    /// <summary>Its bytes are nowhere any more; the file is another generation's.</summary>
+    /// <summary>Whether the generation was lost or discarded, so that nothing more can be read from it.</summary>
     public bool IsGone => Lost is not null || IsDiscarded;
 
-    /// <summary>What was read of it before its file was emptied; null: it was not.</summary>
+    /// <summary>The part that had been read when the file was truncated without a copy. Null if that has not
+    /// happened.</summary>
     public ReadPart? Lost { get; private set; }
 
-    /// <summary>It is a copy of another generation, or shredded. Nothing of it is read or remembered.</summary>
+    /// <summary>Whether the file is a copy of another generation, or was shredded. It is neither read nor
+    /// remembered.</summary>
     public bool IsDiscarded { get; private set; }
 
     /// <summary>Its file was shredded under its own name. It is not read until the application writes to it.</summary>
     public bool BeganShredded { get; set; }
 
-    /// <summary>What its file held while it waited for its first read. Once it is begun, the last line read.</summary>
+    /// <summary>A checksum of the file's content from while it waited for its first read. Once reading has begun, a
+    /// checksum of the last bytes read.</summary>
     public Sighting? Seen
     {
         get => IsBegun ? new Sighting(Cursor.Offset, Fingerprint.Of(Cursor.Tail)) : field;
         set;
     }
 
-    /// <summary>That its compressed file is damaged was counted, and the file has not changed since.</summary>
+    /// <summary>Whether damage to the compressed file has been counted, and the file has not changed since.</summary>
     public bool IsDamageCounted { get; set; }
 
-    /// <summary>Another path's tail goes on with its file.</summary>
+    /// <summary>Whether the tail of another path takes over this file.</summary>
     public bool IsHandedOver => _successor is not null;
 
     /// <summary>The last read reached the end of the file.</summary>
@@ -92,49 +96,51 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>The next generation has taken over its stages in this run.</summary>
     public bool HasHeir => _heir is not null;
 
-    /// <summary>Its stages keep lines of the generation before.</summary>
+    /// <summary>Whether this generation's stages hold lines of the previous generation.</summary>
     public bool HoldsEarlierLines => _before is not null && Inlet.HoldsLines;
 
-    /// <summary>Stages keep lines of it: no position may pass them.</summary>
+    /// <summary>Whether stages hold lines of this generation. The position must not advance past those lines.</summary>
     public bool HoldsLines => Inlet.HoldsLines || _heir is { HoldsEarlierLines: true };
 
-    /// <summary>Of its position; set before anything is read.</summary>
+    /// <summary>The key of the generation's position. It is set before anything is read.</summary>
     public SourceKey Key { get; private set; }
 
-    /// <summary>The order among the generations of a path; 0: it has no key yet.</summary>
+    /// <summary>The order among the generations of a path, or 0 if the generation has no key yet.</summary>
     public long Sequence { get; private set; }
 
     /// <summary>As in <see cref="FilePlace"/>.</summary>
     public long Started { get; private set; }
 
-    /// <summary>A <see cref="TimeProvider"/> timestamp.</summary>
+    /// <summary>When the file was opened, as a <see cref="TimeProvider"/> timestamp.</summary>
     public long OpenedAt { get; } = now;
 
-    /// <summary>When bytes were last found in it, or it was replaced; likewise.</summary>
+    /// <summary>When the file was last seen to change, or was replaced, as a <see cref="TimeProvider"/>
+    /// timestamp.</summary>
     public long ChangedAt { get; private set; } = now;
 
     public SourcePosition Position => new(Key, DurableTo, Place.Format());
 
     public ReadPart Read => new(Position, Place with { Marks = Place.Marks.ToArray() });
 
-    /// <summary>After the last line that no other file can go before.</summary>
+    /// <summary>The offset to store: the cursor's offset once lines have been sent, and 0 before.</summary>
     private long DurableTo => IsBegun ? Cursor.Offset : 0;
 
     private FilePlace Place => Lost is { } lost ? lost.Place with { Started = Started, IsDone = _isDone }
         : IsBegun ? Cursor.GetPlace(Started, _isDone)
         : new(Identity, File.Facts.Born, File.Facts.Modified, default, default, Started, _isDone, default);
 
-    /// <summary>Gives it a key; the one that it had is forgotten later.</summary>
+    /// <summary>Assigns a position key. A previous key is removed once the new position is durable.</summary>
     public void Enlist(SourceKey key, long sequence, long started)
     {
         if (Sequence != 0) Supersede(Key);
         (Key, Sequence, Started) = (key, sequence, started);
     }
 
-    /// <summary>Takes the place of another position.</summary>
+    /// <summary>Marks another position for removal once this generation's position is durable.</summary>
     public void Supersede(SourceKey key) => _superseded.Add(key);
 
-    /// <summary>Found again after a restart, under whatever name; the first run resumes it.</summary>
+    /// <summary>Restores the generation from a stored position, under whatever name its file has now. The first read
+    /// resumes it.</summary>
     public void Recover(in ReadPart read, long sequence)
     {
         Enlist(read.Position.Source, sequence, read.Place.Started);
@@ -142,11 +148,12 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         if (File.IsCompressed && read.Offset > 0) NoteRead(isAtEnd: !Cursor.HasMore());
         File.Renew(); // a compressed file takes no memory until its turn comes
         Phase = ReadPhase.Resuming;
-        IsReplaced = true; // until the path is found to name it
+        IsReplaced = true; // until a check finds this file at the path
         NoteRewritten();
     }
 
-    /// <summary>A new run: what stages held in the old one is read again, from where it is durable.</summary>
+    /// <summary>Prepares for a new run of the tail's loop. Lines that stages held in the previous run are read again
+    /// from the durable position.</summary>
     public void BeginRun(ILogsInlet next)
     {
         Inlet.Dispose();
@@ -156,8 +163,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         Phase = ReadPhase.Resuming;
     }
 
-    /// <summary>Goes on at the durable position.</summary>
-    /// <returns>False when the file no longer has what was read up to there.</returns>
+    /// <summary>Moves the cursor to the durable position.</summary>
+    /// <returns>False if the file no longer contains the bytes that were read up to that position.</returns>
     public bool TryResume(SourcePosition? position)
     {
         Phase = ReadPhase.Reading;
@@ -169,12 +176,12 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public void PostponeResume() => Phase = ReadPhase.Resuming;
 
-    /// <summary>From here on no other file can go before it.</summary>
+    /// <summary>Fixes the order: from now on, no other file can be read before this one.</summary>
     public void BeginReading() => Phase = ReadPhase.Reading;
 
-    /// <summary>Takes over the stages of the generation before, with the lines that they keep: a line or a block may
-    /// go on in this file. Before any line of this one is sent.</summary>
-    /// <param name="first">Its first lines, which are read already.</param>
+    /// <summary>Takes over the stages of the previous generation with their held lines, because a line or a block may
+    /// continue in this file. Must be called before any line of this generation is sent.</summary>
+    /// <param name="first">This generation's first batch, which has been read but not sent.</param>
     public void Continue(Generation before, LogBatch first)
     {
         (Inlet, before.Inlet) = (before.Inlet, Inlet);
@@ -192,22 +199,22 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         if (!HoldsLines && Phase != ReadPhase.Resuming) Keep(); // not past lines that are still to be sent
     }
 
-    /// <summary>Has all lines of it that stages keep sent on as they are.</summary>
+    /// <summary>Flushes all lines of this generation that stages still hold.</summary>
     public async ValueTask ReleaseAsync(CancellationToken cancel)
     {
         if (_heir is { HoldsEarlierLines: true }) await _heir.Inlet.ReleaseAsync(ending: true, cancel);
         if (Inlet.HoldsLines) await Inlet.ReleaseAsync(ending: true, cancel);
     }
 
-    /// <summary>Late lines have come after the next generation took over the stages. They are read again, when all
-    /// before them is durable: its position must not wait for checkpoints of two files.</summary>
+    /// <summary>Handles lines that arrive after the next generation took over the stages. They are read again once all
+    /// earlier lines are durable, so that this position never waits for checkpoints of two files.</summary>
     public async ValueTask LeaveHeirAsync(CancellationToken cancel)
     {
         await ReleaseAsync(cancel);
         (_heir!._before, _heir, Phase) = (null, null, ReadPhase.Resuming);
     }
 
-    /// <summary>What was read of it is read again.</summary>
+    /// <summary>Resets the generation, so that its file is read again from the start.</summary>
     public void Rewind()
     {
         Cursor.Rewind();
@@ -216,20 +223,20 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         ForgetSurvey();
     }
 
-    /// <summary>Files that go before it are looked for now; what it holds up to here is not in a later copy.</summary>
+    /// <summary>Records the file's state at the start of a search for older files.</summary>
     public void NoteSurvey() => _surveyed = File.Refresh();
 
     public void ForgetSurvey() => _surveyed = default;
 
-    /// <summary>Its file held something else before, or may have.</summary>
+    /// <summary>Notes that the file had, or may have had, other content before.</summary>
     public void NoteRewritten()
     {
         _firstModified = 0;
-        ForgetSurvey(); // there may be copies of what it held in between
+        ForgetSurvey(); // there may be copies of its intermediate content
     }
 
-    /// <summary>Whether it is an unread old file that was written to since it was found: <c>cp</c> writes each copy
-    /// into the file of the last one.</summary>
+    /// <summary>Whether this is an unread rotated file that has changed since it was found. <c>cp</c> writes each new
+    /// copy into the file of the previous one.</summary>
     public bool MayBeCopy() => IsReplaced && !IsBegun && !IsGone && File.Refresh().Modified != _firstModified;
 
     /// <summary>Asks the file system whether the file has changed.</summary>
@@ -247,7 +254,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         if (!File.IsCompressed) File.Growth.NoteRead(Cursor.Offset);
     }
 
-    /// <summary>The offset up to which it is known to have lines, if the file has this size.</summary>
+    /// <summary>Returns the offset up to which the generation is known to have lines, given the file's size.</summary>
     public long MeasureEnd(long size) =>
         IsDiscarded ? 0 : Math.Max(Cursor.Offset + MeasureUnread(Cursor.Offset, size), IsAtEnd ? 0 : Seen?.Offset ?? 0);
 
@@ -272,14 +279,14 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         return place.EndsAt(content, facts.Size, Cursor.Offset);
     }
 
-    /// <summary>The path names another file.</summary>
+    /// <summary>Notes that the path now refers to another file.</summary>
     public void Replace(long time) => (IsReplaced, ChangedAt) = (true, time);
 
-    /// <summary>The path names it again.</summary>
+    /// <summary>Notes that the path refers to this file again.</summary>
     public void Restore() => IsReplaced = false;
 
-    /// <summary>The file was emptied, and there is no copy of what it held.</summary>
-    /// <param name="read">Up to the last line of it that comes through all the same.</param>
+    /// <summary>Notes that the file was truncated, and that no copy of its content exists.</summary>
+    /// <param name="read">The part up to the last line that is still delivered.</param>
     public void Lose(in ReadPart read)
     {
         Lost = read;
@@ -289,11 +296,11 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void Discard()
     {
         IsDiscarded = true;
-        _isDone = true; // the next start must not miss it
+        _isDone = true; // so that the next start does not report it as lost
         if (Sequence != 0) Keep();
     }
 
-    /// <summary>For the next batch.</summary>
+    /// <summary>Creates the checkpoint for the next batch.</summary>
     /// <exception cref="PositionLostException">As <see cref="ISourcePositions.Begin"/>.</exception>
     public Checkpoint CreateCheckpoint()
     {
@@ -305,13 +312,13 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         return checkpoint;
     }
 
-    /// <summary>The stages have seen the batch of this checkpoint.</summary>
+    /// <summary>Called after the stages have processed the batch with this checkpoint.</summary>
     public void NoteSent(Checkpoint checkpoint)
     {
         if (checkpoint.Earlier is { IsHeldBack: false }) _before = null;
     }
 
-    /// <summary>Makes the position durable without lines.</summary>
+    /// <summary>Stores the current position without sending any lines.</summary>
     public void Keep()
     {
         _keptAt = DurableTo;
@@ -328,12 +335,12 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>Whether the position is durable at the last line.</summary>
     public bool IsDurable()
     {
-        if (_keptAt != DurableTo) Keep(); // bytes may have been skipped behind the last line
+        if (_keptAt != DurableTo) Keep(); // bytes may have been skipped after the last line
         return _superseded.Count == 0 && positions.Find(Key)?.Offset == DurableTo;
     }
 
-    /// <summary>Marks the position as done: the file is read to its end and let go.</summary>
-    /// <returns>False until that is durable.</returns>
+    /// <summary>Marks the position as done, after the file has been read to its end.</summary>
+    /// <returns>False until the mark is durable.</returns>
     public bool TryFinish(out ReadPart read)
     {
         if (!_isDone)
@@ -346,9 +353,9 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         return read.Place.IsDone;
     }
 
-    /// <summary>Where the file's new name is a target of its own, the tail of that name goes on from here. Its position
-    /// becomes durable first.</summary>
-    /// <returns>False until it is.</returns>
+    /// <summary>Hands the file over if its new name is a target too. The position is first stored under the key of that
+    /// target's tail.</summary>
+    /// <returns>False until the successor's position is durable.</returns>
     public bool TryHandOver(FileOwners owners)
     {
         if (_successor is null)
@@ -361,14 +368,14 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         return positions.Find(_successor.Value.Position.Source) is not null;
     }
 
-    /// <summary>All of it is durable: closes the file, and lets the successor go on with it.</summary>
+    /// <summary>Closes the file after all its lines are durable, and passes it to the successor, if any.</summary>
     public void Close()
     {
         Dispose();
         if (_successor is var (tail, position)) tail.TakeOver(position);
     }
 
-    /// <summary>Stops where it is.</summary>
+    /// <summary>Closes the file without finishing it.</summary>
     public void Dispose()
     {
         Inlet.Dispose();

@@ -27,7 +27,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         path.Setting.Format, path.Counters, path.Setting.Time,
         path.Setting.Events.Memory.GetAccount(path.Setting.Component));
 
-    /// <summary>Reads all there is, oldest first, and again from there when anything was found.</summary>
+    /// <summary>Reads the available lines of all generations, oldest first. The outcome says whether another pass is
+    /// needed.</summary>
     public async ValueTask<PassOutcome> ReadAllAsync(CancellationToken cancel)
     {
         try
@@ -41,7 +42,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
     }
 
-    /// <summary>How long the file is left alone yet, as its component asks for compressed ones.</summary>
+    /// <summary>Returns the rest of <c>initial_delay</c> for a compressed file. Zero or less means that it can be
+    /// read.</summary>
     public TimeSpan GetDelay(Generation file) => _setting.Decompression is { } compressed
         ? compressed.InitialDelay - _setting.Time.GetElapsedTime(file.OpenedAt)
         : TimeSpan.Zero;
@@ -56,7 +58,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
         finally
         {
-            // After a fault the turn may be still to come.
+            // After a fault, the semaphore may not have been acquired yet.
             _ = turn.ContinueWith(_ => _setting.ArchiveTurns.Release(), CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
@@ -69,7 +71,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         foreach (var file in files.ToArray())
         {
             if (GetDelay(file) > TimeSpan.Zero) return PassOutcome.Blocked;
-            // A busy plain file must not keep the turn from the archives of other paths.
+            // A busy plain file must not hold the archive semaphore, which other paths need.
             if (hasTurn && !path.IsArchive && !files.HasUnreadArchive) return PassOutcome.Progressed;
             if (file.Phase == ReadPhase.Resuming && await ResumeAsync(file, cancel) is { } interrupted)
                 return interrupted;
@@ -81,9 +83,9 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         return PassOutcome.CaughtUp;
     }
 
-    /// <summary>Before the first read of a run: waits until what was sent before is durable, and goes on
-    /// there.</summary>
-    /// <returns>Null: the file can be read.</returns>
+    /// <summary>Before the first read of a run, waits until the lines sent earlier are durable, and resumes after
+    /// them.</summary>
+    /// <returns>Null if the file can be read now.</returns>
     private async ValueTask<PassOutcome?> ResumeAsync(Generation file, CancellationToken cancel)
     {
         var resuming = _setting.Positions.ResumeAsync(file.Key, cancel).AsTask();
@@ -128,10 +130,11 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                     atEnd = PassOutcome.Progressed;
                     break;
                 default:
-                    if (content.IsComplete && !flush) break; // its end was just found: now the last line
+                    // the end was just found: read again to flush the last line
+                    if (content.IsComplete && !flush) break;
                     content.Rest();
                     file.NoteRead(isAtEnd: true);
-                    // Nothing now: what it held since the last survey may be in copies.
+                    // The file is empty now, but lines written since the last survey may be in copies.
                     return file.Phase == ReadPhase.Found ? SurveyBefore(file) ?? atEnd : atEnd;
             }
         }
@@ -149,7 +152,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         follower.TryTruncate(file, read) ? PassOutcome.Rearranged : PassOutcome.Blocked;
 
     /// <summary>Sends a batch, unless other lines have to go first.</summary>
-    /// <returns>Null: read on in this file.</returns>
+    /// <returns>Null if reading should continue in this file.</returns>
     private async ValueTask<PassOutcome?> ForwardAsync(
         Generation file, long from, LogBatch batch, CancellationToken cancel)
     {
@@ -186,7 +189,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     }
 
     /// <summary>Looks for files that go before an unread file, if that has changed since the last survey.</summary>
-    /// <returns>Null: there are none.</returns>
+    /// <returns>Null if there are no such files.</returns>
     private PassOutcome? SurveyBefore(Generation file)
     {
         if (file.IsSurveyed) return null;
@@ -201,7 +204,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
 
     private async ValueTask BeginAsync(Generation file, LogBatch first, CancellationToken cancel)
     {
-        // What stages keep of the file just before may go on in this one; not so where lines between them are gone.
+        // A line that stages hold from the previous file may continue in this one, unless lines between the two are
+        // lost.
         var older = files.ToArray().TakeWhile(one => one != file).Where(one => one.IsBegun).ToList();
         var last = older is [.., { IsGone: false, HasHeir: false, HoldsEarlierLines: false }] ? older[^1] : null;
         foreach (var one in older)
@@ -211,8 +215,8 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         file.BeginReading();
     }
 
-    /// <summary>Hands the lines over. While what follows is full, or the spool is, rotations go on to be
-    /// noticed.</summary>
+    /// <summary>Sends a batch to the pipeline. Under backpressure, keeps checking for rotations while it
+    /// waits.</summary>
     private async ValueTask SendAsync(Generation file, long from, LogBatch batch, CancellationToken cancel)
     {
         path.Counters.Lines.Add(batch.Count);

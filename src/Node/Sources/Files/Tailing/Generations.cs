@@ -5,11 +5,12 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>What a path names and has named, oldest first, until it is read to its end and durable.</summary>
+/// <summary>The current and rotated files of a path, oldest first. Each stays until it is read to its end and
+/// durable.</summary>
 internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSuccessor, IDisposable
 {
-    /// <summary>Of a path. A renamed one is looked up by the tail of its new name, which may start much
-    /// later.</summary>
+    /// <summary>How many finished archives are remembered for each path. If one is renamed, the tail of its new name
+    /// looks it up, possibly much later.</summary>
     private const int ArchivesRemembered = 4;
 
     private readonly List<Generation> _files = [];
@@ -28,22 +29,22 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
     public Generation? Newest => _files.Count > 0 ? _files[^1] : null;
 
-    /// <summary>What the path names; null: nothing, or a file that is not open yet.</summary>
+    /// <summary>The generation at the path. Null if the path has no file, or its file is not open yet.</summary>
     public Generation? Current => Newest is { IsReplaced: false } newest ? newest : null;
 
-    /// <summary>All are watched by inotify.</summary>
+    /// <summary>Whether inotify watches all open files.</summary>
     public bool AreWatched => _files.TrueForAll(file => file.File.IsWatched);
 
-    /// <summary>Some are not read to their end yet, or not durable, though the path names another file.</summary>
+    /// <summary>Whether any rotated or replaced file is still open.</summary>
     public bool HasReplaced => _files.Exists(file => file.IsReplaced);
 
-    /// <summary>Some have no name left, and cannot be opened again after a stop.</summary>
+    /// <summary>Whether any open file has been unlinked, and so could not be reopened after a restart.</summary>
     public bool HasDeleted => _files.Exists(file => file.File.Facts.Links == 0);
 
-    /// <summary>Some are compressed and not read to their end.</summary>
+    /// <summary>Whether any compressed file has not been read to its end.</summary>
     public bool HasUnreadArchive => _files.Exists(file => file.File.IsCompressed && !file.IsGone && !file.IsAtEnd);
 
-    /// <summary>The path has named a file, in this run or before.</summary>
+    /// <summary>Whether a file has existed at the path, in this run or an earlier one.</summary>
     public bool HasHistory => _sequence != 0 && _started != 0;
 
     private long Now => path.Setting.Time.GetTimestamp();
@@ -53,7 +54,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     public Generation[] ToArray() => [.. _files];
 
     /// <summary>The bytes that are not passed on yet, in rotated files too.</summary>
-    /// <param name="sending">The file of the batch in hand, which begins at <paramref name="from"/>.</param>
+    /// <param name="sending">The generation whose batch is being sent. That batch starts at
+    /// <paramref name="from"/>.</param>
     /// <param name="isWaiting">The reader is paused, so the sizes that it last saw are out of date.</param>
     public long MeasureUnread(Generation? sending, long from, bool isWaiting = false)
     {
@@ -117,13 +119,14 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     public bool HasOpenOriginalOf(OpenedFile copy) =>
         _files.Exists(one => !one.IsGone && one.Identity != copy.Identity && copy.IsCopyOf(one.File));
 
-    /// <summary>The same, or of one that was emptied or let go.</summary>
+    /// <summary>Like <see cref="HasOpenOriginalOf"/>, but also checks generations that were truncated or
+    /// finished.</summary>
     public bool HasOriginalOf(OpenedFile copy) => HasOpenOriginalOf(copy)
         || _files.Exists(one => one.Lost?.IsCopiedTo(copy) == true) || Finished.HasOriginalOf(copy);
 
     public bool IsBefore(Generation file, Generation other) => _files.IndexOf(file) < _files.IndexOf(other);
 
-    /// <summary>The generation in a file; null: there is none.</summary>
+    /// <summary>Returns the generation that reads a file, or null if there is none.</summary>
     public Generation? Find(FileIdentity file) => _files.Find(one => !one.IsGone && one.Identity == file);
 
     public Generation Create(OpenedFile file) =>
@@ -140,7 +143,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
     public void Add(Generation file) => _files.Add(file);
 
-    /// <summary>Goes on with a finished file that was written to again.</summary>
+    /// <summary>Resumes a finished file that was written to again.</summary>
     public Generation Reopen(OpenedFile opened, in ReadPart read, long sequence)
     {
         var file = Create(opened);
@@ -161,7 +164,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         EnlistAll(startedMax: _started);
     }
 
-    /// <summary>Adds what an emptied file holds now, after what it held.</summary>
+    /// <summary>Adds the generation for the new content of a truncated file, after the one for its old
+    /// content.</summary>
     public void AddNext(Generation next, Generation emptied)
     {
         if (emptied.IsReplaced) next.Replace(Now);
@@ -178,9 +182,9 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         path.Counters.Rotations.Increment();
     }
 
-    /// <summary>Puts new files in their place: after all that lines were read of, by age, what the path names at the
-    /// end.</summary>
-    /// <returns>What the path names.</returns>
+    /// <summary>Orders the generations: first those already begun, then unread files by age, and last the file at the
+    /// path.</summary>
+    /// <returns>The generation at the path, or null if there is none.</returns>
     public Generation? Arrange(List<OpenedFile> found, FileIdentity named)
     {
         if (Current is { } before && before.Identity != named) ReplaceCurrent();
@@ -206,9 +210,10 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         return current;
     }
 
-    /// <summary>Gives keys that rise in the order of the generations, and makes them durable; where lines were sent
-    /// the key stays.</summary>
-    /// <remarks>A restart would else not look for a file once a younger one is read.</remarks>
+    /// <summary>Assigns ascending position keys to the generations, and stores the positions. A generation that has
+    /// sent lines keeps its key.</summary>
+    /// <remarks>Without a stored position, a restart would not search for a file once a younger one has been
+    /// read.</remarks>
     public void EnlistAll(long startedMax = long.MaxValue)
     {
         var last = _files.Where(file => file.IsBegun).Select(file => file.Sequence).DefaultIfEmpty().Max();
@@ -251,13 +256,13 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
         if (path.IsArchive) Finished.PruneTo(ArchivesRemembered);
         if (path.IsArchive || Finished.IsEmpty) return;
-        // Of those that a restart would know of.
+        // The newest generation that has a stored position, and so would be known after a restart.
         var newest = _files.Where(file => !file.IsDiscarded && path.Setting.Positions.Find(file.Key) is not null)
             .MaxBy(file => file.Sequence);
         if (newest is not null) Finished.Prune(newest);
     }
 
-    /// <summary>The file that another tail has left to this one, at its position.</summary>
+    /// <summary>Returns, once, the position of a file that another tail has handed over to this one.</summary>
     public SourcePosition? TakeHandedOver() => Interlocked.Exchange(ref _handedOver, null);
 
     SourceKey IFileSuccessor.CreateKey() => path.KeyOf(Interlocked.Increment(ref _sequence));
@@ -306,7 +311,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         return true;
     }
 
-    /// <summary>Whether no more lines are waited for.</summary>
+    /// <summary>Whether the tail has stopped waiting for more lines in the file.</summary>
     private bool IsOver(Generation file)
     {
         var timings = path.Setting.Timings;

@@ -8,13 +8,13 @@ namespace Weir.Node.Sources.Files.Tailing;
 
 internal enum ReadOutcome : byte
 {
-    /// <summary>A batch; there may be more.</summary>
+    /// <summary>A batch was read. More lines may follow.</summary>
     Lines,
 
     /// <summary>No complete line yet.</summary>
     Nothing,
 
-    /// <summary>The file no longer has what was read before: it was emptied or rewritten.</summary>
+    /// <summary>The file no longer contains the bytes that were read: it was truncated or rewritten.</summary>
     Truncated,
 
     /// <summary>The memory budget is used up. Await <see cref="LineReader.ReserveAsync"/>, then read
@@ -22,13 +22,11 @@ internal enum ReadOutcome : byte
     NeedsMemory,
 }
 
-/// <summary>Cuts lines from a file into batches and moves the file's offset past them. One a path; not for two
-/// threads.</summary>
-/// <remarks>
-/// Every read begins with the last bytes of the one before. If they differ the file was rewritten in between, even if
-/// it has grown beyond the offset again. A last line without its line feed is read again with the next bytes: cheaper
-/// than a buffer that thousands of idle files would hold.
-/// </remarks>
+/// <summary>Reads the lines of a file into batches, and advances its cursor. There is one reader per path. Not
+/// thread-safe.</summary>
+/// <remarks>Every read starts with the last bytes of the previous read. If they differ, the file was rewritten, even if
+/// it has grown past the offset again. An incomplete last line is read again later, which is cheaper than a buffer for
+/// each of thousands of idle files.</remarks>
 internal sealed class LineReader(TextFormat format, FileCounters counters, TimeProvider time, MemoryAccount account)
 {
     private const int LineBytesMax = TextFormat.LineBytesMax;
@@ -55,8 +53,9 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     /// <summary>Returns the memory of the last batch to the budget. The next read does so, too.</summary>
     public void ReleaseMemory() => _memory.Release();
 
-    /// <param name="flush">Also send a last line without a line feed: no more will come.</param>
-    /// <param name="batch">Null unless lines; the caller's, without a checkpoint.</param>
+    /// <param name="flush">Whether to include a last line that has no line feed.</param>
+    /// <param name="batch">The lines, without a checkpoint, or null if none were read. The caller owns the
+    /// batch.</param>
     public ReadOutcome Read(FileCursor file, LabelSet labels, bool flush, out LogBatch? batch)
     {
         batch = null;
@@ -69,7 +68,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             if (available < 0) return ReadOutcome.Truncated;
             if (available == 0) return file.IsStillIntact() ? ReadOutcome.Nothing : ReadOutcome.Truncated;
             if (file.IsBegunAnew()) return ReadOutcome.Truncated;
-            // In a preallocated file, the byte order mark comes after the first look.
+            // In a preallocated file, the byte order mark may be written after the first check.
             if ((file.Format is null || file.Offset == 0) && !file.TryFindFormat(format, flush))
                 return ReadOutcome.Nothing;
             var unread = file.Tail.Length + file.Available;
@@ -88,7 +87,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         }
     }
 
-    /// <summary>The longest line, its CR LF and the bytes before it.</summary>
+    /// <summary>Returns the window size for the longest line, its CR LF, and the overlap with the previous
+    /// read.</summary>
     private static int GetWindowMax(FileCursor file) => file.Format!.EncodedLineBytesMax + FilePlace.TailBytesMax;
 
     /// <summary>Reserves a full window. If waiting for one has not helped, because blocked files hold the memory,
@@ -109,7 +109,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     private Step Fill(FileCursor file, LabelSet labels, int length, int limit, bool flush, out LogBatch? batch)
     {
         var filled = new LogBatch(length, Math.Clamp(length / LineBytesTypical, EntriesMin, EntriesMax));
-        // Decoded text takes the batch's arena, so what it is decoded from needs memory of its own.
+        // The decoded text goes into the batch's buffer, so the encoded bytes need their own buffer.
         var encoded = file.Format!.Encoding is null ? null : ArrayPool<byte>.Shared.Rent(length);
         batch = null;
         try
@@ -149,7 +149,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             if (step != Step.Lines) return step;
         }
 
-        // Before lines are rewritten: that may move the arena away from under the window.
+        // Advance before cleaning, which may reallocate the buffer that the window points into.
         _lastTimestamp = timestamp + batch.Count - 1;
         file.Advance(file.Offset + consumed, window[..(overlap + consumed)]);
         if (plain) _cleaner.Clean(batch, window.Slice(overlap, consumed));
@@ -163,7 +163,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         return end > 0 && bytes[end - 1] == '\r' ? end - 1 : end;
     }
 
-    /// <summary>Names the lines of the window in place.</summary>
+    /// <summary>Adds an entry for each complete line in the batch's buffer, without copying.</summary>
     /// <returns>Bytes up to and including the last line feed.</returns>
     private static int Split(
         LogBatch batch, int start, int length, long offset, LabelSet labels, long timestamp, int linesMax)
@@ -187,7 +187,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     {
         consumed = 0;
         var format = file.Format!;
-        // Half a unit waits for its rest, also at a flush: all later lines would be out of step.
+        // An incomplete code unit waits for its remaining bytes even at a flush, or all later lines would be
+        // misaligned.
         bytes = bytes[..format.RoundDown(bytes.Length)];
         if (bytes.IsEmpty) return Step.Nothing;
         var end = format.IndexOfLineFeed(bytes);
@@ -195,7 +196,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         var zeros = end < 0 && line.Length < bytes.Length;
         if (zeros)
         {
-            // Zero bytes at the end are room for more, unless text follows them.
+            // Trailing zero bytes are preallocated space, unless text follows them.
             var next = file.FindText(file.Offset + bytes.Length);
             if (next < 0 && !(flush && line.Length > 0)) return Step.Nothing;
             if (line.Length == 0) return SkipZeros(file, next - file.Offset);
@@ -236,7 +237,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         /// <summary>The window was too short for the line in it.</summary>
         Longer,
 
-        /// <summary>Something was skipped: look again from there.</summary>
+        /// <summary>Bytes were skipped. Read again from the new offset.</summary>
         Again,
     }
 }

@@ -2,7 +2,8 @@ using Weir.Node.Sources.Files.Identity;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Joins a listing with what a tail and its configuration say about the files.</summary>
+/// <summary>Combines a folder listing with the tail's history and the configuration, as evidence for
+/// <see cref="IdentityRules"/>.</summary>
 internal static class ListingEvidence
 {
     /// <summary>Pairs each file of a listing with the evidence that needs none of its content.</summary>

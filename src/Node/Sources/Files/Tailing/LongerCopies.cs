@@ -36,7 +36,8 @@ internal sealed class LongerCopies(
         return true;
     }
 
-    /// <summary>Call it before a survey opens the files of the same listing as new ones.</summary>
+    /// <summary>Moves a deleted generation to a longer copy, if there is one. Must be called before a survey opens the
+    /// listed files as new ones.</summary>
     /// <param name="current">The generation that the path named before.</param>
     /// <param name="mayOpen">Whether this tail may read the file at the path.</param>
     /// <returns>False if the listing is out of date, or the search has failed.</returns>
@@ -102,7 +103,8 @@ internal sealed class LongerCopies(
         }
     }
 
-    /// <summary>The unread bytes must be in the copy too, because they are read from there.</summary>
+    /// <summary>Describes the whole file, including unread bytes. The copy must contain those too, because they are
+    /// read from it.</summary>
     private static ReadPart DescribeWhole(Generation file)
     {
         var end = new FileCursor(file.File);

@@ -3,13 +3,14 @@ using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Tells a log that has lost its last lines, as in a power failure, from a file that was rewritten.</summary>
+/// <summary>Distinguishes a log that has lost its last lines, as in a power failure, from a file that was
+/// rewritten.</summary>
 /// <seealso href="docs/reference/files.md"/>
 internal static class LostTail
 {
     /// <summary>Finds where to resume in a file that no longer has all that was read from it.</summary>
     /// <param name="evidence">Why the lines before the offset count as read.</param>
-    /// <returns>0: at its start, as in any other file.</returns>
+    /// <returns>The offset, or 0 if the file should be read from its start.</returns>
     public static long FindResumeOffset(TailedPath path, OpenedFile file, in ReadPart read, out SkipEvidence evidence)
     {
         evidence = SkipEvidence.SameFile;

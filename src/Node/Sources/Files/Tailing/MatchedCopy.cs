@@ -4,7 +4,7 @@ using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>What a file with a rotated name is to the log that it is named after.</summary>
+/// <summary>How a file with a rotated name relates to the log that it is named after.</summary>
 internal enum CopyState : byte
 {
     /// <summary>No copy. It is read like any other file.</summary>
@@ -33,7 +33,7 @@ internal sealed class MatchedCopy(TailedPath path, PathFolder folder)
     /// <summary>Nothing wakes the tail when the wait ends, so it has to poll.</summary>
     public bool IsWaiting => _awaited is { } awaited && !path.IsOver(WaitMax, awaited.Since);
 
-    /// <summary>The file is gone, or another tail will hand it over.</summary>
+    /// <summary>Ends the wait, because the file is gone or another tail will hand it over.</summary>
     public void EndWait() => _awaited = null;
 
     /// <param name="named">The file at the path, of which this tail has read nothing.</param>

@@ -27,7 +27,7 @@ internal sealed class MountedFile(TailedPath path)
     }
 
     /// <param name="first">The file's name on the host when Weir opened it.</param>
-    /// <param name="current">Its name there now.</param>
+    /// <param name="current">The file's current name on the host.</param>
     internal static bool IsRotated(string path, string first, string current)
     {
         if (current != first || current.EndsWith(MountTable.DeletedMark, StringComparison.Ordinal)) return true;

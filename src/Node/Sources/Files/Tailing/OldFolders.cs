@@ -11,7 +11,7 @@ internal static class OldFolders
     /// <summary>Enough for <c>archive/YEAR/MONTH</c>.</summary>
     public const int DepthMax = 3;
 
-    /// <param name="failed">Gets the error number of each file or folder that cannot be examined.</param>
+    /// <param name="failed">Called with the errno of each file or folder that cannot be examined.</param>
     public static IEnumerable<string> ListBelow(FolderNames folders, string folder, Action<int> failed)
     {
         List<string> level = [folder];
@@ -33,7 +33,7 @@ internal static class OldFolders
         return files.Exists(file => file.Kinship == Kinship.Self) ? [] : files;
     }
 
-    /// <summary>A folder that cannot be read must not hold up the log.</summary>
+    /// <summary>Returns an empty list on an error, because an unreadable folder must not block the log.</summary>
     private static List<T> ListOrSkip<T>(Func<IEnumerable<T>> list, Action<int> failed)
     {
         try

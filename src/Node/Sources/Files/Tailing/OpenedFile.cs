@@ -4,9 +4,9 @@ using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>A descriptor, which stays with the file whatever becomes of its name.</summary>
-/// <param name="read">Begins to read the descriptor from its start.</param>
-/// <param name="watch">Null: inotify cannot watch the file, it is polled.</param>
+/// <summary>An open file. The descriptor stays valid when the file is renamed or deleted.</summary>
+/// <param name="read">Creates a reader for the descriptor's content.</param>
+/// <param name="watch">The inotify watch, or null if the file must be polled.</param>
 internal sealed class OpenedFile(
     SafeFileHandle handle, FileFacts facts, Func<SafeFileHandle, IFileContent> read, IDisposable? claim,
     IDisposable? watch) : IDisposable
@@ -18,11 +18,11 @@ internal sealed class OpenedFile(
     /// <summary>With blocks of 4 KiB, files of up to 1 MiB are compared completely.</summary>
     private const int SamplesMax = 256, SampleBytes = 4096;
 
-    /// <summary>What the file system last said.</summary>
+    /// <summary>The file's metadata as of the last <see cref="Refresh"/>.</summary>
     public FileFacts Facts { get; private set; } = facts;
 
-    /// <summary>What it said when the folder was listed. Copies of what the file held later may not be in that
-    /// list.</summary>
+    /// <summary>The file's metadata when its folder was listed. Copies of later content may be missing from that
+    /// listing.</summary>
     public FileFacts Listed { get; init; }
 
     public LogFileSystem FileSystem { private get; init; } = LogFileSystem.Default;
@@ -37,10 +37,10 @@ internal sealed class OpenedFile(
 
     public bool IsWatched => watch is not null;
 
-    /// <summary>Its size now; to look at, without taking notice of a change.</summary>
+    /// <summary>The file's current size. Does not update <see cref="Facts"/>.</summary>
     public long Size => Peek().Size;
 
-    /// <summary>Its facts now, likewise.</summary>
+    /// <summary>Reads the file's current metadata without updating <see cref="Facts"/>.</summary>
     public FileFacts Peek() => FileSystem.Stat(handle);
 
     /// <summary>Adds a watch that can outlast the descriptor.</summary>
@@ -49,7 +49,7 @@ internal sealed class OpenedFile(
 
     public FileFacts Refresh() => Facts = Peek();
 
-    /// <summary>The file was emptied: what is known of its bytes is void.</summary>
+    /// <summary>Discards all cached state about the content, for example after a truncation.</summary>
     public void Renew()
     {
         Content.Dispose();
@@ -58,9 +58,10 @@ internal sealed class OpenedFile(
         Refresh();
     }
 
-    /// <summary>Whether it holds the first bytes of another and nothing else: a copy of it, or the beginning of
-    /// one.</summary>
-    /// <remarks>Compared at both ends; that suffices, for in between are lines of the same moments.</remarks>
+    /// <summary>Whether this file's content equals the content of <paramref name="other"/>, or a prefix of
+    /// it.</summary>
+    /// <remarks>Compares only both ends. That suffices for logs, because the lines between them were written in the
+    /// same period.</remarks>
     public bool IsCopyOf(OpenedFile other)
     {
         Refresh();

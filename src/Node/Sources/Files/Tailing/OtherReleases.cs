@@ -8,7 +8,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <c>releases/3</c>, those of <c>current/app.log</c> are <c>releases/*/app.log</c>.</summary>
 internal static class OtherReleases
 {
-    /// <summary>A folder with more names is no folder of releases, and would slow down the start.</summary>
+    /// <summary>A folder with more entries is not a folder of releases, and searching it would slow down the
+    /// start.</summary>
     private const int NamesMax = 256;
 
     public static List<Sibling> List(string path, LogFileSystem fileSystem)

@@ -8,7 +8,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <see cref="IdentityRules"/>.</summary>
 internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations files)
 {
-    /// <summary>Renames that overtake a search; a rotation renames each file once.</summary>
+    /// <summary>How often a search is retried when files are renamed during it. A rotation renames each file
+    /// once.</summary>
     public const int AttemptsMax = 50;
 
     private readonly FileTailSetting _setting = path.Setting;
@@ -16,7 +17,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     private bool _hasDeviceError; // since BeginSearch
 
     /// <summary>Why a listing or an open has failed since <see cref="BeginSearch"/>, for example for lack of
-    /// descriptors. Such a search does not prove that a file is gone. Null: nothing has failed.</summary>
+    /// descriptors. Such a search does not prove that a file is gone. Null if nothing has failed.</summary>
     public Fault? Failure { get; private set; }
 
     /// <summary>The folder below the log's own in which a rotated file of it was last found; null if there is none.
@@ -29,7 +30,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         _hasDeviceError = false;
     }
 
-    /// <summary>A survey has examined all files of the path.</summary>
+    /// <summary>Called after a survey has examined all files of the path.</summary>
     public void EndSurvey()
     {
         if (!_hasDeviceError) _failingSince = null;
@@ -130,9 +131,10 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         TryStat(path.Name, out var facts) && facts.Kind == FileKind.Regular
             ? [new Sibling(path.Name, facts, Kinship.Self)] : [];
 
-    /// <summary>Opens a file under whatever name, watched.</summary>
-    /// <param name="error">0: the name is gone, or is another file's by now.</param>
-    /// <param name="claims">False: the file is only compared, so its own tail must not wait for it.</param>
+    /// <summary>Opens a listed file, and adds an inotify watch for it.</summary>
+    /// <param name="error">The errno. It is 0 if the name no longer exists, or now refers to another file.</param>
+    /// <param name="claims">False if the file is opened only for a comparison, so that its own tail does not wait for
+    /// it.</param>
     public OpenedFile? TryOpen(Sibling file, out int error, bool claims = true)
     {
         if (_setting.FileSystem.TryOpen(file.Path, isRotation: files.Count > 0, out error) is not { } handle)
@@ -207,7 +209,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
     }
 
-    /// <summary>Decides what a file is to a position.</summary>
+    /// <summary>Decides how a file relates to a stored position.</summary>
     public FileVerdict Identify(in FileEvidence evidence, ReadPart read, out OpenedFile? opened)
     {
         var isReplacement = evidence.File.Path == path.Name && !read.IsFrom(evidence.File.Facts);
@@ -221,7 +223,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     /// <summary>Whether a file was read to its end, and has not been written anew since.</summary>
     public bool IsFinished(Sibling file) => files.Finished.PartsOf(file.Facts).Any(read => StillHas(file, read));
 
-    /// <summary>Whether the file that something was read from has it still, or cannot be asked.</summary>
+    /// <summary>Whether a file still contains the part that was read from it. Also true if it cannot be
+    /// opened.</summary>
     public bool StillHas(Sibling file, in ReadPart read)
     {
         if (read.IsAllOf(file.Facts) && (file.IsCompressed || file.Facts.Size == read.Offset)) return true;
@@ -242,7 +245,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
             if (evidence.IsOtherTarget && IsReadByOwnTail(evidence.File)) continue;
             if (FindCandidate(evidence.File, read) is not { } file) continue;
             if (isTaken?.Invoke(file) == true) continue;
-            // The earliest, unless a later one goes on where it ends: then it was copied twice.
+            // Prefer the earliest copy, unless a later one extends it, which means that the file was copied twice.
             var candidate = evidence with { File = file, IsOtherTarget = false };
             if (Identify(candidate, read, out var opened) is FileVerdict.Copy or FileVerdict.Same
                 && (best is null || best.IsCopyOf(opened!))) (best, opened) = (opened, best);
@@ -253,8 +256,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         return best;
     }
 
-    /// <summary>Reads an emptied file on from a copy of what it held.</summary>
-    /// <returns>False: there is none.</returns>
+    /// <summary>Continues a truncated file's generation in a copy of its old content.</summary>
+    /// <returns>False if no copy was found.</returns>
     public bool TryMoveToCopy(Generation emptied, in ReadPart read) =>
         TryMoveToListedCopy(emptied, read) || (TryFindOldFolder(read) && TryMoveToListedCopy(emptied, read));
 
@@ -348,7 +351,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         return false;
     }
 
-    /// <summary>A position at the start of a file has no checksums, so names and times have to do.</summary>
+    /// <summary>Whether any of the files belongs to the position. A position at offset 0 has no checksums, so only
+    /// names and times are compared for it.</summary>
     private bool HasTraceOf(List<Sibling> rotated, ReadPart read)
     {
         if (rotated.Count == 0) return false;

@@ -18,7 +18,7 @@ internal enum SurveyOutcome : byte
     Failed,
 }
 
-/// <summary>Notices when the path names another file, or when a file was emptied, and opens what came of it.</summary>
+/// <summary>Detects rotations and truncations of a path, and opens the resulting files.</summary>
 internal sealed class PathFollower(
     TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start, PathRecorder recorder,
     LongerCopies copies, CopiedOriginal original, MatchedCopy matched)
@@ -31,14 +31,14 @@ internal sealed class PathFollower(
     private bool _hasExisted;
     private long? _missingSince;
 
-    /// <summary>Opens what the path names now, if that is another file than before.</summary>
+    /// <summary>Checks the path, and opens its file if that is a new one.</summary>
     public void Follow()
     {
         var mayHaveChanged = watch.BeginCheck();
         if (!path.FileSystem.TryStat(path.Name, out var now, out var error))
         {
             var isGone = error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
-            // Told of, and gone again: it may have been here.
+            // After an event for a missing path, a file may have been created and rotated away in between.
             if (isGone && (mayHaveChanged || files.Current is not null || !_isSurveyed || path.HasObstacle)) Survey();
             _missingSince ??= path.Setting.Time.GetTimestamp();
             var isRoutine = path.Setting.Targets.AreMatched
@@ -67,9 +67,9 @@ internal sealed class PathFollower(
         else Survey();
     }
 
-    /// <summary>Goes on noticing rotations until the task is done: each new file is opened as it comes.</summary>
-    /// <param name="sending">The file whose lines wait to be taken; null: none.</param>
-    /// <param name="from">Where these lines begin.</param>
+    /// <summary>Keeps checking for rotations, and opens each new file, until the task completes.</summary>
+    /// <param name="sending">The generation whose batch is waiting for the pipeline, or null if there is none.</param>
+    /// <param name="from">The offset at which that batch starts.</param>
     public async ValueTask FollowUntilAsync(Task done, Generation? sending = null, long from = 0)
     {
         _ = done.ContinueWith(_ => watch.Pulse(), CancellationToken.None,
@@ -102,7 +102,8 @@ internal sealed class PathFollower(
         }
     }
 
-    /// <summary>Opens what the path names and has named since the newest generation began.</summary>
+    /// <summary>Opens the file at the path, and all files that were rotated from it since the newest generation
+    /// began.</summary>
     public SurveyOutcome Survey()
     {
         for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
@@ -123,8 +124,8 @@ internal sealed class PathFollower(
         return SurveyOutcome.Overtaken;
     }
 
-    /// <summary>The file no longer has what was read: that is read on in a copy, and what it holds now is another
-    /// generation.</summary>
+    /// <summary>Handles a truncated file. The old generation continues in a copy if there is one, and the file's new
+    /// content becomes a new generation.</summary>
     /// <returns>False if the search for the copy has failed and must be repeated later.</returns>
     public bool TryTruncate(Generation file, in ReadPart read)
     {
@@ -166,12 +167,12 @@ internal sealed class PathFollower(
         return true;
     }
 
-    /// <summary>Goes on in the newest file where an operator wants it. What it holds is another generation from here
-    /// on, as if the file had been emptied and written again.</summary>
+    /// <summary>Moves the read position in the newest file as an operator requested. This starts a new generation, as
+    /// if the file had been truncated and rewritten.</summary>
     public void RestartIfAsked()
     {
         if (!path.IsRestartAsked) return;
-        if (path.IsArchive) Survey(); // one that was read is closed
+        if (path.IsArchive) Survey(); // a finished archive is closed, so reopen it
         var where = path.TakeRestart();
         if (files.Newest is not { IsGone: false } before) return;
         var (file, read) = (before.File, before.Cursor.Offset);
@@ -220,7 +221,7 @@ internal sealed class PathFollower(
     }
 
     /// <param name="sending">As in <see cref="FollowUntilAsync"/>.</param>
-    /// <param name="size">Of the newest file, if it has grown since the reader last looked.</param>
+    /// <param name="size">The size of the newest file, if it has grown since the last read.</param>
     public void ShowState(long? size = null, Generation? sending = null, long from = 0)
     {
         var newest = files.Newest;
@@ -251,7 +252,7 @@ internal sealed class PathFollower(
         }
     }
 
-    /// <summary>A file was truncated, and no copy can be read on.</summary>
+    /// <summary>Reports a possible loss after a truncation for which no usable copy was found.</summary>
     private void ReviewTruncation(Generation file, in ReadPart read)
     {
         var evidence = new LossEvidence(FileFate.Truncated, folder.FindRest(folder.Explain(folder.List(), read)))

@@ -5,8 +5,8 @@ using Weir.Protocol.Batches;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>What the next start needs to know about a followed path if its files are gone by then.</summary>
-/// <param name="Ends">By the sequence of a generation: the offset up to which it was seen to have data. An end that the
-/// position has reached means nothing, so the record need not be cleared.</param>
+/// <param name="Ends">For each generation's sequence number, the offset up to which it was seen to have data. An end
+/// that the position has reached is ignored, so the record need not be cleared.</param>
 /// <param name="OldFolder">As in <see cref="PathFolder.OldFolder"/>.</param>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed record PathRecord(IReadOnlyDictionary<long, long> Ends, string? OldFolder, Label[] Labels)
@@ -16,7 +16,8 @@ internal sealed record PathRecord(IReadOnlyDictionary<long, long> Ends, string? 
 
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
 
-    /// <summary>For those of the <see cref="Ends"/> whose position is at the start of the file.</summary>
+    /// <summary>Content checksums for the generations in <see cref="Ends"/> whose position is still at offset
+    /// 0.</summary>
     public IReadOnlyDictionary<long, Sighting>? Sightings { get; init; }
 
     /// <summary>Records are kept apart from the component's positions, which keep their released format.</summary>

@@ -19,7 +19,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
     private bool _isForgotten;
     private ResumePoints? _points;
 
-    /// <summary>Call it when everything is read.</summary>
+    /// <summary>Called when the tail has read all available lines.</summary>
     public void NoteCaughtUp()
     {
         foreach (var file in files)
@@ -41,7 +41,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         Update();
     }
 
-    /// <summary>Call it while lines wait for the pipeline.</summary>
+    /// <summary>Records the backlog. Called while lines wait for the pipeline.</summary>
     /// <returns>False if it is too early: call it again after <see cref="BacklogAfter"/>.</returns>
     public bool TryNoteBacklog()
     {
@@ -89,7 +89,8 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         path.Setting.Positions.Begin(row).Release();
     }
 
-    /// <summary>Call it at a stop, before the files are closed.</summary>
+    /// <summary>Stores how much of each file is unread. Must be called at a stop, before the files are
+    /// closed.</summary>
     public void Save()
     {
         if (_isForgotten) return;
@@ -118,7 +119,7 @@ internal sealed class PathRecorder(TailedPath path, Generations files, PathFolde
         else Update();
     }
 
-    /// <summary>The path is not followed any more.</summary>
+    /// <summary>Removes the record of a path that is no longer followed.</summary>
     public void Forget()
     {
         _isForgotten = true;

@@ -5,15 +5,16 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>What a survey of a folder has found.</summary>
-/// <param name="Named">The file that the path names; default: none.</param>
-/// <param name="Found">Files of the path that were not open yet; the caller's.</param>
-/// <param name="Error">Why what the path names cannot be opened; 0: it can, or is open.</param>
-/// <param name="Doubt">Describes a file that may have unread lines and is not read; null: there is none.</param>
+/// <param name="Named">The identity of the file at the path, or default if there is none.</param>
+/// <param name="Found">The newly opened files of the path. The caller owns them.</param>
+/// <param name="Error">The errno from opening the file at the path, or 0 if there was no error.</param>
+/// <param name="Doubt">A fault about a file that may have unread lines but is not read. Null if there is no such
+/// file.</param>
 internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, int Error, Fault? Doubt);
 
-/// <summary>Looks for files that the path names, or has named unseen.</summary>
-/// <remarks>A rotation may happen between any two calls. So a survey counts only if the folder is the same after it,
-/// with all descriptors taken, as before.</remarks>
+/// <summary>Searches for the file at a path, and for files that were rotated from it unnoticed.</summary>
+/// <remarks>A rotation can happen between any two system calls. A survey is therefore valid only if the folder is
+/// unchanged after all files have been opened.</remarks>
 internal sealed class PathSurvey(
     TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies, MatchedCopy matched)
 {
@@ -21,8 +22,9 @@ internal sealed class PathSurvey(
     private string? _excluded;
     private Unopened? _unopened;
 
-    /// <param name="emptied">A file that was emptied unnoticed: its copy is no file of its own.</param>
-    /// <returns>Null: a file was emptied or renamed meanwhile, or the search has failed.</returns>
+    /// <param name="emptied">A generation whose truncation had not been noticed. It must be handled first, or its copy
+    /// would count as a new file.</param>
+    /// <returns>Null if a file was truncated or renamed meanwhile, or if the search failed.</returns>
     public SurveyResult? TryTake(bool isFirst, out Generation? emptied)
     {
         (emptied, _doubt) = (null, null);
@@ -112,7 +114,7 @@ internal sealed class PathSurvey(
     private bool IsOthersCopy(Generation file) => !file.IsBegun && !file.IsGone && file.Phase != ReadPhase.Reading
         && matched.Review(file.File.Refresh()) != CopyState.Separate;
 
-    /// <returns>False when a name is another file's by now.</returns>
+    /// <returns>False if a listed name now refers to another file.</returns>
     private bool TryOpenNew(List<Sibling> siblings, List<OpenedFile> found, out int namedError)
     {
         namedError = 0;
